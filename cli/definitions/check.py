@@ -27,6 +27,11 @@ from lockwarden.cli.shared.options import (
     is_flag=True,
     help="Verify only the providers that were added or changed since `--base`.",
 )
+@click.option(
+    "--affected-only",
+    is_flag=True,
+    help="Like `--changed-only`, but also leave out the roots that the change since `--base` does not affect.",
+)
 @audit_options
 @evidence_options
 @check_report_options
@@ -84,12 +89,15 @@ def check(
         raise click.UsageError(f"`--explain` cannot be combined with `--format {SBOM_FORMAT}`")
     if raw_options["changed_only"] and explain is not None:
         raise click.UsageError("`--changed-only` cannot be combined with `--explain`")
+    if raw_options["affected_only"] and explain is not None:
+        raise click.UsageError("`--affected-only` cannot be combined with `--explain`")
     if is_hook_run() and raw_options["base"] == "HEAD":
         from lockwarden.cli.shared.hook_base import select_hook_base
 
         raw_options["base"] = base = select_hook_base(paths)
         if base is None:
-            raw_options["changed_only"] = False  # Every entry of a first commit is new.
+            # Every entry of a first commit is new.
+            raw_options.update(changed_only=False, affected_only=False)
     return run_check_command(
         paths,
         build_raw_options(raw_options),

@@ -94,7 +94,7 @@ def run_modules(
 def select_listings(paths: Sequence[str], *, recursive: bool) -> tuple[ModuleListing, ...]:
     if recursive:
         return search_root_modules(paths, _build_offline_finder())
-    return list_modules(paths, get_environ())
+    return list_modules(paths, _build_offline_finder())
 
 
 def _build_offline_finder() -> ContextFinder:

@@ -68,6 +68,8 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     """The revision to compare with, or empty for no comparison."""
     changed_only: bool = False
     """Whether to skip authenticating entries that are the same at the base."""
+    affected_only: bool = False
+    """Whether to also leave out the roots that the change since the base does not affect."""
     client: Client | None = None
     """The client whose rules apply, or None to detect it for each lock file."""
     settings: UsedSettings | None = None
@@ -96,6 +98,7 @@ class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     policy: str | None = None
     base: str | None = None
     changed_only: bool = False
+    affected_only: bool = False
     client: Client | None = None
     evidence: str | None = None
     evidence_signers: str | None = None
@@ -112,6 +115,8 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
 
     Relative paths are resolved against `directory`. `current` is this machine's platform.
     """
+    if raw_options.affected_only and raw_options.base is None:
+        raise InputError("`--affected-only` requires `--base`", hint="add a revision, for example `--base origin/main`")
     if raw_options.changed_only and raw_options.base is None:
         raise InputError("`--changed-only` requires `--base`", hint="add a revision, for example `--base origin/main`")
     if raw_options.fetch_modules and raw_options.no_config:
@@ -146,7 +151,8 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         attestations=_load_attestations(raw_options.attestations, directory),
         policy=raw_options.policy,
         base=_parse_base(raw_options.base),
-        changed_only=raw_options.changed_only,
+        changed_only=raw_options.changed_only or raw_options.affected_only,
+        affected_only=raw_options.affected_only,
         repeated=_list_repeated_options(raw_options),
         client=raw_options.client,
     )

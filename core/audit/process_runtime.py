@@ -116,7 +116,7 @@ def create_context_loader(
     if options.read_configuration:
         from lockwarden.core.workspace.roots import RepositoryModel
 
-        model = RepositoryModel(runtime.environ, options.client, downloads=downloads)
+        model = RepositoryModel(runtime.environ, options.client, downloads=downloads, base=options.base)
     return ContextFinder(
         model=model,
         environ=runtime.environ,

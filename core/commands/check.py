@@ -20,6 +20,8 @@ from lockwarden.core.commands.loading import (
     add_configurations,
     list_roots_needing_modules,
     load_state,
+    mark_other_registries,
+    open_change,
 )
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, RequestSent
 from lockwarden.core.reports.model.result import FileResult, RunResult
@@ -63,7 +65,7 @@ def run_check(
     if with_modules:
         options = replace(options, fetch_modules=True)
     finder = create_checking_loader(options, runtime)
-    selection = Selection(paths=paths, recursive=recursive, base=options.base)
+    selection = Selection(paths=paths, recursive=recursive, base=options.base, affected_only=options.affected_only)
     load = partial(_load_input, selection, finder, with_modules=with_modules)
     state, modules = load()
     on_loaded(LoadedFiles(files=state.files, skipped=state.skipped))
@@ -81,6 +83,8 @@ def run_check(
             state, modules = load()
 
     # 3. Query the sources once per provider release, and give each hash a verdict.
+    if options.changed_only:
+        state = mark_other_registries(state, finder)
     result = run_step(lambda watched: _audit(state.files, finder, options, runtime, watched.report), runtime)
 
     # 4. Compare each lock file with its configuration, and look for roots that have none.
@@ -108,13 +112,15 @@ def _load_input(
 
     # With `--modules`, a path can also name a configuration file or a module lock.
     targets = classify_path_arguments(selection.paths)
-    state = LoadedState(selection=selection, files=())
+    state = LoadedState(selection=selection, files=(), affected=open_change(selection, finder))
     if targets.lock_files is not None:
         state = load_state(replace(selection, paths=targets.lock_files), finder, defer_configurations=True)
     loaded = LoadedFiles(files=state.files, skipped=state.skipped)
     loaded, targets = allow_missing_lock_files(loaded, targets, finder, recursive=selection.recursive)
-    modules = load_modules(targets, loaded.files, finder, base=selection.base, recursive=selection.recursive)
-    return LoadedState(selection=selection, files=loaded.files, skipped=loaded.skipped), modules
+    modules = load_modules(
+        targets, loaded.files, finder, base=selection.base, recursive=selection.recursive, is_selected=state.is_selected
+    )
+    return replace(state, selection=selection, files=loaded.files, skipped=loaded.skipped), modules
 
 
 async def _audit(

@@ -15,7 +15,6 @@ from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.evidence.events import EventCallback, ignore_event
-from lockwarden.core.fix.affected_roots import AffectedRoots
 from lockwarden.core.fix.editing import write_entries
 from lockwarden.core.fix.hints import remove_fix_hints
 from lockwarden.core.fix.model import (
@@ -36,6 +35,7 @@ from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.argument_lists import split_lists
 from lockwarden.core.values.errors import LockwardenError, SaveError
+from lockwarden.core.workspace.affected_roots import AffectedRoots
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
@@ -72,10 +72,11 @@ async def fix_lock_files(
     fetches_modules = options.fetch_modules and not options.offline
     # Other machines run a fresh `init`, whose modules may need a provider that the installed ones do not.
     checker.model.downloads.replace_installed = prune and fetches_modules
-    affected = AffectedRoots(finder, checker.model, options.base)
+    checker.model.reads_all_roots = not changed_only
+    affected = AffectedRoots(finder, options.base)
 
     def is_selected(lock_file: Path) -> bool:
-        return not changed_only or affected.is_affected(lock_file)
+        return not changed_only or affected.select_for_repair(lock_file)
 
     load = partial(load_targets, paths, finder, recursive=recursive, base=options.base, is_selected=is_selected)
     targets, unreadable, skipped = await asyncio.to_thread(load)
@@ -146,7 +147,7 @@ def _has_failed_download(target: FixTarget, checker: ConfigurationChecker) -> bo
     unread_calls = target.requirements.unread_calls
     if any(unread.cause is UnreadCause.DOWNLOAD_FAILED for unread in unread_calls):
         return True
-    return bool(unread_calls) and any(checker.list_changed_calls(root, target.client) for root in target.roots)
+    return bool(unread_calls) and any(checker.find_unread_changes(root, target.client).calls for root in target.roots)
 
 
 def _is_in_scope(target: FixTarget, upgrades: Collection[ProviderAddress]) -> bool:

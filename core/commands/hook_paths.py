@@ -1,16 +1,19 @@
 """Select the paths that a pre-commit hook works on.
 
-pre-commit names the staged files that the user has not excluded. It never names a deleted file, and it does not know
-which roots read a shared module or include.
+pre-commit names the staged files that the user has not excluded. It never names a deleted file, a symlink or a
+submodule, and it does not know which roots read a file.
 """
 
 import os
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import filterfalse
 from pathlib import Path
 
+from lockwarden.core.commands.loading import may_change_result
+from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.names import is_lock_file_name
-from lockwarden.core.tfconfig.terragrunt import UNIT_FILE
+from lockwarden.core.workspace.affected_roots import AffectedRoots
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.tracked_lock_files import TrackedLockFiles, search_tree
@@ -25,14 +28,17 @@ _TOP = Path()
 def select_for_check(names: Sequence[str], finder: ContextFinder, base: str, *, with_modules: bool) -> tuple[str, ...]:
     """Return the lock files that the commit edits, deletes or gives other requirements, and what `--modules` reads."""
     tree = search_tree(_TOP, finder.open_repository)
-    configurations = [name for name in names if _is_configuration(name)]
-    selected = [name for name in names if name not in configurations]
-    selected += _list_deleted(tree, finder, base)
+    # A directory comes from the hook's `args`. So does a mistyped path, which the check then reports.
+    other_files = [name for name in names if os.path.isfile(name) and not _is_lock_file(name)]  # noqa: PTH113
+    is_other_file = set(other_files).__contains__
+    selected = list(filterfalse(is_other_file, names))
+    if base:
+        selected += (removed.path for removed in BaseFiles(finder, base).find_removed(tree))
     if finder.model is not None and base:
-        readers = _list_reading_lock_files(configurations, tree, finder.model)
-        selected += (path for path in readers if _has_new_requirements(path, finder, base))
+        affected = _open_commit(names, finder, base)
+        selected += (path for path in _iter_tracked(tree) if _has_new_requirements(path, affected, finder, base))
     if with_modules:
-        selected += _list_module_arguments(configurations, finder.model)
+        selected += _list_module_arguments(other_files, finder.get_model())
     return _deduplicate(selected)
 
 
@@ -41,18 +47,12 @@ def select_for_fix(names: Sequence[str], finder: ContextFinder, base: str) -> tu
 
     A directory among `names` comes from the hook's `args`, and limits the selection.
     """
-    model = finder.model
-    assert model is not None  # noqa: S101 - `fix` always reads the configuration
-    tree = search_tree(_TOP, finder.open_repository)
-    files = [name for name in names if not is_directory(name)]
-    selected = [name for name in files if is_lock_file_name(Path(name).name)]
-    selected += _list_reading_lock_files(list(filter(_is_configuration, files)), tree, model)
-
-    touched = {resolve_path(Path(name).parent) for name in (*files, *_list_deleted(tree, finder, base))}
-    present = [path for path in tree.files if isinstance(path, str)]
-    selected += (path for path in present if resolve_path(Path(path).parent) in touched)
-    for root in find_unlocked_roots((), present, finder, model):
-        if root.may_get_lock_file and resolve_path(root.file.parent) in touched:
+    affected = _open_commit(names, finder, base)
+    present = [path for path in search_tree(_TOP, finder.open_repository).files if isinstance(path, str)]
+    selected = [name for name in names if _is_lock_file(name)]
+    selected += (path for path in present if affected.affects_lock_file(Path(path)))
+    for root in find_unlocked_roots((), present, finder, finder.get_model(), affected.edits_root):
+        if root.may_get_lock_file:
             selected.append(str(root.file.with_name(LOCK_FILE_NAME)))
 
     scopes = [resolve_path(Path(name)) for name in names if is_directory(name)] or [resolve_path(_TOP)]
@@ -60,49 +60,45 @@ def select_for_fix(names: Sequence[str], finder: ContextFinder, base: str) -> tu
     return _deduplicate(in_scope)
 
 
-def _is_configuration(name: str) -> bool:
-    has_extension = name.endswith((".hcl", ".json", ".tf", ".tofu"))
-    return has_extension and not is_lock_file_name(Path(name).name) and not is_directory(name)
+def _open_commit(names: Sequence[str], finder: ContextFinder, base: str) -> AffectedRoots:
+    finder.get_model().reads_all_roots = False
+    edited_files = [resolve_parent(Path(name)) for name in names if not is_directory(name)]
+    return AffectedRoots(finder, base, edited_files=edited_files)
+
+
+def _is_lock_file(name: str) -> bool:
+    return is_lock_file_name(Path(name).name) and not is_directory(name)
 
 
 def _deduplicate(paths: Iterable[str]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(map(os.path.normpath, paths)))
 
 
-def _list_deleted(tree: TrackedLockFiles, finder: ContextFinder, base: str) -> list[str]:
-    return [removed.path for removed in BaseFiles(finder, base).find_removed(tree)] if base else []
-
-
-def _list_reading_lock_files(changed: Collection[str], tree: TrackedLockFiles, model: RepositoryModel) -> Iterator[str]:
-    """Yield the tracked lock files whose roots read a directory with a changed file."""
-    if not changed or tree.index is None:
-        return
-    directories = {resolve_path(Path(name).parent) for name in changed}
+def _iter_tracked(tree: TrackedLockFiles) -> Iterator[str]:
     for git_path, path in tree.selected.items():
-        if git_path not in tree.index.entries:
-            continue
-        roots = model.find_use(Path(path)).roots
-        if any(not directories.isdisjoint({root, *model.inspect(root).directories}) for root in roots):
+        if tree.index is not None and git_path in tree.index.entries:
             yield path
 
 
-def _has_new_requirements(path: str, finder: ContextFinder, base: str) -> bool:
+def _has_new_requirements(path: str, affected: AffectedRoots, finder: ContextFinder, base: str) -> bool:
     """Most commits change only resources. Those should not wait for a registry."""
+    if not affected.affects_lock_file(Path(path)):
+        return False
     loaded = attach_context(load_lock_file(path, finder.second_reader, client=finder.client), finder, base=base)
-    repository = finder.find_repository(Path(path))
-    if loaded.lock_file is None or repository is None or finder.configurations is None:
-        return True
-    return finder.configurations.is_affected(loaded.lock_file, loaded.context, repository)
+    return may_change_result(loaded, affected, finder)
 
 
-def _list_module_arguments(changed: Sequence[str], model: RepositoryModel | None) -> Iterator[str]:
-    """Yield the changed files that `--modules` accepts, and the Terragrunt units that include a changed file."""
+def _list_module_arguments(changed: Sequence[str], model: RepositoryModel) -> Iterator[str]:
+    """Yield the changed files that `--modules` accepts, and the Terragrunt units that read another changed file."""
     from lockwarden.core.module_audit.roots import classify_path_arguments
 
     yield from (name for name in changed if classify_path_arguments([name]).lock_files is None)
-    includes = {resolve_path(Path(name)) for name in changed if name.endswith(".hcl")}
-    if model is None or not includes:
+    real_paths = {str(resolve_path(Path(name))) for name in changed if not name.endswith((".tf", ".tofu"))}
+    if not real_paths:
         return
-    for directory in model.list_directories(_TOP):
-        if not includes.isdisjoint(map(resolve_path, model.inspect(directory).includes)):
-            yield format_path_from(_TOP, directory / UNIT_FILE)
+    for path, directory in model.list_directories(_TOP).items():
+        if not directory.uses_terragrunt:
+            continue
+        inputs = model.inspect(path).inputs.opened
+        if not real_paths.isdisjoint(map(os.path.realpath, filter(os.path.lexists, inputs))):
+            yield format_path_from(_TOP, directory.file)

@@ -17,6 +17,7 @@ from lockwarden.core.workspace.lock_files import LoadedLockFile, LoadProgress, l
 
 if TYPE_CHECKING:
     from lockwarden.core.values import Client
+    from lockwarden.core.workspace.affected_roots import AffectedRoots
     from lockwarden.core.workspace.edited_files import EditedFile
     from lockwarden.core.workspace.uncommitted import BranchAhead
 
@@ -27,6 +28,8 @@ class Selection(Struct, frozen=True, kw_only=True):
     paths: tuple[str, ...]
     recursive: bool = False
     base: str = ""
+    affected_only: bool = False
+    """Whether to leave out the roots that the change since `base` does not affect."""
 
 
 class LoadedState(Struct, frozen=True, kw_only=True):
@@ -37,6 +40,8 @@ class LoadedState(Struct, frozen=True, kw_only=True):
     """The lock files, each with its policy, approvals, base and configuration. Includes the removed ones."""
     unlocked_roots: tuple[FileResult, ...] = ()
     skipped: tuple[SkippedPaths, ...] = ()
+    affected: AffectedRoots | None = None
+    """Says which roots the change affects. None without a base."""
     unread: tuple[str, ...] = ()
     """The lock files that were found but not read, because `on_progress` stopped the load."""
 
@@ -44,6 +49,18 @@ class LoadedState(Struct, frozen=True, kw_only=True):
     uncommitted_deletions: tuple[LoadedLockFile, ...] = ()
     edited_files: tuple[EditedFile, ...] = ()
     branch_ahead: BranchAhead | None = None
+
+    def is_selected(self, root: Path) -> bool:
+        if self.affected is None or not self.selection.affected_only:
+            return True
+        return self.affected.affects_root(root)
+
+    def list_lock_paths(self) -> list[str]:
+        """Return the lock files that were found, including those that were left out."""
+        paths = [file.path for file in self.files]
+        if self.affected is not None:
+            paths += map(str, self.affected.skipped)
+        return paths
 
 
 def load_state(
@@ -59,6 +76,10 @@ def load_state(
     `defer_configurations` and call `add_configurations` later. `on_progress` returns whether to go on.
     Raises InputError for an unusable policy, approvals file or base, and ToolError if Git is missing.
     """
+    affected = open_change(selection, finder)
+    is_selected = None
+    if affected is not None and selection.affected_only:
+        is_selected = affected.select
     loaded = load_lock_files(
         selection.paths,
         finder,
@@ -67,11 +88,28 @@ def load_state(
         client=finder.client,
         defer_comparison=True,
         on_progress=on_progress,
+        is_selected=is_selected,
     )
-    state = LoadedState(selection=selection, files=loaded.files, skipped=loaded.skipped, unread=loaded.unread)
+    skipped = loaded.skipped
+    if affected is not None:
+        skipped += tuple(affected.describe_skipped())
+    state = LoadedState(
+        selection=selection, files=loaded.files, skipped=skipped, affected=affected, unread=loaded.unread
+    )
     if defer_configurations or state.unread:
         return state
     return add_configurations(state, finder)
+
+
+def open_change(selection: Selection, finder: ContextFinder) -> AffectedRoots | None:
+    """Nothing is compared until the first question."""
+    if not selection.base:
+        return None
+    from lockwarden.core.workspace.affected_roots import AffectedRoots
+
+    if selection.affected_only:
+        finder.get_model().reads_all_roots = False
+    return AffectedRoots(finder, selection.base, with_rules=True)
 
 
 def add_configurations(state: LoadedState, finder: ContextFinder) -> LoadedState:
@@ -82,8 +120,10 @@ def add_configurations(state: LoadedState, finder: ContextFinder) -> LoadedState
         return state
     from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 
-    lock_paths = (file.path for file in state.files)
-    return replace(state, unlocked_roots=check_unlocked_roots(selection.paths, lock_paths, finder, base=selection.base))
+    unlocked_roots = check_unlocked_roots(
+        selection.paths, state.list_lock_paths(), finder, base=selection.base, is_selected=state.is_selected
+    )
+    return replace(state, unlocked_roots=unlocked_roots)
 
 
 def _compare(file: LoadedLockFile, finder: ContextFinder, base: str) -> LoadedLockFile:
@@ -100,23 +140,57 @@ def list_roots_needing_modules(
     checker = finder.configurations
     if checker is None:
         return []
+    # `--changed-only` alone still loads every root, so it has to avoid the downloads of the others here.
+    needs_change = changed_only and not state.selection.affected_only
     roots = []
     for file in state.files:
         if file.lock_file is None:
             continue
-        repository = finder.find_repository(Path(file.path)) if changed_only else None
-        if repository is None or checker.is_affected(file.lock_file, file.context, repository):
+        if not needs_change or state.affected is None or may_change_result(file, state.affected, finder):
             roots += checker.model.list_roots(file.lock_file)
 
     # Whether a root needs a lock file can depend on its modules.
-    if state.selection.recursive and not changed_only:
+    if state.selection.recursive and not needs_change:
         from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
 
-        lock_paths = (file.path for file in state.files)
-        for root in find_unlocked_roots(state.selection.paths, lock_paths, finder, checker.model):
+        paths, lock_paths = state.selection.paths, state.list_lock_paths()
+        for root in find_unlocked_roots(paths, lock_paths, finder, checker.model, state.is_selected):
             directory = root.file.parent.resolve()
-            roots.append((directory, checker.model.guess_client(directory)))
+            roots.append((directory, checker.model.choose_client(directory)))
     return roots
+
+
+def may_change_result(file: LoadedLockFile, affected: AffectedRoots, finder: ContextFinder) -> bool:
+    """Return whether the change affects a lock file with more than an edit to a resource."""
+    path = Path(file.path)
+    if file.lock_file is None or finder.configurations is None:
+        return True
+    if not affected.affects_lock_file(path):
+        return False
+    if affected.changes_use(path.parent):
+        return True
+    return finder.configurations.has_other_requirements(file.lock_file, file.context, finder.require_repository(path))
+
+
+def mark_other_registries(state: LoadedState, finder: ContextFinder) -> LoadedState:
+    """Keep `--changed-only` from skipping entries that the change makes another client or registry serve."""
+    checker, affected = finder.configurations, state.affected
+    if checker is None or affected is None:
+        return state
+    files = []
+    for file in state.files:
+        path = Path(file.path)
+        context = file.context
+        if file.lock_file is not None and not file.is_deleted:
+            index = checker.model.get_index(checker.model.files.resolve(path.parent))
+            depends_on_configuration = bool(context.backend_host) or index.may_declare_clients
+            if depends_on_configuration and affected.affects_lock_file(path):
+                has_other_registry = checker.has_other_registry(
+                    file.lock_file, context, finder.require_repository(path)
+                )
+                context = replace(context, has_other_registry=has_other_registry)
+        files.append(replace(file, context=context))
+    return replace(state, files=tuple(files))
 
 
 def describe_change(state: LoadedState, finder: ContextFinder, *, shows_uncommitted: bool) -> LoadedState:

@@ -3,7 +3,7 @@
 import asyncio
 import hashlib
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -54,13 +54,16 @@ def load_modules(
     *,
     base: str = "",
     recursive: bool = False,
+    is_selected: Callable[[Path], bool] = lambda _: True,
 ) -> LoadedModules:
     """Load the root modules and their module locks.
 
     Blocks, but does not use the network. Raises InputError, ModuleLockError, GitError or ToolError.
     """
     search_roots = () if paths.lock_files is None or not recursive else paths.lock_files or (".",)
-    listings = find_root_modules((file.path for file in loaded), paths.configurations, search_roots, finder)
+    listings = find_root_modules(
+        (file.path for file in loaded), paths.configurations, search_roots, finder, is_selected
+    )
     self_approval = {
         # Keyed by directory, in the same form as `listing.path`.
         os.path.normpath(os.path.dirname(lock_file.path)): _allows_self_approval(lock_file.context)  # noqa: PTH120

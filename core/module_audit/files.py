@@ -40,8 +40,17 @@ class ModuleFilesOnDisk:
         self.report: EventCallback = ignore_event
         """The progress callback, set by the caller."""
         self._options, self._runtime = options, replace(runtime, report=self._forward_event)
-        self._finder = ContextFinder(
-            environ=runtime.environ, directory=Path.cwd(), now=runtime.now, second_reader=runtime.second_reader
+        self._finder = self._build_finder()
+
+    def _build_finder(self) -> ContextFinder:
+        """A new finder has no cached configurations, so it sees the edits that were made since."""
+        runtime = self._runtime
+        return ContextFinder(
+            environ=runtime.environ,
+            directory=Path.cwd(),
+            now=runtime.now,
+            second_reader=runtime.second_reader,
+            client=self._options.client,
         )
 
     def _forward_event(self, event: AuditEvent) -> None:
@@ -53,7 +62,7 @@ class ModuleFilesOnDisk:
         from lockwarden.core.module_audit.lock_store import compare_with_module_lock, load_module_lock
         from lockwarden.core.modules.model.module_lock import ModuleLock
 
-        (listing,) = list_modules([str(directory)], self._runtime.environ)
+        (listing,) = list_modules([str(directory)], self._build_finder())
         loaded_lock = load_module_lock(listing.path, self._finder, base=base)
         if loaded_lock.lock is not None or loaded_lock.changes:
             listing = compare_with_module_lock(listing, loaded_lock.lock or ModuleLock(), loaded_lock.changes)

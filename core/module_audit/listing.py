@@ -1,66 +1,63 @@
 """List the module calls of the configurations named on the command line."""
 
-import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
+from functools import reduce
 from pathlib import Path
 from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.reading import LIMITS, list_calls
 from lockwarden.core.system.configuration_files import DirectoryFiles
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.workspace.context_finder import ContextFinder
 
 DATA_DIRECTORY_VARIABLE: Final = "TF_DATA_DIR"
 
 
 def list_modules(
-    paths: Iterable[str], environ: Mapping[str, str], *, both_clients: bool = False, client: Client | None = None
+    paths: Iterable[str], finder: ContextFinder, *, both_clients: bool = False
 ) -> tuple[ModuleListing, ...]:
     """List the module calls in each directory (or a file's parent), by default the current one. Blocks.
 
     `both_clients` includes calls made by either Terraform or OpenTofu, because a change can alter which one the lock
     file indicates. Reads nothing outside the repository. Raises InputError if a path does not exist.
     """
-    return tuple(
-        _list_root_module(path, environ, client, both_clients=both_clients) for path in dict.fromkeys(paths or (".",))
-    )
+    unique_paths = dict.fromkeys(paths or (".",))
+    return tuple(_list_root_module(path, finder, both_clients=both_clients) for path in unique_paths)
 
 
-def _list_root_module(
-    path: str, environ: Mapping[str, str], client: Client | None, *, both_clients: bool
-) -> ModuleListing:
+def _list_root_module(path: str, finder: ContextFinder, *, both_clients: bool) -> ModuleListing:
+    model = finder.get_model()
     directory = _resolve_directory(path)
-    real_path = Path(os.path.realpath(directory))
-    boundary = find_git_root(real_path) or real_path
-    data_directory = environ.get(DATA_DIRECTORY_VARIABLE, "")
-    listing = list_calls(
-        real_path,
-        DirectoryFiles(boundary, LIMITS),
-        display_path=str(directory),
-        data_directory=data_directory,
-        client=client,
-        environ=environ,
-    )
-    if not both_clients or not listing.other_files:
-        return listing
-    files = DirectoryFiles(boundary, LIMITS)
-    other = list_calls(
-        real_path,
-        files,
-        display_path=str(directory),
-        data_directory=data_directory,
-        client=listing.client.other,
-        environ=environ,
-    )
-    return merge_listings(listing, other)
+    real_path = model.files.resolve(directory)
+    boundary = model.files.find_repository(real_path) or real_path
+
+    def list_for(client: Client) -> ModuleListing:
+        copies = (
+            list_calls(
+                real_path,
+                DirectoryFiles(boundary, LIMITS, model.files.get_ignore_test(real_path)),
+                display_path=str(directory),
+                data_directory=finder.environ.get(DATA_DIRECTORY_VARIABLE, ""),
+                client=client,
+                environ=finder.environ,
+                placement=placement,
+            )
+            for placement in model.list_placements(real_path)
+        )
+        return reduce(merge_listings, copies)
+
+    listing = list_for(model.find_client(real_path, finder.second_reader))
+    if both_clients and listing.other_files:
+        return merge_listings(listing, list_for(listing.client.other))
+    return listing
 
 
 def merge_listings(listing: ModuleListing, other: ModuleListing) -> ModuleListing:
-    """Add the calls and problems that only the other client sees."""
+    """Add the calls and problems that only another reading of the root has."""
     seen = {_get_call_key(call) for call in listing.calls}
     extra_calls = tuple(call for call in other.calls if _get_call_key(call) not in seen)
     problems = dict.fromkeys((*listing.problems, *other.problems))

@@ -14,13 +14,8 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.lock_changes import LockChangeKind, LockChanges, LockedFilesStatus, diff_module_locks
-from lockwarden.core.modules.model.module_lock import (
-    MAX_BYTES,
-    MODULE_LOCK,
-    ModuleLock,
-    compare_with_lock_entry,
-    read_module_lock,
-)
+from lockwarden.core.modules.model.module_lock import MAX_BYTES, ModuleLock, compare_with_lock_entry, read_module_lock
+from lockwarden.core.modules.model.names import MODULE_LOCK
 from lockwarden.core.modules.rules.acceptance import is_lockable
 from lockwarden.core.system.project_files import read_project_file, save_project_file
 from lockwarden.core.values.diagnostics import Diagnostic

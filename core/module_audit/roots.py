@@ -1,7 +1,7 @@
 """Select the roots whose module calls a run checks. The repository model says which directories are roots."""
 
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -11,11 +11,10 @@ from msgspec.structs import replace
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.module_audit.listing import list_modules
 from lockwarden.core.modules.model.listing import ModuleListing
-from lockwarden.core.modules.model.module_lock import MODULE_LOCK
+from lockwarden.core.modules.model.names import MODULE_LOCK
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.terragrunt_calls import TERRAGRUNT_FILES
-from lockwarden.core.tfconfig.names import is_configuration
-from lockwarden.core.tfconfig.terragrunt import UNIT_FILE
+from lockwarden.core.tfconfig.names import UNIT_FILE, is_configuration
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -60,14 +59,18 @@ def classify_path_arguments(paths: Iterable[str]) -> PathArguments:
 
 
 def find_root_modules(
-    lock_files: Iterable[str], directories: Iterable[str], search_roots: Iterable[str], finder: ContextFinder
+    lock_files: Iterable[str],
+    directories: Iterable[str],
+    search_roots: Iterable[str],
+    finder: ContextFinder,
+    is_selected: Callable[[Path], bool] = lambda _: True,
 ) -> tuple[ModuleListing, ...]:
     """List the module calls of the roots that use `lock_files`, of `directories` and of the roots under `search_roots`.
 
     Directories that are missing or have no configuration are omitted, and the search skips those that Git ignores.
     Blocks. Raises InputError if there are too many directories.
     """
-    model = _get_model(finder)
+    model = finder.get_model()
     candidates: list[str] = []
     for lock_file in map(Path, lock_files):
         candidates += (model.format_path(lock_file.parent, root) for root in model.find_use(lock_file).roots)
@@ -79,7 +82,7 @@ def find_root_modules(
     callers = {
         directory: model.find_caller(model.files.resolve(Path(directory)))
         for directory in dict.fromkeys(candidates)
-        if _has_configuration(directory)
+        if _has_configuration(directory) and is_selected(Path(directory))
     }
 
     # 1. List the roots. A directory that the user names is a root, even if another configuration also calls it.
@@ -101,7 +104,7 @@ def search_root_modules(paths: Sequence[str], finder: ContextFinder) -> tuple[Mo
     """List the root modules under `paths`, by default the current directory. Blocks. Raises InputError."""
     listings: dict[str, ModuleListing] = {}
     for path in paths or (".",):
-        roots = find_root_modules((), (), [path], finder) or list_modules([path], finder.environ)
+        roots = find_root_modules((), (), [path], finder) or list_modules([path], finder)
         listings |= {listing.path: listing for listing in roots}
     return tuple(listings.values())
 
@@ -110,7 +113,7 @@ def allow_missing_lock_files(
     loaded: LoadedFiles, paths: PathArguments, finder: ContextFinder, *, recursive: bool
 ) -> tuple[LoadedFiles, PathArguments]:
     """Treat each directory argument that has a configuration but no provider lock file as a configuration. Blocks."""
-    model = _get_model(finder)
+    model = finder.get_model()
     directories = [
         path
         for path in (() if paths.lock_files is None else paths.lock_files or (".",))
@@ -153,7 +156,7 @@ class _Listings:
             self._record(directory, listing)
 
     def _list_calls(self, directory: str) -> ModuleListing:
-        (listing,) = list_modules([directory], self._finder.environ, both_clients=True, client=self._finder.client)
+        (listing,) = list_modules([directory], self._finder, both_clients=True)
         return listing
 
     def _record(self, directory: str, listing: ModuleListing) -> None:
@@ -163,11 +166,6 @@ class _Listings:
         for listed in listing.calls:
             if listed.classification.pinning is Pinning.LOCAL and listed.directory:
                 self._covered_directories.add(os.path.realpath(listed.directory))
-
-
-def _get_model(finder: ContextFinder) -> RepositoryModel:
-    """`--no-config` turns off the comparison with lock files, but modules still need their roots."""
-    return finder.model or RepositoryModel(finder.environ, finder.client)
 
 
 def _search_configurations(top: Path, model: RepositoryModel, finder: ContextFinder) -> list[str]:

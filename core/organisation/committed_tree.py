@@ -12,9 +12,12 @@ from lockwarden.core.git.listing import ListedFile
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.trees import find_tree_directory, find_tree_file, read_tree_file
 from lockwarden.core.lockfile.read import client_named_in
+from lockwarden.core.system.configuration_files import IgnoreTest
 from lockwarden.core.tfconfig.files import ConfigurationLimits, ReadBudget
-from lockwarden.core.tfconfig.reading import ModuleCache, read_requirements
+from lockwarden.core.tfconfig.module_files import ModuleCache
+from lockwarden.core.tfconfig.reading import read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError
@@ -95,13 +98,20 @@ class CommittedTree:
     def is_untracked(self, directory: Path) -> bool:  # noqa: ARG002 - a commit has only tracked files
         return False
 
-    def read_requirements(self, directory: Path, client: Client, cache: ModuleCache) -> ConfigurationRequirements:
+    def read_requirements(
+        self, directory: Path, client: Client, cache: ModuleCache, placement: Placement | None
+    ) -> ConfigurationRequirements:
         limits = ConfigurationLimits()
         files = _StrictFiles(self._git, self._commit, limits, _SharedBudget(limits, self._usage))
-        return read_requirements(directory, files, client=client, limits=limits, cache=cache, environ=self._environ)
+        return read_requirements(
+            directory, files, client=client, limits=limits, cache=cache, environ=self._environ, placement=placement
+        )
 
-    def may_call_local_modules(self, directory: Path) -> bool:  # noqa: ARG002 - every configuration is parsed anyway
-        return True
+    def get_ignore_test(self, directory: Path) -> IgnoreTest:  # noqa: ARG002 - a commit has only tracked files
+        return lambda _: False
+
+    def estimate_called(self, directory: Path) -> None:  # noqa: ARG002 - every configuration is parsed anyway
+        return None
 
     def read_client(self, lock_file: Path) -> Client | None:
         if not self.exists(lock_file):

@@ -86,6 +86,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """None for commands that do not check whether `init` would work."""
     backend_host: str = ""
     """The host that serves the root's providers on localterraform.com. Empty if it has none."""
+    has_other_registry: bool = False
+    """Whether the change gives a root another client or such a host. Only set for `--changed-only`."""
     problems: tuple[Problem, ...] = ()
     """Problems found while loading the policy, approvals and base."""
     policy_files: tuple[ContextFile, ...] = ()

@@ -15,9 +15,10 @@ def find_skippable_providers(
 
     Nothing is skipped if the change proposes another policy or other approvals, moves the lock file, or adds or
     redirects a symlink to it. The base's check may then have used other rules, or may never have seen the file.
+    The same holds if the change gives a root another client or registry.
     """
     is_relocated = any(side.renamed_from or side.is_relinked for side in context.sides)
-    if not context.has_base or context.proposed is not None or is_relocated:
+    if not context.has_base or context.proposed is not None or is_relocated or context.has_other_registry:
         return frozenset()
     return frozenset(
         entry.address

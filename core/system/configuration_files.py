@@ -3,20 +3,35 @@
 Symlinks are followed if they stay inside the root, as is common for a shared `versions.tf`.
 """
 
-import functools
 import os
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from itertools import islice
 from pathlib import Path
+from typing import TypeAlias
 
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.system.watching import note_directory, note_file
 from lockwarden.core.tfconfig.downloads import DownloadedModules
-from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
-from lockwarden.core.tfconfig.reading import InstalledFinder, ModuleCache, read_requirements
+from lockwarden.core.tfconfig.files import (
+    ConfigurationFiles,
+    ConfigurationLimits,
+    DirectoryListing,
+    ReadBudget,
+    parse_configuration,
+)
+from lockwarden.core.tfconfig.module_files import ModuleCache
+from lockwarden.core.tfconfig.reading import InstalledFinder, read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values import Client
+
+IgnoreTest: TypeAlias = Callable[[Path], bool | None]
+"""See `ConfigurationFiles.is_ignored`."""
+
+
+def assume_no_git(_path: Path) -> None:
+    return None
 
 
 def read_requirements_from_disk(
@@ -28,6 +43,8 @@ def read_requirements_from_disk(
     environ: Mapping[str, str] | None = None,
     cache: ModuleCache | None = None,
     downloads: DownloadedModules | None = None,
+    is_ignored: IgnoreTest = assume_no_git,
+    placement: Placement | None = None,
 ) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Blocks, and never raises.
 
@@ -36,33 +53,33 @@ def read_requirements_from_disk(
     limits = limits or ConfigurationLimits()
     data_directory = (environ or {}).get("TF_DATA_DIR", "")
     root = Path(os.path.realpath(directory))
-    files = DirectoryFiles(within, limits)
 
-    @functools.cache
-    def load_manifest() -> InstalledFinder:
+    def load_installed(files: ConfigurationFiles) -> InstalledFinder:
         from lockwarden.core.modules.model.installed_copies import load_installed_finder  # Only for remote modules.
 
         return load_installed_finder(root, files.read, data_directory, client)
 
     return read_requirements(
         root,
-        files,
+        DirectoryFiles(within, limits, is_ignored),
         client=client,
         limits=limits,
-        find_installed=lambda key, call: load_manifest()(key, call),  # noqa: PLW0108 - loads lazily
+        load_installed=load_installed,
         cache=cache,
         downloads=downloads,
         environ=environ,
+        placement=placement,
     )
 
 
 class DirectoryFiles:
     """Implements `ConfigurationFiles` for a directory on disk."""
 
-    def __init__(self, within: Path, limits: ConfigurationLimits) -> None:
+    def __init__(self, within: Path, limits: ConfigurationLimits, is_ignored: IgnoreTest = assume_no_git) -> None:
         """`within` must be an absolute path without symlinks."""
         self.within = within
         self._limits = limits
+        self._is_ignored = is_ignored
         self._budget = ReadBudget(limits)
         self._regular_files: set[str] = set()
         """Listed files that are not symlinks, so their paths need not be resolved again."""
@@ -113,6 +130,9 @@ class DirectoryFiles:
             raise UnreadableProblem(error.strerror or str(error)) from error
         except ValueError as error:  # A NUL or a lone surrogate.
             raise UnreadableProblem("invalid path") from error
+
+    def is_ignored(self, path: Path) -> bool | None:
+        return self._is_ignored(path)
 
     def _contains(self, path: Path) -> bool:
         return path.parts[: len(self.within.parts)] == self.within.parts

@@ -10,7 +10,7 @@ _NO_FOLLOW: Final = getattr(os, "O_NOFOLLOW", 0)
 _MIN_CHUNK_SIZE: Final = 4096
 
 
-def open_to_read(path: Path | bytes, *, follow: bool) -> int:
+def open_to_read(path: Path | str | bytes, *, follow: bool) -> int:
     """Return a descriptor that the caller must close. Does not block on a pipe that has no writer.
 
     It may refer to a directory or device, so check it with `fstat`. Unless `follow` is set, the last component must not
@@ -19,7 +19,7 @@ def open_to_read(path: Path | bytes, *, follow: bool) -> int:
     return os.open(path, _FLAGS if follow else _FLAGS | _NO_FOLLOW)
 
 
-def read_regular_file(path: Path, *, follow: bool, max_bytes: int) -> bytes | None:
+def read_regular_file(path: Path | str, *, follow: bool, max_bytes: int) -> bytes | None:
     """Return the first `max_bytes` of a regular file, or None for any other kind. Raises like `open_to_read`."""
     descriptor = open_to_read(path, follow=follow)
     try:

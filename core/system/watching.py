@@ -28,7 +28,7 @@ TOOL_DIRECTORIES: Final = frozenset(
 )
 """Tools fill these with downloaded or generated files, which hold no roots even if they were committed."""
 _IGNORE_FILE: Final = ".gitignore"
-_DISCOVERED_SUFFIXES: Final = (".hcl", ".tf", ".tofu", ".json", ".tfvars", _IGNORE_FILE)
+DISCOVERED_SUFFIXES: Final = (".hcl", ".tf", ".tofu", ".json", ".tfvars", _IGNORE_FILE)
 """The files that are found by listing a directory. Others are read by name, and so are noted one by one."""
 
 _Status: TypeAlias = tuple[int, int, int, int] | None
@@ -111,7 +111,7 @@ def _list_relevant_names(path: str) -> frozenset[str]:
     try:
         with os.scandir(path) as entries:
             return frozenset(
-                entry.name for entry in entries if entry.name.endswith(_DISCOVERED_SUFFIXES) or entry.is_dir()
+                entry.name for entry in entries if entry.name.endswith(DISCOVERED_SUFFIXES) or entry.is_dir()
             )
     except (OSError, ValueError):
         return frozenset()

@@ -11,7 +11,7 @@ from lockwarden.core.tfconfig.expressions import (
     evaluate_string,
     list_references,
 )
-from lockwarden.core.tfconfig.syntax import Attribute, Body, Text
+from lockwarden.core.tfconfig.syntax import Attribute, SourceFile, Text
 from lockwarden.core.values import Client
 
 
@@ -31,19 +31,10 @@ class Inputs(Protocol):
         """Return text that changes when the variable's assignment is edited, even if its value is unknown."""
 
 
-class ParsedFile(Protocol):
-    @property
-    def body(self) -> Body: ...
-    @property
-    def override(self) -> bool: ...
-    @property
-    def test(self) -> bool: ...
-
-
 class ConstantScope:
     """The locals and variables of one module instance. Functions are not evaluated."""
 
-    def __init__(self, files: Sequence[ParsedFile], client: Client, inputs: Inputs | None) -> None:
+    def __init__(self, files: Sequence[SourceFile], client: Client, inputs: Inputs | None) -> None:
         """All variables are unknown if `inputs` is None."""
         self._client, self._inputs = client, inputs
         self._locals: dict[str, Attribute] = {}

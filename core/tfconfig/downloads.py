@@ -163,3 +163,8 @@ class FilesWithDownloads:
             raise UnreadableProblem("the file is too large, or is a symlink that leaves the module's package")
         self._budget.count_file()
         return self._budget.count_bytes(data)
+
+    def is_ignored(self, path: Path) -> bool | None:
+        if find_package(path) is None:
+            return self._checkout.is_ignored(path)
+        return False

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
@@ -48,16 +49,16 @@ TRUNCATED: Final = "\n# truncated at a template directive"
 
 _HEREDOC: Final = re.compile(r"<<-?[\w-]+\r?\n(|.*\n)[^\n]*", re.DOTALL)
 _TEMPLATE_MARK: Final = re.compile(r"\$\$\{|%%\{|[$%]\{")
-_REFERENCE: Final = re.compile(r"\b(?:local|var|include)(?:\.[\w-]+)+")
+_REFERENCE: Final = re.compile(r"\b(?:local|var)(?:\.[\w-]+)+")
 _SPACE_TO_LINE_END: Final = re.compile(r"[ \t\r]*\n?")
 _IF: Final = re.compile(r"if\b")
-_MAX_LENGTH: Final = 256 * 1024
+MAX_LENGTH: Final = 256 * 1024
 MAX_STORED_LENGTH: Final = 4 * 1024 * 1024
 """Limit on the evaluated text that one scope retains. A short file can define very many long strings."""
 _MAX_ITEMS: Final = 100
 """Limit on the terms and operators of one expression outside brackets, because evaluating them is quadratic."""
 _MAX_DIGITS: Final = 18
-_UNKNOWN: Final = "run--time_value"
+UNKNOWN: Final = "run--time_value"
 """Valid as an HCL identifier, but not in a provider address or a version constraint."""
 _CLOSING: Final = {"(": ")", "[": "]", "{": "}"}
 _NEWLINE: Final = ConfigToken(ConfigTokenKind.NEWLINE, "\n")
@@ -106,8 +107,37 @@ def to_rendered(value: Evaluated) -> Rendered | None:
 
 
 def list_references(expression: str) -> list[str]:
-    """Return everything in an expression that looks like a reference to a local, a variable or an include."""
+    """Return everything in an expression that looks like a reference to a local or a variable."""
     return _REFERENCE.findall(expression)
+
+
+def merge_objects(objects: Sequence[Evaluated]) -> LazyObject:
+    """Implement `merge`. An unknown object may replace any attribute of those before it."""
+
+    def look_up(name: str) -> Evaluated:
+        for candidate in reversed(objects):
+            if not isinstance(candidate, LazyObject):
+                return None
+            if candidate.names is None or name in candidate.names:
+                return candidate.get(name)
+        return None
+
+    names: dict[str, None] = {}
+    for candidate in objects:
+        if not isinstance(candidate, LazyObject) or candidate.names is None:
+            return LazyObject(look_up)
+        names |= dict.fromkeys(candidate.names)
+    return LazyObject(look_up, tuple(names))
+
+
+def list_term_values(expression: str, resolve: Resolver) -> list[Evaluated]:
+    """Return the value of every string, reference and call in an expression, even in a `for`. Never raises."""
+    values: list[Evaluated] = []
+    with suppress(UnreadableProblem, RecursionError):
+        for term in _iter_terms(_parse(expression)):
+            with suppress(UnreadableProblem):
+                values.append(_evaluate(term, resolve))
+    return values
 
 
 class _Group(NamedTuple):
@@ -153,6 +183,42 @@ def _parse(expression: str) -> list[_Item]:
     if len(groups) > 1:
         raise scanner.build_error("unclosed bracket")
     return groups[0].items
+
+
+def _iter_terms(items: list[_Item]) -> Iterator[list[_Item]]:
+    """Yield each string, and each name with the arguments and attributes that follow it."""
+    for index, item in enumerate(items):
+        match item:
+            case _Group(_, inner):
+                yield from _iter_terms(inner)
+            case _Heredoc(template):
+                yield from _iter_template_terms(template, quoted=False)
+            case ConfigToken(ConfigTokenKind.TEMPLATE, template):
+                yield [item]
+                yield from _iter_template_terms(template, quoted=True)
+            case ConfigToken(ConfigTokenKind.TEXT):
+                yield [item]
+            case ConfigToken(ConfigTokenKind.NAME) if items[index - 1 : index] != [_operator(".")]:
+                yield _take_traversal(items[index : index + _MAX_ITEMS])
+
+
+def _iter_template_terms(template: str, *, quoted: bool) -> Iterator[list[_Item]]:
+    for mark, source in _iter_parts(template, quoted=quoted):
+        if mark:
+            yield from _iter_terms(_parse(source))
+
+
+def _take_traversal(items: list[_Item]) -> list[_Item]:
+    """Return a name with its arguments and `.name` steps. An index ends it, because that may be a loop variable."""
+    end = 1
+    while True:
+        match items[end:]:
+            case [_Group("(", _), *_] if end == 1:
+                end += 1
+            case [ConfigToken(ConfigTokenKind.OPERATOR, "."), ConfigToken(ConfigTokenKind.NAME), *_]:
+                end += 2
+            case _:
+                return items[:end]
 
 
 def _operator(symbol: str) -> ConfigToken:
@@ -317,10 +383,10 @@ def render_template(template: str, resolve: Resolver, *, quoted: bool = False) -
             value = to_rendered(evaluate_expression(source, resolve)) if mark else Rendered(source)
             if value is not None and len(parts) == 1:
                 return value  # `"${file(…)}"` is still the contents of that file.
-            value = value or Rendered(_UNKNOWN, is_complete=False)
+            value = value or Rendered(UNKNOWN, is_complete=False)
             text += value.text
             is_complete &= value.is_complete
-            if len(text) > _MAX_LENGTH or (not value.is_complete and text.endswith(TRUNCATED)):
+            if len(text) > MAX_LENGTH or (not value.is_complete and text.endswith(TRUNCATED)):
                 return Rendered(text.removesuffix(TRUNCATED) + TRUNCATED, is_complete=False)
     return Rendered(text, is_complete)
 

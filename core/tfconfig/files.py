@@ -6,7 +6,7 @@ from typing import Final, Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.tfconfig.editing import parse_body
+from lockwarden.core.tfconfig.json_parser import parse_json_body
 from lockwarden.core.tfconfig.names import is_json
 from lockwarden.core.tfconfig.native_parser import parse_native_body
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
@@ -18,6 +18,7 @@ class ConfigurationLimits(Struct, frozen=True, kw_only=True):
     """Limits on how much of a configuration is read."""
 
     modules: int = 500
+    calls: int = 20_000
     files: int = 5_000
     names: int = 50_000
     """Entries per directory."""
@@ -38,9 +39,12 @@ def parse_configuration(data: bytes, name: str, *, outline: bool = False) -> Bod
     """Parse a file, choosing the syntax by its name. Raises UnreadableProblem."""
     text = data.decode(errors="replace")  # The clients accept other encodings, such as Windows-1252, in comments.
     try:
-        if outline and name.endswith((".tf", ".tofu")):
-            return _parse_outline(text) if len(text) <= _MAX_CACHED_LENGTH else parse_native_body(text, outline=True)
-        return parse_body(text, in_json=is_json(name))
+        if is_json(name):
+            return parse_json_body(text)
+        outline = outline and name.endswith((".tf", ".tofu"))
+        if len(text) > _MAX_CACHED_LENGTH:
+            return parse_native_body(text, outline=outline)
+        return _parse_cached(text, outline=outline)
     except UnreadableProblem as problem:
         if text.encode() == data:
             raise
@@ -48,8 +52,8 @@ def parse_configuration(data: bytes, name: str, *, outline: bool = False) -> Bod
 
 
 @lru_cache(maxsize=2048)  # Roots often have identical files, and most files are the same at the base.
-def _parse_outline(text: str) -> Body:
-    return parse_native_body(text, outline=True)
+def _parse_cached(text: str, *, outline: bool) -> Body:
+    return parse_native_body(text, outline=outline)
 
 
 class ConfigurationFiles(Protocol):
@@ -67,6 +71,9 @@ class ConfigurationFiles(Protocol):
 
     def read(self, path: Path) -> bytes | None:
         """Return a file's contents, or None for a directory. Raises UnreadableProblem, also outside `within`."""
+
+    def is_ignored(self, path: Path, /) -> bool | None:
+        """Return whether Git neither tracks a file nor would, so that it may hold a secret. None without Git."""
 
 
 class ReadBudget:

@@ -3,47 +3,54 @@
 from collections.abc import Callable, Sequence
 from functools import cached_property
 
+from lockwarden.core.tfconfig.calls import ChildModule, evaluate_call, extract_calls
 from lockwarden.core.tfconfig.constants import Constant, ConstantScope, Inputs
-from lockwarden.core.tfconfig.requirements import ChildModule, Module, SourceFile, find_call_arguments, list_children
-from lockwarden.core.values import Client
+from lockwarden.core.tfconfig.module_files import ModuleDirectory, ModuleReader
+from lockwarden.core.tfconfig.requirements import Module
+from lockwarden.core.tfconfig.syntax import SourceFile
 
 
 class ModuleInstance:
     """A module as one caller sees it.
 
-    Modules are parsed as outlines, which lack variables and arguments. `parse_in_full` is called only if needed.
+    Modules are parsed as outlines, which lack variables and arguments. The rest is parsed only if a call needs it.
     """
 
-    def __init__(
-        self, module: Module, parse_in_full: Callable[[], Sequence[SourceFile]], client: Client, inputs: Inputs
-    ) -> None:
+    def __init__(self, directory: ModuleDirectory, module: Module, reader: ModuleReader, inputs: Inputs | None) -> None:
+        """All variables are unknown if `inputs` is None."""
+        self.directory = directory
         self.module = module
-        self._parse_in_full = parse_in_full
-        self._client = client
+        self._reader = reader
         self._inputs = inputs
 
-    def list_children(self) -> tuple[ChildModule, ...]:
+    def list_calls(self) -> tuple[ChildModule, ...]:
         has_computed_call = any(child.is_computed for child in self.module.children)
         if not has_computed_call or not self._files:
             return self.module.children
-        return list_children(self._files, self._scope)
+        return tuple(evaluate_call(call, self._scope) for call in self._full_calls)
 
     def bind_arguments(self, child: ChildModule) -> Inputs:
         """Return the inputs of a module that this one calls."""
 
         def load() -> Inputs | None:
-            arguments = find_call_arguments(self._files, child.name)
-            return None if arguments is None else self._scope.bind_arguments(arguments)
+            for call in self._full_calls:
+                if call.name == child.name and call.line == child.line and not call.is_test:
+                    return self._scope.bind_arguments(call.arguments)
+            return None
 
         return _DeferredInputs(load)
 
     @cached_property
     def _files(self) -> Sequence[SourceFile]:
-        return self._parse_in_full()
+        return self._reader.parse_in_full(self.directory)
+
+    @cached_property
+    def _full_calls(self) -> tuple[ChildModule, ...]:
+        return extract_calls(self._files)
 
     @cached_property
     def _scope(self) -> ConstantScope:
-        return ConstantScope(self._files, self._client, self._inputs)
+        return ConstantScope(self._files, self._reader.client, self._inputs)
 
 
 class _DeferredInputs:

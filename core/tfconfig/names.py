@@ -16,6 +16,11 @@ _EXTENSIONS: Final = (
     ".tofutest.hcl",
     ".tofutest.json",
 )
+UNIT_FILE: Final = "terragrunt.hcl"
+STACK_FILE: Final = "terragrunt.stack.hcl"
+TESTS: Final = "tests"
+"""The test directory. Tests may also be in the root module itself."""
+DEFAULT_DATA_DIRECTORY: Final = ".terraform"
 STACK_SUFFIXES: Final = (".tfcomponent.hcl", ".tfstack.hcl")
 """The files of a Terraform Stack. `.tfstack.hcl` is the name from the beta."""
 

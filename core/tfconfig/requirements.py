@@ -6,12 +6,17 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from msgspec import Struct
+from msgspec.structs import replace
 
+from lockwarden.core.tfconfig.calls import ChildModule, evaluate_call, extract_calls
 from lockwarden.core.tfconfig.constants import ConstantScope
 from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.hosts import RemoteBackend, find_remote_backend
+from lockwarden.core.tfconfig.input_paths import InputPaths, merge_input_paths
 from lockwarden.core.tfconfig.resource_addresses import parse_resource_address
-from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Table, Text, Value
+from lockwarden.core.tfconfig.stacks import PlacedUnit
+from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, SourceFile, Table, Text, Value
+from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
@@ -23,7 +28,6 @@ _BUILTIN_NAME: Final = "terraform"
 """The built-in provider's local name, unless the configuration redeclares it."""
 _RESOURCE_BLOCKS: Final = ("resource", "data", "ephemeral", "action", "list")
 """Blocks whose first label starts with a provider's local name."""
-_LOCAL_PREFIXES: Final = ("./", "../", ".\\", "..\\")
 
 
 class ProviderRequirement(Struct, frozen=True, kw_only=True):
@@ -110,21 +114,22 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     is_unit: bool = False
     configures_providers: bool = False
     unread_calls: tuple[UnreadCall, ...] = ()
+    unread_parts: tuple[UnreadPart, ...] = ()
+    """The other unread parts that a change can edit."""
+    inputs: InputPaths = InputPaths()
     invalid_files: tuple[InvalidFile, ...] = ()
     removed_blocks: tuple[RemovedBlock, ...] = ()
     floating_copies: tuple[RemoteCall, ...] = ()
     """The calls to a version range or a branch that were read from an installed copy, which may be outdated."""
     includes: frozenset[Path] = frozenset()
     """The files that a Terragrunt unit includes."""
-    read_paths: frozenset[Path] = frozenset()
-    """The files that a Terragrunt unit reads with `file`, `templatefile` or `read_terragrunt_config`."""
     snippet_directories: frozenset[Path] = frozenset()
     """The directories of the configuration files that a Terragrunt unit copies with `file` or `templatefile`."""
     source: Path | None = None
     """The directory of a unit's source module, if it was read."""
     possible_sources: frozenset[Path] = frozenset()
     """The local directories that are or may be a unit's source module."""
-    stack_units: tuple[Path, ...] | None = None
+    stack_units: tuple[PlacedUnit, ...] | None = None
     """The local directories that a Terragrunt stack copies. None if this is not such a stack."""
     client: Client | None = None
     """The client that the configuration itself selects."""
@@ -203,46 +208,31 @@ def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> Configurat
         is_unit=any(root.is_unit for root in roots),
         backend_host=next((root.backend_host for root in roots if root.backend_host), ""),
         unread_calls=tuple(dict.fromkeys(call for root in roots for call in root.unread_calls)),
+        unread_parts=tuple(dict.fromkeys(part for root in roots for part in root.unread_parts)),
+        inputs=merge_input_paths(root.inputs for root in roots),
         invalid_files=tuple(dict.fromkeys(file for root in roots for file in root.invalid_files)),
         removed_blocks=tuple(block for root in roots for block in root.removed_blocks),
         floating_copies=tuple(call for root in roots for call in root.floating_copies),
     )
 
 
-class SourceFile(Struct, frozen=True, kw_only=True):
-    """A parsed file of a module."""
-
-    body: Body
-    path: str = ""
-    line_offset: int = 0
-    """For generated configuration, the number of lines before it in `path`."""
-    is_generated: bool = False
-    override: bool = False
-    test: bool = False
-    """Whether this is a test file. `init` also installs the providers that tests need."""
-
-
-class ChildModule(Struct, frozen=True, kw_only=True):
-    """A `module` block."""
-
-    name: str
-    """The last part of the module's key in `modules.json`."""
-    source: str
-    """Empty if computed."""
-    version: str | None
-    """Empty if absent, and None if computed."""
-    definitions: str = ""
-    """The expressions that a computed source or version depends on."""
-    path: str = ""
-    line: int = 0
-
-    @property
-    def is_local(self) -> bool:
-        return self.source.startswith(_LOCAL_PREFIXES)
-
-    @property
-    def is_computed(self) -> bool:
-        return not self.source or self.version is None
+def merge_placements(copies: Sequence[ConfigurationRequirements]) -> ConfigurationRequirements:
+    """Combine the readings of a unit that Terragrunt stacks run in several places."""
+    if len(copies) == 1:
+        return copies[0]
+    clients = {copy.client for copy in copies}
+    return replace(
+        merge_requirements(copies),
+        directories=frozenset(path for copy in copies for path in copy.directories),
+        has_state=any(copy.has_state for copy in copies),
+        has_backend=any(copy.has_backend for copy in copies),
+        configures_providers=any(copy.configures_providers for copy in copies),
+        includes=frozenset(path for copy in copies for path in copy.includes),
+        snippet_directories=frozenset(path for copy in copies for path in copy.snippet_directories),
+        source=next((copy.source for copy in copies if copy.source), None),
+        possible_sources=frozenset(path for copy in copies for path in copy.possible_sources),
+        client=clients.pop() if len(clients) == 1 else None,
+    )
 
 
 class Module(Struct, frozen=True, kw_only=True):
@@ -253,6 +243,7 @@ class Module(Struct, frozen=True, kw_only=True):
     has_backend: bool = False
     remote_backend: RemoteBackend | None = None
     configures_providers: bool = False
+    unread_parts: tuple[UnreadPart, ...] = ()
     invalid_files: tuple[InvalidFile, ...] = ()
     removed_blocks: tuple[RemovedBlock, ...] = ()
 
@@ -261,11 +252,11 @@ class Module(Struct, frozen=True, kw_only=True):
         """Relative paths of the local modules it calls."""
         return tuple(dict.fromkeys(child.source for child in self.children if child.is_local))
 
-    def list_gaps(self, installed: Collection[ChildModule] = ()) -> tuple[str, ...]:
-        """Return the reasons why the requirements may be incomplete after local and installed modules are read."""
+    def list_call_gaps(self, installed: Collection[ChildModule] = ()) -> tuple[str, ...]:
+        """Return the reasons why calls remain unread after local and installed modules are read."""
         unread = (child for child in self.children if not child.is_local and child not in installed)
         sources = sorted({child.source for child in unread if child.source})
-        gaps = list(self.own_gaps)
+        gaps = []
         if not all(child.source for child in self.children):
             gaps.append("a module's `source` is missing or not a literal string")
         if len(sources) == 1:
@@ -286,6 +277,7 @@ class _Use(NamedTuple):
 
 def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) -> Module:
     """Merge the files of one directory into a module."""
+    files = list(files)
     ordered = _sort_files(files)
     gaps: list[str] = []
     declared: dict[str, set[str]] = {}
@@ -310,7 +302,8 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         for source in sorted(declared.get(use.name, {use.name}) - {_BUILTIN_NAME})
         if (requirement := _build_requirement(source, use, gaps, is_implied=use.name not in declared)) is not None
     )
-    children = tuple(_iter_children(blocks, ConstantScope(ordered, client, None)))
+    scope = ConstantScope(ordered, client, None)
+    children = tuple(evaluate_call(call, scope) for call in extract_calls(files))
     settings = (block.body for file, block in blocks if block.type == "terraform" and not file.is_generated)
     return Module(
         requirements=requirements,
@@ -325,19 +318,6 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         ),
         removed_blocks=tuple(_iter_removed_blocks(blocks)),
     )
-
-
-def list_children(files: Iterable[SourceFile], scope: ConstantScope) -> tuple[ChildModule, ...]:
-    """Return a module's calls, evaluated in the scope of one instance."""
-    return tuple(_iter_children(_merge_blocks(_sort_files(files)), scope))
-
-
-def find_call_arguments(files: Iterable[SourceFile], name: str) -> dict[str, Attribute] | None:
-    """Return the arguments of a `module` block, or None if there is no such block."""
-    for file, block in _merge_blocks(_sort_files(files)):
-        if block.type == "module" and block.labels == (name,) and not file.test:
-            return {attribute.name: attribute for attribute in block.body.attributes}
-    return None
 
 
 def _sort_files(files: Iterable[SourceFile]) -> list[SourceFile]:
@@ -448,34 +428,6 @@ def _split_reference(value: Value) -> tuple[str, ...]:
 
 def _infer_provider_name(type_: str) -> str:
     return type_.partition("_")[0].lower()
-
-
-def _iter_children(blocks: Iterable[tuple[SourceFile, Block]], scope: ConstantScope) -> Iterator[ChildModule]:
-    def evaluate(body: Body, name: str) -> list[str | None]:
-        constants = (scope.evaluate(attribute) for attribute in body.attributes if attribute.name == name)
-        return [None if constant is None else constant.value for constant in constants]
-
-    for file, block in blocks:
-        if block.type != ("run" if file.test else "module"):
-            continue
-        name = "".join(block.labels)
-        if file.test:
-            path = Path(file.path)
-            name = f"test.{'tests.' if path.parent.name == 'tests' else ''}{path.name.rsplit('.', 2)[0]}.{name}"
-        for call in block.body.get_blocks("module") if file.test else (block,):
-            version = next(iter(evaluate(call.body, "version")), "")
-            for source in evaluate(call.body, "source") or [None]:
-                definitions = ""
-                if not source or version is None:
-                    definitions = scope.describe(call.body.get_attribute("source"), call.body.get_attribute("version"))
-                yield ChildModule(
-                    name=name,
-                    source=source or "",
-                    version=version,
-                    definitions=definitions,
-                    path=file.path,
-                    line=file.line_offset + call.line,
-                )
 
 
 @lru_cache(maxsize=1024)

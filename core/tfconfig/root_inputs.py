@@ -5,8 +5,8 @@ from pathlib import Path
 
 from lockwarden.core.tfconfig.constants import Constant
 from lockwarden.core.tfconfig.files import ConfigurationFiles
+from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.tfconfig.syntax import Attribute, Body, UnreadableProblem
-from lockwarden.core.tfconfig.terragrunt import UNIT_FILE
 
 
 class RootInputs:

@@ -76,6 +76,19 @@ class Body(Struct, frozen=True):
         return tuple(block for block in self.blocks if block.type in types)
 
 
+class SourceFile(Struct, frozen=True, kw_only=True):
+    """A parsed file of a module."""
+
+    body: Body
+    path: str = ""
+    line_offset: int = 0
+    """For generated configuration, the number of lines before it in `path`."""
+    is_generated: bool = False
+    override: bool = False
+    test: bool = False
+    """Whether this is a test file. `init` also installs the providers that tests need."""
+
+
 class UnreadableProblem(Exception):  # noqa: N818
     """A configuration is unreadable, invalid or uses unsupported syntax."""
 

@@ -4,22 +4,25 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.tfconfig.expressions import LazyObject, get_attribute, to_rendered, to_string
-from lockwarden.core.tfconfig.files import ConfigurationFiles
+from lockwarden.core.tfconfig.expressions import Evaluated, LazyObject, get_attribute, to_rendered, to_string
 from lockwarden.core.tfconfig.hosts import read_default_registry
-from lockwarden.core.tfconfig.syntax import Table, Text, UnreadableProblem
+from lockwarden.core.tfconfig.input_paths import RecordedFiles
+from lockwarden.core.tfconfig.names import UNIT_FILE
+from lockwarden.core.tfconfig.stacks import Placement, place_unit
+from lockwarden.core.tfconfig.syntax import Block, Body, Table, Text, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
+from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.values import Client
 
-UNIT_FILE: Final = "terragrunt.hcl"
-STACK_FILE: Final = "terragrunt.stack.hcl"
 _REGISTRY_SOURCE: Final = re.compile(r"tfr://(?P<default_host>/)?(?P<address>[^?]+)(?:\?version=(?P<version>[^&%]+))?")
 _AUTOINCLUDE_FILE: Final = "terragrunt.autoinclude.hcl"
 _EARLY_COMMANDS: Final = {
@@ -41,6 +44,8 @@ class TerragruntSource(Struct, frozen=True, kw_only=True):
     """The block's `version` argument. Empty if absent, and None if it is known only at run time."""
     definitions: str = ""
     """The expressions and files that an unknown value or version depends on."""
+    local_directory: Path | None = None
+    """The module's directory, or None if the source is remote or unknown."""
 
     def find_registry_module(self, environ: Mapping[str, str]) -> tuple[str, str | None] | None:
         """Return the `source` and `version` of the `module` block that is equivalent to a `tfr://` source."""
@@ -51,12 +56,6 @@ class TerragruntSource(Struct, frozen=True, kw_only=True):
         if match["default_host"] and (host := read_default_registry(environ)):
             address = f"{host}/{address}"
         return address, match["version"] or self.version
-
-    def find_local_directory(self, unit: Path) -> Path | None:
-        """Return the module directory, or None if the source is remote or unknown."""
-        if self.value is None or not self.value.startswith((".", "/")):
-            return None
-        return Path(os.path.normpath(unit / self.value.partition("?")[0]))
 
 
 class GeneratedFile(Struct, frozen=True, kw_only=True):
@@ -69,6 +68,11 @@ class GeneratedFile(Struct, frozen=True, kw_only=True):
     """The file that holds the contents: a Terragrunt file, or a file that the block copies."""
     line: int
     """The number of lines before the contents in that file."""
+    trace: Callable[[], str] = str
+    """Returns the expressions and files that the block depends on."""
+
+    def describe_unread(self, reason: str) -> UnreadPart:
+        return UnreadPart(reason=reason, path=str(self.path), line=max(1, self.line), origin=self.trace())
 
 
 class TerragruntUnit(Struct, frozen=True, kw_only=True):
@@ -79,10 +83,12 @@ class TerragruntUnit(Struct, frozen=True, kw_only=True):
     includes: tuple[Path, ...] = ()
     read_paths: frozenset[Path] = frozenset()
     """The files that `file`, `templatefile` and `read_terragrunt_config` read for the fields above."""
-    gaps: tuple[str, ...] = ()
+    gaps: tuple[UnreadPart, ...] = ()
     """Unreadable parts, which may set a source or generate any file."""
-    early_hooks: tuple[str, ...] = ()
-    """The names of the hooks that may change files before `init`."""
+    is_certain: bool = True
+    """False if such a part is likely to replace requirements that were read."""
+    early_hooks: tuple[UnreadPart, ...] = ()
+    """The hooks that may change files before `init`."""
     binary: str | None = None
     """The value of `terraform_binary`."""
 
@@ -92,96 +98,186 @@ def identify_client(binary: str) -> Client | None:
     return next((client for client in Client if client.command in Path(binary).name), None)
 
 
-def list_possible_sources(directory: Path, files: ConfigurationFiles) -> set[Path]:
-    """Return the local directories that a conditional or partly known `source` may name."""
-    directories = set()
-    for guess in (True, False):
-        source = _read_unit(directory, Evaluation(files=files, guess=guess)).source
-        if source is not None and source.value is not None:
-            # `git::../..//modules/app?ref=v1` is another revision of a module in this repository.
-            directories.add(replace(source, value=source.value.removeprefix("git::")).find_local_directory(directory))
-    return set(filter(None, directories))
+class _Scopes(NamedTuple):
+    """The files that make up a unit."""
+
+    directory: Path
+    """Where Terragrunt runs the unit."""
+    unit: Scope
+    merged: list[Scope]
+    """Later ones win."""
+    failed_includes: list[tuple[Block, UnreadableProblem]]
 
 
-def list_stack_sources(directory: Path, files: ConfigurationFiles) -> list[Path | None]:
-    """Return the directory of each unit and nested stack, or None if it is not local. Raises UnreadableProblem."""
-    stack = Scope(directory / STACK_FILE, directory, Evaluation(files=files))
-    sources = (
-        TerragruntSource(value=stack.evaluate_string(block.body, "source"), path=stack.path, line=block.line)
-        for block in stack.body.get_blocks("unit", "stack")
-    )
-    return [source.find_local_directory(directory) for source in sources]
+class UnitReader:
+    """Reads the `terragrunt.hcl` in a directory. Methods never raise."""
 
+    def __init__(self, directory: Path, files: RecordedFiles, placement: Placement | None = None) -> None:
+        self._directory = directory
+        self._files = files
+        self._placement = placement
 
-def read_terragrunt_unit(directory: Path, files: ConfigurationFiles) -> TerragruntUnit:
-    """Read the `terragrunt.hcl` in a directory. Never raises."""
-    unit = _read_unit(directory, Evaluation(files=files))
-    source = unit.source
-    if source is None or (source.value is not None and source.version is not None):
-        return unit
-    # The source is unknown. Record what it depends on, so that a change to it can still be noticed.
-    evaluation = Evaluation(files=files)
-    scopes, _ = _load_scopes(directory, evaluation)
-    evaluation.trace = []
-    _read_source(scopes)
-    return replace(unit, source=replace(source, definitions="\n".join(evaluation.trace)))
-
-
-def _read_unit(directory: Path, evaluation: Evaluation) -> TerragruntUnit:
-    scopes, gaps = _load_scopes(directory, evaluation)
-    binary, backend_file = None, None
-    generated: dict[str, GeneratedFile | None] = {}
-    for scope in scopes:
-        binary = scope.evaluate_string(scope.body, "terraform_binary") or binary
-        backend_file = _read_backend_file(scope) or backend_file
-        generated |= _read_generated_files(scope, gaps)
-    return TerragruntUnit(
-        source=_read_source(scopes, accept_partial=evaluation.guess is not None),
-        generated=tuple(filter(None, (*generated.values(), backend_file))),
-        early_hooks=tuple(name for scope in scopes for name in _list_early_hooks(scope)),
-        binary=binary,
-        includes=tuple(included.path for scope in scopes for included in scope.includes.values()),
-        read_paths=frozenset(evaluation.read_paths),
-        gaps=tuple(gaps),
-    )
-
-
-def _load_scopes(directory: Path, evaluation: Evaluation) -> tuple[list[Scope], list[str]]:
-    """Return the files that make up a unit, where later ones win, and the reasons why any are missing."""
-    try:
-        unit = Scope(directory / UNIT_FILE, directory, evaluation)
-        listing = evaluation.files.list_directory(directory)
-        has_autoinclude = listing is not None and _AUTOINCLUDE_FILE in listing.names
-        overrides = [Scope(directory / _AUTOINCLUDE_FILE, directory, evaluation)] if has_autoinclude else []
-    except UnreadableProblem as problem:
-        return [], [f"cannot read {UNIT_FILE}: {problem}"]
-    merged, gaps = [], []
-    for block in unit.body.get_blocks("include"):
+    def read(self) -> TerragruntUnit:
+        evaluation = Evaluation(files=self._files)
         try:
-            included = unit.load_include(block)
+            scopes = self._load_scopes(evaluation)
         except UnreadableProblem as problem:
-            gaps.append(f"cannot read the Terragrunt `include` at {UNIT_FILE}:{block.line}: {problem}")
-            continue
-        if unit.evaluate_string(block.body, "merge_strategy") != "no_merge":
-            merged.append(included)
-    return [*merged, unit, *overrides], gaps
+            reason = f"cannot read {UNIT_FILE}: {problem}"
+            gap = describe_unread_path(self._directory / UNIT_FILE, reason, line=problem.line)
+            return TerragruntUnit(gaps=(gap,), is_certain=False)
+
+        binary, backend_file = None, None
+        generated: dict[str, GeneratedFile | None] = {}
+        generate_gaps: list[UnreadPart] = []
+        for scope in scopes.merged:
+            binary = scope.evaluate_string(scope.body, "terraform_binary") or binary
+            backend_file = _read_backend_file(scope) or backend_file
+            generated |= self._read_generated_files(scope, generate_gaps)
+        source = _read_source(scopes, evaluation)
+        if source is not None and (source.value is None or source.version is None):
+            source = replace(source, definitions=self._trace(_read_source))
+        return TerragruntUnit(
+            source=source,
+            generated=tuple(filter(None, (*generated.values(), backend_file))),
+            early_hooks=tuple(hook for scope in scopes.merged for hook in self._iter_early_hooks(scope)),
+            binary=binary,
+            includes=tuple(included.path for included in scopes.unit.includes.values()),
+            read_paths=frozenset(evaluation.read_paths),
+            gaps=(*self._iter_include_gaps(scopes), *generate_gaps),
+            # An include mostly configures the backend. If it is unknown, the pins that were read still count.
+            is_certain=not generate_gaps,
+        )
+
+    def list_possible_sources(self) -> set[Path]:
+        """Return the local directories that a conditional or partly known `source` may name."""
+        directories = set()
+        for guess in (True, False):
+            evaluation = Evaluation(files=self._files, guess=guess)
+            with suppress(UnreadableProblem):
+                scopes = self._load_scopes(evaluation)
+                source = _read_source(scopes, evaluation)
+                if source is not None and source.value is not None:
+                    # `git::../..//modules/app?ref=v1` is another revision of a module in this repository.
+                    directories.add(evaluation.find_local_source(source.value.removeprefix("git::"), scopes.directory))
+        return set(filter(None, directories))
+
+    def _load_scopes(self, evaluation: Evaluation) -> _Scopes:
+        """Raises UnreadableProblem if the unit's own files cannot be read."""
+        directory, values = self._place(evaluation)
+        unit = Scope(directory / UNIT_FILE, directory, evaluation, values=values)
+        overrides = []
+        if self._files.exists(self._directory / _AUTOINCLUDE_FILE):
+            overrides.append(Scope(directory / _AUTOINCLUDE_FILE, directory, evaluation, values=values))
+
+        merged, failed_includes = [], []
+        for block in unit.body.get_blocks("include"):
+            try:
+                included = unit.load_include(block)
+            except UnreadableProblem as problem:
+                failed_includes.append((block, problem))
+                continue
+            if unit.evaluate_string(block.body, "merge_strategy") != "no_merge":
+                merged.append(included)
+        return _Scopes(directory, unit, [*merged, unit, *overrides], failed_includes)
+
+    def _place(self, evaluation: Evaluation) -> tuple[Path, Evaluated]:
+        """Return where the unit runs, and the values from its stack."""
+        if self._placement is not None:
+            with suppress(UnreadableProblem):
+                copy = place_unit(self._placement, evaluation)
+                if copy is not None and copy.source == self._directory:
+                    return copy.directory, copy.values
+            evaluation.copies.clear()  # In this revision, the stack does not have the unit.
+        return self._directory, None
+
+    def _trace(self, evaluate: Callable[[_Scopes, Evaluation], object]) -> str:
+        """Return what an unknown value depends on, so that a change to it can still be noticed."""
+        # Scopes evaluate each definition once, so only new ones show all that is needed.
+        evaluation = Evaluation(files=self._files)
+        with suppress(UnreadableProblem):
+            scopes = self._load_scopes(evaluation)
+            evaluation.trace = []
+            evaluate(scopes, evaluation)
+        return "\n".join(evaluation.trace or ())
+
+    def _trace_arguments(self, owner: Scope, body: Body) -> str:
+        def evaluate(scopes: _Scopes, _: Evaluation) -> None:
+            for scope in scopes.merged:
+                if scope.path == owner.path:
+                    for attribute in body.attributes:
+                        scope.evaluate(body, attribute.name)
+
+        return self._trace(evaluate)
+
+    def _describe_unread(self, reason: str, scope: Scope, body: Body, line: int) -> UnreadPart:
+        return UnreadPart(reason=reason, path=str(scope.path), line=line, origin=self._trace_arguments(scope, body))
+
+    def _iter_include_gaps(self, scopes: _Scopes) -> Iterator[UnreadPart]:
+        for block, problem in scopes.failed_includes:
+            reason = f"cannot read the Terragrunt `include` at {UNIT_FILE}:{block.line}: {problem}"
+            part = self._describe_unread(reason, scopes.unit, block.body, block.line)
+            name = scopes.unit.evaluate_string(block.body, "path")
+            if name is not None:
+                part = replace(part, input_path=os.path.normpath(scopes.directory / name))
+            yield part
+
+    def _iter_early_hooks(self, scope: Scope) -> Iterator[UnreadPart]:
+        for block in scope.body.get_blocks("terraform"):
+            for hook in block.body.get_blocks(*_EARLY_COMMANDS):
+                commands = hook.body.get_attribute("commands")
+                if commands is not None and _EARLY_COMMANDS[hook.type].search(commands.expression):
+                    reason = f"the Terragrunt hook “{''.join(hook.labels)}” runs before `init` and may change files"
+                    yield self._describe_unread(reason, scope, hook.body, hook.line)
+
+    def _read_generated_files(self, scope: Scope, gaps: list[UnreadPart]) -> dict[str, GeneratedFile | None]:
+        """Read the `generate` blocks and the `generate` argument, by label. None marks a disabled one."""
+        blocks = {"".join(block.labels): block for block in scope.body.get_blocks("generate")}
+        generated = {}
+        for label, block_settings in scope.read_generate_blocks().items():
+            trace = partial(self._trace_arguments, scope, blocks[label].body)
+            generated[label] = _build_generated_file(block_settings, scope.path, blocks[label].line, trace)
+
+        attribute = scope.body.get_attribute("generate")
+        if attribute is None:
+            return generated
+        argument = Body((attribute,))
+        by_label = scope.evaluate(argument, "generate")
+        is_complete = False
+        if isinstance(by_label, LazyObject) and by_label.names is not None:
+            is_complete = True
+            for label in by_label.names:
+                settings = get_attribute(by_label, label)
+                if isinstance(settings, LazyObject) and settings.names is not None:
+                    trace = partial(self._trace_arguments, scope, argument)
+                    generated[label] = _build_generated_file(settings, scope.path, attribute.line, trace)
+                else:
+                    is_complete = False
+        if not is_complete:
+            reason = f"Lockwarden cannot evaluate the Terragrunt `generate` argument in {scope.path.name}"
+            gaps.append(self._describe_unread(reason, scope, argument, attribute.line))
+        return generated
 
 
-def _read_source(scopes: Sequence[Scope], *, accept_partial: bool = False) -> TerragruntSource | None:
+def _read_source(scopes: _Scopes, evaluation: Evaluation) -> TerragruntSource | None:
     """Terragrunt merges `source` and `version` separately."""
+    accepts_partial = evaluation.guess is not None
     source = None
     version: str | None = ""
-    for scope in scopes:
+    for scope in scopes.merged:
         for block in scope.body.get_blocks("terraform"):
             if attribute := block.body.get_attribute("source"):
                 rendered = to_rendered(scope.evaluate(block.body, "source"))
                 value = None
-                if rendered is not None and (rendered.is_complete or accept_partial):
+                if rendered is not None and (rendered.is_complete or accepts_partial):
                     value = rendered.text
                 source = TerragruntSource(value=value, path=scope.path, line=attribute.line)
             if block.body.get_values("version"):
                 version = scope.evaluate_string(block.body, "version")
-    return None if source is None else replace(source, version=version)
+    if source is None:
+        return None
+    return replace(
+        source, version=version, local_directory=evaluation.find_local_source(source.value, scopes.directory)
+    )
 
 
 def _read_backend_file(scope: Scope) -> GeneratedFile | None:
@@ -197,40 +293,9 @@ def _read_backend_file(scope: Scope) -> GeneratedFile | None:
     return None
 
 
-def _list_early_hooks(scope: Scope) -> list[str]:
-    return [
-        "".join(hook.labels)
-        for block in scope.body.get_blocks("terraform")
-        for hook in block.body.get_blocks(*_EARLY_COMMANDS)
-        if (commands := hook.body.get_attribute("commands")) and _EARLY_COMMANDS[hook.type].search(commands.expression)
-    ]
-
-
-def _read_generated_files(scope: Scope, gaps: list[str]) -> dict[str, GeneratedFile | None]:
-    """Read the `generate` blocks and the `generate` argument, by label. None marks a disabled one."""
-    lines = {"".join(block.labels): block.line for block in scope.body.get_blocks("generate")}
-    generated = {
-        label: _build_generated_file(settings, scope.path, lines[label])
-        for label, settings in scope.read_generate_blocks().items()
-    }
-    attribute = scope.body.get_attribute("generate")
-    if attribute is None:
-        return generated
-    gap = f"Lockwarden cannot evaluate the Terragrunt `generate` argument in {scope.path.name}"
-    by_label = scope.evaluate(scope.body, "generate")
-    if not isinstance(by_label, LazyObject) or by_label.names is None:
-        gaps.append(gap)
-        return generated
-    for label in by_label.names:
-        settings = get_attribute(by_label, label)
-        if isinstance(settings, LazyObject) and settings.names is not None:
-            generated[label] = _build_generated_file(settings, scope.path, attribute.line)
-        else:
-            gaps.append(gap)
-    return generated
-
-
-def _build_generated_file(settings: LazyObject, path: Path, line: int) -> GeneratedFile | None:
+def _build_generated_file(
+    settings: LazyObject, path: Path, line: int, trace: Callable[[], str]
+) -> GeneratedFile | None:
     disabled = to_string(get_attribute(settings, "disable")) if "disable" in (settings.names or ()) else "false"
     # Evaluate the contents even if they are not used, to learn which files are snippets.
     contents = to_rendered(get_attribute(settings, "contents"))
@@ -247,4 +312,5 @@ def _build_generated_file(settings: LazyObject, path: Path, line: int) -> Genera
         overwrites=if_exists != "skip",
         path=path,
         line=line,
+        trace=trace,
     )

@@ -6,9 +6,11 @@ request could use them to run commands, or to send a secret to a host as part of
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -16,23 +18,27 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.tfconfig.data_files import decode_json, decode_yaml
 from lockwarden.core.tfconfig.expressions import (
     CONDITION,
     Evaluated,
     LazyObject,
     Rendered,
     evaluate_expression,
-    list_references,
+    get_attribute,
+    list_term_values,
     memoize,
+    merge_objects,
     render_template,
     to_rendered,
     to_string,
 )
-from lockwarden.core.tfconfig.files import ConfigurationFiles
+from lockwarden.core.tfconfig.input_paths import RecordedFiles
+from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.tfconfig.syntax import Block, Body, UnreadableProblem
 
-_DEFAULT_FILE: Final = "terragrunt.hcl"
 _MAX_READ_DEPTH: Final = 4
+_MAX_PATH_LENGTH: Final = 1024
 _BLOCK_TYPES: Final = "terraform|required_providers|provider|module|variable|locals|output|resource|data|moved|import"
 _CONFIGURATION: Final = re.compile(
     rf'^[ \t]*+(?:{_BLOCK_TYPES})(?:[ \t][^=\n{{]*+)?\{{|\A\s*+\{{\s*+"(?:{_BLOCK_TYPES})"\s*+:', re.MULTILINE
@@ -44,52 +50,114 @@ _VERSION: Final = re.compile(r"(?:[\s,<>=!~]*+v?\d{1,4}(?:\.\d{1,4}){1,2}(?:-[a-
 class Evaluation:
     """The settings and records that all scopes of one unit share."""
 
-    files: ConfigurationFiles
+    files: RecordedFiles
     guess: bool | None = None
     """The result to assume for unknown conditions."""
     trace: list[str] | None = None
     """If set, receives every definition and file that was needed."""
     read_paths: set[Path] = field(default_factory=set)
     """The files that functions have read."""
+    copies: list[tuple[Path, Path]] = field(default_factory=list)
+    """The directories that a stack generates, each with the one that it copies. Outermost first."""
+
+    def locate(self, path: Path) -> Path:
+        """Return the path in the repository that `path` is a copy of, or else the normalised path itself."""
+        path = Path(os.path.normpath(path))
+        for directory, source in reversed(self.copies):
+            if path.is_relative_to(directory):
+                return source / path.relative_to(directory)
+        return path
+
+    def find_local_source(self, source: str | None, directory: Path) -> Path | None:
+        """Return the directory that a `source` in `directory` names, or None if it is remote or unknown."""
+        if source is None or not source.startswith((".", "/")):
+            return None
+        path = source.partition("?")[0]
+        located = self.locate(directory / path)
+        in_catalog = self.locate(self.locate(directory) / path)
+        # Terragrunt can also rewrite a relative source while it copies a unit, so that it keeps its meaning.
+        with suppress(UnreadableProblem):
+            if located != in_catalog and not self.files.exists(located):
+                return in_catalog
+        return located
 
 
 class Scope:
     """One Terragrunt file, evaluated on behalf of a unit."""
 
-    def __init__(self, path: Path, unit: Path, evaluation: Evaluation, readers: tuple[Path, ...] = ()) -> None:
-        """`readers` are the directories whose `read_terragrunt_config` calls led here. Raises UnreadableProblem."""
-        if path.suffix == ".json" or (body := evaluation.files.parse_file(path)) is None:
+    def __init__(
+        self, path: Path, unit: Path, evaluation: Evaluation, readers: tuple[Path, ...] = (), values: Evaluated = None
+    ) -> None:
+        """`readers` are the directories whose `read_terragrunt_config` calls led here. Raises UnreadableProblem.
+
+        `values` are those that a stack passes to the unit.
+        """
+        self.path = evaluation.locate(path)
+        if path.suffix == ".json" or (body := evaluation.files.parse_file(self.path)) is None:
             raise UnreadableProblem("not an HCL file")
-        self.path = path
         self.body = body
         self.includes: dict[str, Scope] = {}
+        self._directory = path.parent
         self._unit = unit
         self._readers = readers
+        self._values = values
         self._evaluation = evaluation
         self._files = evaluation.files
         local_body = Body(tuple(local for block in body.get_blocks("locals") for local in block.body.attributes))
-        self._locals = memoize(partial(self.evaluate, local_body))
+        local_names = tuple(local.name for local in local_body.attributes)
+        self._locals = memoize(partial(self.evaluate, local_body), local_names)
         self.exports = memoize(self._export)
         """The file as `read_terragrunt_config` and an exposed `include` present it."""
 
     def load_include(self, block: Block) -> Scope:
         """Raises UnreadableProblem."""
-        path = self.evaluate_string(block.body, "path")
-        if path is None:
+        name = self.evaluate_string(block.body, "path")
+        if name is None:
             raise UnreadableProblem("Lockwarden cannot evaluate the `path` of the included file")
-        scope = Scope(Path(os.path.normpath(self._unit / path)), self._unit, self._evaluation)
+        path = Path(os.path.normpath(self._unit / name))
+        self._reject_ignored(path)
+        scope = Scope(path, self._unit, self._evaluation, values=self._values)
         self.includes["".join(block.labels)] = scope
         return scope
+
+    def _reject_ignored(self, path: Path) -> None:
+        """A change can put any value into a module's URL, and a checkout often holds secrets that Git ignores."""
+        if self._files.is_ignored(self._evaluation.locate(path)):
+            raise UnreadableProblem("Git ignores the file, so it may hold a secret")
 
     def evaluate(self, body: Body, name: str) -> Evaluated:
         attribute = body.get_attribute(name)
         if attribute is None:
             return None
         if self._evaluation.trace is not None:
-            self._evaluation.trace.append(attribute.expression.strip())
-            for reference in list_references(attribute.expression):  # Also inside syntax that is not evaluated.
-                evaluate_expression(reference, self._resolve)
+            self._trace(attribute.expression, self._evaluation.trace)
         return evaluate_expression(attribute.expression, self._resolve)
+
+    def _trace(self, expression: str, trace: list[str]) -> None:
+        """Record what an expression depends on, also inside syntax and functions that are not evaluated."""
+        trace.append(expression.strip())
+        for value in list_term_values(expression, self._resolve):
+            if isinstance(value, LazyObject):
+                for name in value.names or ():
+                    get_attribute(value, name)
+            elif text := to_string(value):
+                trace += self._fingerprint_files(text)
+
+    def _fingerprint_files(self, name: str) -> Iterator[str]:
+        """Any string may name a file that an unsupported function or a hook reads."""
+        # The definitions that are needed from a Terragrunt file are traced one by one.
+        if len(name) > _MAX_PATH_LENGTH or "\n" in name or name.endswith(".hcl"):
+            return
+        for path in dict.fromkeys(self._evaluation.locate(start / name) for start in (self._directory, self._unit)):
+            with suppress(UnreadableProblem):
+                data = self._files.read(path)
+                if data is not None and not self._files.is_ignored(path):
+                    yield hashlib.sha256(data.replace(b"\r\n", b"\n")).hexdigest()
+
+    def defer(self, body: Body, name: str) -> LazyObject:
+        """Return an object argument without evaluating it yet, so that a trace includes it only if it is used."""
+        arguments = memoize(partial(self.evaluate, body))
+        return LazyObject(lambda key: merge_objects([arguments.get(name)]).get(key))
 
     def evaluate_string(self, body: Body, name: str) -> str | None:
         return to_string(self.evaluate(body, name))
@@ -118,7 +186,12 @@ class Scope:
             blocks_by_label = self.read_generate_blocks()
             return LazyObject(blocks_by_label.get, tuple(blocks_by_label))
         # The file's own `inputs` win over those of its includes, so what we find is also what Terragrunt finds.
-        return self.evaluate(self.body, name) if name == "inputs" else None
+        # Its includes may add others, so the names remain unknown.
+        if name == "inputs" and self.body.get_blocks("include"):
+            return self.defer(self.body, name)
+        if name == "inputs":
+            return self.evaluate(self.body, name)
+        return None
 
     def _resolve(self, name: str, arguments: Sequence[Evaluated] | None) -> Evaluated:
         if arguments is None:
@@ -131,6 +204,12 @@ class Scope:
                 return self._render_file(path, arguments[1])
             case "read_terragrunt_config", [str(path), *_]:
                 return self._read_config(path)
+            case "merge", _:
+                return merge_objects(arguments)
+            case "jsondecode", [str(text)]:
+                return decode_json(text)
+            case "yamldecode", [str(text)]:
+                return decode_yaml(text)
             case "trimspace", [str(text)]:
                 return text.strip()
             case "chomp", [str(text)]:
@@ -140,7 +219,7 @@ class Scope:
             case "basename", [str(path)]:
                 return Path(path).name
             case "find_in_parent_folders", []:
-                return self._find_in_parents(_DEFAULT_FILE)
+                return self._find_in_parents(UNIT_FILE)
             case "find_in_parent_folders", [str(path), *_]:
                 return self._find_in_parents(path)
             case _ if None not in texts:
@@ -153,6 +232,8 @@ class Scope:
             return self._evaluation.guess
         if name == "local":
             return self._locals
+        if name == "values":
+            return self._values
         if name == "include" and "" in self.includes:
             return self.includes[""].exports
         if name == "include":
@@ -161,7 +242,11 @@ class Scope:
 
     def _read_file(self, name: str) -> Rendered | None:
         """Terraform's file functions are relative to the file that calls them, even if a unit includes that file."""
-        path = Path(os.path.normpath(self.path.parent / name))
+        path = self._evaluation.locate(self._directory / name)
+        # A change can put a file's text into a module's URL, and a checkout often holds secrets such as .git/config.
+        is_ignored = self._files.is_ignored(path)
+        if is_ignored:
+            return None
         data = self._files.read(path)
         if data is None:
             return None
@@ -169,12 +254,13 @@ class Scope:
         text = data.decode(errors="replace")
         if self._evaluation.trace is not None:
             self._evaluation.trace.append(text)
-        # A pull request can put a file's text into a module's URL, and a checkout in CI often holds secrets such as
-        # .git/config or .env. The text must therefore be configuration or a version. A symlink can fake the name.
-        if _CONFIGURATION.search(text) or _VERSION.fullmatch(text):
+        # Without Git, only the text itself can show that it is no secret.
+        if is_ignored is False or _CONFIGURATION.search(text) or _VERSION.fullmatch(text):
             return Rendered(text, path=path)
         has_only_comments = all(line.lstrip().startswith(("#", "//")) for line in text.splitlines() if line.strip())
-        return Rendered("", path=path) if has_only_comments else None
+        if has_only_comments:
+            return Rendered("", path=path)
+        return None
 
     def _render_file(self, name: str, variables: Evaluated) -> Rendered | None:
         def resolve(name: str, arguments: Sequence[Evaluated] | None) -> Evaluated:
@@ -192,10 +278,11 @@ class Scope:
         if len(self._readers) >= _MAX_READ_DEPTH:
             return None
         path = Path(os.path.normpath(self._unit / name))
-        if self._files.list_directory(path) is not None:
-            path /= _DEFAULT_FILE
+        if self._files.list_directory(self._evaluation.locate(path)) is not None:
+            path /= UNIT_FILE
+        self._reject_ignored(path)
         scope = Scope(path, path.parent, self._evaluation, (*self._readers, self._unit))
-        self._evaluation.read_paths.add(path)
+        self._evaluation.read_paths.add(scope.path)
         return scope.exports
 
     def _list_path_functions(self, include_labels: Sequence[str]) -> Mapping[str, str]:
@@ -209,7 +296,7 @@ class Scope:
         }
         parents = [self.includes.get(label) for label in include_labels or self.includes] or [self]
         if len(parents) == 1 and parents[0] is not None:
-            parent = parents[0].path.parent
+            parent = parents[0]._directory
             results |= {
                 "get_parent_terragrunt_dir": str(parent),
                 "path_relative_to_include": os.path.relpath(self._unit, parent),
@@ -219,9 +306,7 @@ class Scope:
 
     def _find_in_parents(self, name: str) -> str | None:
         for parent in self._unit.parents:
-            if parent.is_relative_to(self._files.within):
-                path = parent / name
-                listing = self._files.list_directory(path.parent)
-                if listing is not None and path.name in listing.names:
-                    return str(path)
+            path = parent / name
+            if parent.is_relative_to(self._files.within) and self._files.exists(self._evaluation.locate(path)):
+                return str(path)
         return None

@@ -2,9 +2,9 @@
 
 import os
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from msgspec.structs import replace
 
@@ -21,20 +21,30 @@ from lockwarden.core.review.checks.configuration_rules import (
 from lockwarden.core.review.checks.unread_modules import (
     Fetching,
     makes_incomplete,
+    report_changed_part,
     report_not_fetched,
     report_not_read,
     select_changed_calls,
+    select_changed_parts,
 )
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.tfconfig.downloads import UnreadCause
-from lockwarden.core.tfconfig.reading import ModuleCache
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall, merge_requirements
+from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProblemCode, ProviderAddress
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.roots import RepositoryModel, resolve_path
 
 if TYPE_CHECKING:
+    from lockwarden.core.git.changes import ChangedPaths
     from lockwarden.core.git.repository import Repository
+    from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
+
+
+class UnreadChanges(NamedTuple):
+    """What is new or changed since the base, but could not be read."""
+
+    calls: Sequence[UnreadCall] = ()
+    parts: Sequence[UnreadPart] = ()
 
 
 class ConfigurationChecker:
@@ -61,7 +71,7 @@ class ConfigurationChecker:
         self._environ = environ
         self.model = model
         self._list_overrides = list_overrides
-        self._committed_modules: dict[str, ModuleCache] = {}
+        self._changed_paths: dict[tuple[Path, tuple[str, ...]], ChangedPaths] = {}
 
     def list_exempt_providers(self, client: Client) -> Collection[ProviderAddress]:
         """Return the providers that need no entry. Terraform skips development builds, but OpenTofu does not."""
@@ -99,14 +109,20 @@ class ConfigurationChecker:
         call_problems = []
         reported_calls = []
         for root, current in roots.items():
-            changed = self._find_changed_calls(root, client, context, repository)
+            changed = self._find_unread_changes(root, client, context, repository)
             for unread in current.unread_calls:
-                is_changed = unread in changed
+                is_changed = unread in changed.calls
                 if makes_incomplete(unread.cause, self._fetching, is_changed=is_changed):
                     call_problems.append(report_not_read(unread, format_path(unread.path), is_changed=is_changed))
                     reported_calls.append(unread)
-                elif is_changed and context.sides and unread.cause is UnreadCause.NOT_FETCHED:
+                elif is_changed and context.sides:
                     call_problems.append(report_not_fetched(unread, format_path(unread.path)))
+            for part in changed.parts:
+                # A syntax error has a warning of its own, but that does not make the result incomplete.
+                has_warning = any(file.path == part.input_path for file in current.invalid_files)
+                if has_warning and self._fetching is Fetching.OFF:
+                    continue
+                call_problems.append(report_changed_part(part, format_path(part.path or root), self._fetching))
         yield from check_configuration(
             lock_file,
             required,
@@ -121,50 +137,72 @@ class ConfigurationChecker:
             at_base = []
             if repository is not None:
                 commits = [side.commit for side in context.sides]
-                at_base = [self._read_committed(root, client, repository, c) for root in roots for c in commits]
+                at_base = [self._committed.read(root, client, repository, c) for root in roots for c in commits]
             yield report_generic_hostname(host, (side.backend_host for side in at_base))
 
-    def _find_changed_calls(
+    def _find_unread_changes(
         self, root: Path, client: Client, context: ReviewContext, repository: "Repository | None"
-    ) -> list[UnreadCall]:
+    ) -> UnreadChanges:
         if context.sides and repository is not None:
-            return self._compare_calls(root, client, repository, [side.commit for side in context.sides])
-        has_failures = any(unread.failure for unread in self.model.read(root, client).unread_calls)
+            return self._compare_unread(root, client, repository, tuple(side.commit for side in context.sides))
+        required = self.model.read(root, client)
+        has_failures = bool(required.unread_parts) or any(unread.failure for unread in required.unread_calls)
         if has_failures and self._fetching is not Fetching.OFF:
-            return self.list_changed_calls(root, client)
-        return []
+            return self.find_unread_changes(root, client)
+        return UnreadChanges()
 
-    def list_changed_calls(self, root: Path, client: Client) -> list[UnreadCall]:
-        """Return a root's unread calls that are new or changed since the base. Outside Git there are none."""
+    def find_unread_changes(self, root: Path, client: Client) -> UnreadChanges:
+        """Compare a root's unread calls and parts with the base. Outside Git, nothing has changed."""
         from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 
         repository = self._find_repository(root)
         if repository is None:
-            return []
+            return UnreadChanges()
         try:
             baseline = Baseline.resolve(repository, self._base or HEAD)
         except GitError:
-            return []  # There is no commit yet. An invalid `--base` is reported when the lock file is loaded.
-        return self._compare_calls(root, client, repository, [commit.id for _, commit in baseline.sides])
+            return UnreadChanges()  # There is no commit yet. An invalid `--base` is reported with the lock file.
+        return self._compare_unread(root, client, repository, tuple(commit.id for _, commit in baseline.sides))
 
-    def _compare_calls(
-        self, root: Path, client: Client, repository: "Repository", commits: Sequence[str]
-    ) -> list[UnreadCall]:
-        calls = self.model.read(root, client).unread_calls
-        if not calls:
-            return []
-        at_base = [self._read_committed(root, client, repository, commit) for commit in commits]
-        return select_changed_calls(calls, at_base)
+    def _compare_unread(
+        self, root: Path, client: Client, repository: "Repository", commits: tuple[str, ...]
+    ) -> UnreadChanges:
+        from lockwarden.core.git.changes import ChangedPaths
 
-    def is_affected(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
-        """Return whether the change edits the lock file, or what its roots require or call."""
+        required = self.model.read(root, client)
+        if not required.unread_calls and not required.unread_parts:
+            return UnreadChanges()
+        at_base = [self._committed.read(root, client, repository, commit) for commit in commits]
+        paths = ChangedPaths(repository, commits)
+        paths = self._changed_paths.setdefault((repository.root, commits), paths)
+        return UnreadChanges(
+            calls=select_changed_calls(required.unread_calls, at_base),
+            parts=select_changed_parts(required.unread_parts, at_base, paths.touches),
+        )
+
+    def has_other_requirements(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
+        """Return whether the change edits the lock file, or what its roots require. Most only edit resources."""
         client = self.model.get_client(lock_file)
         for side in context.sides:
             if side.lock_file is None or side.lock_file.data != lock_file.data or side.is_relinked:
                 return True
             for root in self.model.find_use(Path(lock_file.path)).roots:
-                before = self._read_committed(root, client, repository, side.commit)
+                before = self._committed.read(root, client, repository, side.commit)
                 if _summarize(before) != _summarize(self.model.read(root, client)):
+                    return True
+                if self._compare_unread(root, client, repository, (side.commit,)).parts:
+                    return True
+        return False
+
+    def has_other_registry(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
+        """Return whether the change gives a root another client, or another host for `localterraform.com`."""
+        client = self.model.get_client(lock_file)
+        for root in self.model.find_use(Path(lock_file.path)).roots:
+            current = self.model.read(root, client)
+            for side in context.sides:
+                before = self._committed.read(root, client, repository, side.commit)
+                has_other_host = bool(context.backend_host) and before.backend_host != current.backend_host
+                if has_other_host or before.client != current.client:
                     return True
         return False
 
@@ -183,23 +221,21 @@ class ConfigurationChecker:
         committed_path = COMMIT_ROOT / os.path.relpath(directory, repository.root)
         for side in sides:
             own, calling = (
-                self._read_committed(root, lock_file.client, repository, side.commit) for root in (directory, caller)
+                self._committed.read(root, lock_file.client, repository, side.commit) for root in (directory, caller)
             )
             was_child = committed_path in calling.directories and not own.has_backend
             if not was_child and committed_path not in calling.possible_sources:
                 return False
         return True
 
-    def _read_committed(
-        self, root: Path, client: Client, repository: "Repository", commit: str
-    ) -> ConfigurationRequirements:
-        from lockwarden.core.workspace.baseline.committed_configuration import read_committed_requirements
+    @cached_property
+    def _committed(self) -> "CommittedRoots":
+        from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots  # Only needed with Git.
 
-        directory = repository.spelling.spell(os.fsencode(os.path.relpath(root, repository.root)))
-        cache = self._committed_modules.setdefault(commit, {})
-        return read_committed_requirements(repository.git, commit, directory, client, cache, self._environ)
+        return CommittedRoots(self.model, self._environ)
 
 
 def _summarize(required: ConfigurationRequirements) -> set[object]:
     providers = {(requirement.addresses, requirement.constraints) for requirement in required.requirements}
-    return {*providers, *(unread.origin for unread in required.unread_calls)}
+    calls = {unread.origin for unread in required.unread_calls}
+    return {*providers, *calls, required.client, ("backend", required.backend_host)}

@@ -1,6 +1,6 @@
 """Find the directories that hold a configuration, and index how they refer to each other."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from functools import cached_property
 from itertools import islice
 from pathlib import Path
@@ -10,9 +10,9 @@ from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.watching import TOOL_DIRECTORIES
-from lockwarden.core.tfconfig.names import STACK_SUFFIXES, is_configuration
+from lockwarden.core.tfconfig.names import STACK_FILE, STACK_SUFFIXES, UNIT_FILE, is_configuration
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.terragrunt import STACK_FILE, UNIT_FILE
+from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.workspace.file_trees import FileTree
 
 _TERRAGRUNT_FILES: Final = frozenset({UNIT_FILE, f"{UNIT_FILE}.json", STACK_FILE})
@@ -27,6 +27,8 @@ class Directory(Struct, frozen=True, kw_only=True):
     """The real path of its own lock file."""
     may_declare_client: bool
     """Whether it is a Terragrunt unit or a Terraform Stack. Plain roots have no setting that names a client."""
+    uses_terragrunt: bool
+    """Whether it has a Terragrunt file, whose functions can read a file with any name."""
 
 
 def find_configurations(files: FileTree, top: Path, limit: int | None = None) -> dict[Path, Directory]:
@@ -42,6 +44,7 @@ def find_configurations(files: FileTree, top: Path, limit: int | None = None) ->
             file=path / _select_main_file(candidates),
             lock_file=lock_file,
             may_declare_client=any(name == UNIT_FILE or name.endswith(STACK_SUFFIXES) for name in candidates),
+            uses_terragrunt=not _TERRAGRUNT_FILES.isdisjoint(candidates),
         )
     return found
 
@@ -76,10 +79,10 @@ class ConfigurationIndex:
         self,
         directories: Mapping[Path, Directory],
         read: Callable[[Path], ConfigurationRequirements],
-        may_call: Callable[[Path], bool],
+        estimate_called: Callable[[Path], Collection[str] | None],
     ) -> None:
-        """`may_call` returns False for directories that need not be read to know that they call no other."""
-        self._may_call = may_call
+        """`estimate_called` returns the directories that a configuration may read, or None if it must be parsed."""
+        self._estimate_called = estimate_called
         self.directories = directories
         self._read = read
         self._unit_paths = [path for path, directory in directories.items() if directory.file.name == UNIT_FILE]
@@ -108,10 +111,59 @@ class ConfigurationIndex:
         return _group((file, unit) for unit in self._unit_paths for file in self._read(unit).includes)
 
     @cached_property
-    def callers(self) -> dict[Path, list[Path]]:
-        """Configurations by each other directory that they read, directly or through their modules."""
-        candidates = filter(self._may_call, self.directories)
-        return _group((called, path) for path in candidates for called in self._read(path).directories)
+    def placements(self) -> dict[Path, list[Placement]]:
+        """Where Terragrunt stacks run each unit."""
+        stacks = [path for path, directory in self.directories.items() if directory.file.name == STACK_FILE]
+        placed = [unit for stack in stacks for unit in self._read(stack).stack_units or ()]
+        # A stack that another one copies does not run where it is defined.
+        nested_stacks = {unit.source for unit in placed}
+        placements: dict[Path, list[Placement]] = {}
+        for unit in placed:
+            if unit.placement.stack not in nested_stacks:
+                placements.setdefault(unit.source, []).append(unit.placement)
+        return placements
+
+    def list_callers(self, directory: Path) -> Iterator[Path]:
+        """Yield the configurations that read another directory, directly or through their modules."""
+        for candidate in self._possible_callers.get(str(directory), ()):
+            if directory in self._read(candidate).directories:
+                yield candidate
+
+    def list_possible_readers(self, paths: Collection[str]) -> set[Path]:
+        """Return every configuration that may read one of the paths, or a file with any name. Parses none."""
+        readers = {path for path, directory in self.directories.items() if directory.uses_terragrunt}
+        if not paths:
+            return readers
+        # A configuration reads its own directory, its tests and installed modules below it, and those that it calls.
+        directories = {ancestor for path in paths for ancestor in _iter_ancestors(path)}
+        for reader, called in self._estimates.items():
+            if called is None or str(reader) in directories or not directories.isdisjoint(called):
+                readers.add(reader)
+            elif any(ancestor in paths for path in called for ancestor in _iter_ancestors(path)):
+                readers.add(reader)  # It calls a module behind a changed symlink or in a changed submodule.
+        return readers
+
+    @cached_property
+    def _estimates(self) -> dict[Path, Collection[str] | None]:
+        return {path: self._estimate_called(path) for path in self.directories}
+
+    @cached_property
+    def _possible_callers(self) -> dict[str, list[Path]]:
+        callers: dict[str, list[Path]] = {}
+        for caller, estimate in self._estimates.items():
+            called = estimate
+            if called is None:
+                called = set(map(str, self._read(caller).directories))
+            for path in called:
+                callers.setdefault(path, []).append(caller)
+        return callers
+
+
+def _iter_ancestors(path: str) -> Iterator[str]:
+    """Yield an absolute path and the directories above it. With pathlib, this would be ten times as slow."""
+    while path:
+        yield path
+        path = path.rpartition("/")[0]
 
 
 def _group(pairs: Iterable[tuple[Path, Path]]) -> dict[Path, list[Path]]:

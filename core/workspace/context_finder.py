@@ -72,6 +72,7 @@ class _Caches:
     def __init__(self) -> None:
         self.repositories: Repositories | None = None
         self.policies: dict[FoundPolicy, Policy] = {}
+        self.model: RepositoryModel | None = None
 
     @cached_property
     def baselines(self) -> BaselineCache:
@@ -123,6 +124,16 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     required_platforms: RequiredPlatforms | None = None
     allowed_removals: frozenset[ProviderAddress] = frozenset()
     _caches: _Caches = msgspec.field(default_factory=_Caches)
+
+    def get_model(self) -> RepositoryModel:
+        """`--no-config` turns off the comparison with lock files, but other steps may still need to know the roots."""
+        from lockwarden.core.workspace.roots import RepositoryModel
+
+        if self.model is not None:
+            return self.model
+        if self._caches.model is None:
+            self._caches.model = RepositoryModel(self.environ, self.client)
+        return self._caches.model
 
     # Loading a context
 

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import APPROVALS_FILE
 from lockwarden.core.git.listing import list_commit_files
 from lockwarden.core.git.paths import to_git_path
-from lockwarden.core.modules.model.module_lock import MODULE_LOCK
+from lockwarden.core.modules.model.names import MODULE_LOCK
 from lockwarden.core.policy.model import POLICY_FILE_NAME, TrustedKey
 from lockwarden.core.system.project_files import read_project_file, walk_up
 from lockwarden.core.values.errors import GitError, OwnFileError, PolicyError

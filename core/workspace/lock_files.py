@@ -107,16 +107,19 @@ def load_lock_files(
     client: Client | None = None,
     defer_comparison: bool = False,
     on_progress: Callable[[LoadProgress], bool] | None = None,
+    is_selected: Callable[[Path], bool] | None = None,
 ) -> LoadedFiles:
     """Load every lock file that `search_lock_files` finds, with its review context.
 
     With `defer_comparison`, the caller must compare the files that say so with their configurations.
-    `on_progress` is called after each file, and returns whether to go on.
+    `on_progress` is called after each file, and returns whether to go on. `is_selected` can leave out lock files.
     Raises InputError for an unusable policy, approvals file or base, or too many hashes. Raises ToolError if Git is
     missing.
     """
     base_files = _open_base_files(finder, base) if base else None
     result = search_lock_files(paths, finder, base_files, recursive=recursive)
+    if is_selected is not None:
+        result = replace(result, present=tuple(_select_entries(result.present, is_selected)))
     counter = _HashCounter()
     loaded: dict[str, LoadedLockFile] = {}
     present_finder = replace(finder, configurations=None) if defer_comparison else finder
@@ -136,6 +139,21 @@ def load_lock_files(
         )
     files = tuple(loaded[path] for path in result.order if path in loaded)
     return LoadedFiles(files=cross_reference(files), skipped=result.skipped)
+
+
+def _select_entries(
+    entries: Iterable[str | LockFileError], is_selected: Callable[[Path], bool]
+) -> Iterator[str | LockFileError]:
+    """A search error or a mistyped path is reported in any case."""
+    for entry in entries:
+        if isinstance(entry, LockFileError):
+            yield entry
+            continue
+        path = Path(entry)
+        if is_directory(entry):
+            path /= LOCK_FILE_NAME
+        if not os.path.lexists(path) or is_selected(path):
+            yield entry
 
 
 def has_only_nested_lock_files(paths: Iterable[str]) -> bool:

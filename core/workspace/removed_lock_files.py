@@ -212,7 +212,7 @@ class BaseFiles:
                     model=self._finder.model,
                 )
                 yield from check_unreadable_removal(
-                    repository, remaining, sides, git_path=removed.git_path, moved=moved
+                    repository, remaining, sides, git_path=removed.git_path, moved=moved, model=self._finder.model
                 )
 
     def _load_side(self, removed: RemovedLockFile, side: Side) -> BaseSide:

@@ -11,7 +11,7 @@ All directories here are real, absolute paths. Configurations are read on demand
 """
 
 import os
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -20,16 +20,23 @@ from msgspec import Struct
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.names import is_instance_lock_file_name, is_lock_file_name
 from lockwarden.core.lockfile.read import client_named_in
+from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.system.configuration_files import DirectoryFiles
 from lockwarden.core.system.processes import find_program
 from lockwarden.core.tfconfig.downloads import DownloadedModules
+from lockwarden.core.tfconfig.files import ConfigurationLimits
 from lockwarden.core.tfconfig.hosts import GENERIC_HOST
-from lockwarden.core.tfconfig.reading import ModuleCache
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_requirements
-from lockwarden.core.tfconfig.terragrunt import STACK_FILE, UNIT_FILE, identify_client
+from lockwarden.core.tfconfig.module_files import ModuleCache
+from lockwarden.core.tfconfig.names import STACK_FILE, UNIT_FILE
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_placements, merge_requirements
+from lockwarden.core.tfconfig.stacks import Placement
+from lockwarden.core.tfconfig.terragrunt import identify_client
 from lockwarden.core.values import Client
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY
+from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.workspace.configuration_index import ConfigurationIndex, Directory, find_configurations
 from lockwarden.core.workspace.file_trees import FileTree, WorkingTree
+from lockwarden.core.workspace.files.client_lock_files import read_for_client
 
 LIBRARY_DIRECTORIES: Final = frozenset({"modules", "example", "examples", "test", "tests", "fixtures", "testdata"})
 """Directories that usually hold modules and their examples instead of deployed roots."""
@@ -53,12 +60,17 @@ class RepositoryModel:
         client: Client | None,
         files: FileTree | None = None,
         downloads: DownloadedModules | None = None,
+        *,
+        base: str = "",
     ) -> None:
         """`client` is the value of `--client`. By default, `files` are those on disk and nothing is downloaded yet."""
         self._environ = environ
         self._client = client
         self.downloads = downloads or DownloadedModules()
-        self.files = files or WorkingTree(environ, self.downloads)
+        self.files = files or WorkingTree(environ, self.downloads, base)
+        self.reads_all_roots = True
+        """Whether every searched directory will be parsed, so that trying to avoid it would only cost time."""
+        self._chosen_clients: dict[Path, Client] = {}
         self._searched: set[Path] = set()
         """The directories that the user asked to search recursively."""
         self._listings: dict[Path, dict[Path, Directory]] = {}
@@ -73,9 +85,16 @@ class RepositoryModel:
         directory = self.files.resolve(directory)
         required = self._requirements.get((directory, client))
         if required is None:
-            required = self.files.read_requirements(directory, client, self._modules)
-            self._requirements[directory, client] = required
+            placements = self.list_placements(directory)
+            copies = [self.files.read_requirements(directory, client, self._modules, place) for place in placements]
+            required = self._requirements[directory, client] = merge_placements(copies)
         return required
+
+    def list_placements(self, directory: Path) -> Sequence[Placement | None]:
+        """Return where Terragrunt stacks run a unit. None stands for a configuration's own directory."""
+        if not self.files.exists(directory / UNIT_FILE):
+            return (None,)
+        return self.get_index(directory).placements.get(directory, (None,))
 
     def inspect(self, directory: Path) -> ConfigurationRequirements:
         """Return a directory's configuration for questions about its role, which do not depend on the client."""
@@ -83,6 +102,8 @@ class RepositoryModel:
 
     def guess_client(self, directory: Path) -> Client:
         """Prefer the client that will probably be needed, so that the directory is parsed only once."""
+        if chosen := self._chosen_clients.get(directory):
+            return chosen
         for client in Client:
             if (directory, client) in self._requirements:
                 return client
@@ -94,7 +115,9 @@ class RepositoryModel:
 
     def preload(self, directories: Iterable[Path], is_cancelled: Callable[[], bool]) -> None:
         """Parse these directories and all searched ones now, so that later questions are answered from the cache."""
-        searched = (directory for top in sorted(self._searched) for directory in self._search(top))
+        searched = []
+        if self.reads_all_roots:
+            searched = [directory for top in sorted(self._searched) for directory in self._search(top)]
         for directory in (*map(self.files.resolve, directories), *searched):
             if is_cancelled():
                 return
@@ -125,17 +148,16 @@ class RepositoryModel:
             self._indexes.pop(self.files.find_repository(top) or top, None)
 
         found = dict(self._search(top))
-        pending_stacks = [path for path, directory in found.items() if directory.file.name == STACK_FILE]
-        while pending_stacks:
-            for unit in self.inspect(pending_stacks.pop()).stack_units or ():
-                if unit not in found:
-                    found |= find_configurations(self.files, unit, limit=1)
-                    pending_stacks.append(unit)  # A stack can contain other stacks.
+        stacks = [path for path, directory in found.items() if directory.file.name == STACK_FILE]
+        for stack in stacks:
+            for unit in self.inspect(stack).stack_units or ():
+                if unit.source not in found:
+                    found |= find_configurations(self.files, unit.source, limit=1)
         return found
 
     def find_caller(self, directory: Path) -> Path | None:
         """Return a configuration whose use of `directory` shows that it is not a root. The first matching rule wins."""
-        index = self._get_index(directory)
+        index = self.get_index(directory)
 
         # 1. The source module of a Terragrunt unit is never a root. It often has a `backend` block, but only for
         #    Terragrunt to complete.
@@ -162,7 +184,7 @@ class RepositoryModel:
 
         # 5. Any other directory is a root unless it is called. Calls from its own examples and tests do not count if
         #    it has a lock file, because `terraform test` and `terraform validate` then use that file.
-        for caller in index.callers.get(directory, ()):
+        for caller in index.list_callers(directory):
             if has_lock_file and _is_example_of(directory, caller):
                 continue
             return caller
@@ -174,7 +196,7 @@ class RepositoryModel:
             listings[top] = find_configurations(self.files, top)
         return listings[top]
 
-    def _get_index(self, directory: Path) -> ConfigurationIndex:
+    def get_index(self, directory: Path) -> ConfigurationIndex:
         """Return the index of the configurations that can refer to `directory`."""
         top = self._find_top(directory)
         index = self._indexes.get(top)
@@ -188,13 +210,15 @@ class RepositoryModel:
         for searched in sorted(self._searched):
             if searched.is_relative_to(top):
                 directories |= self._search(searched)
-        index = self._indexes[top] = ConfigurationIndex(directories, self.inspect, self._may_call)
+        index = self._indexes[top] = ConfigurationIndex(directories, self.inspect, self._estimate_called)
         return index
 
-    def _may_call(self, directory: Path) -> bool:
-        """A check of one root should not parse the whole repository. Searched directories are parsed anyway."""
-        is_searched = not self._searched.isdisjoint((directory, *directory.parents))
-        return is_searched or self.files.may_call_local_modules(directory)
+    def _estimate_called(self, directory: Path) -> set[str] | None:
+        """A check of one root or of one change should not parse the whole repository."""
+        is_parsed_anyway = self.reads_all_roots and not self._searched.isdisjoint((directory, *directory.parents))
+        if is_parsed_anyway:
+            return None
+        return self.files.estimate_called(directory)
 
     def _find_top(self, directory: Path) -> Path:
         """Return the directory's repository or, without one, the outermost searched path that contains it."""
@@ -210,7 +234,7 @@ class RepositoryModel:
     def find_use(self, path: Path) -> LockFileUse:
         """Return the roots that use the lock file at `path`, or that would if it existed."""
         directory = self.files.resolve(path.parent)
-        index = self._get_index(directory)
+        index = self.get_index(directory)
 
         # 1. Collect the directories that hold the file under the name that the clients read, also through a symlink.
         holders = index.by_lock_file.get(self.files.resolve(path), [])
@@ -283,8 +307,23 @@ class RepositoryModel:
             return Client.TERRAFORM
         return lock_file.client
 
+    def find_client(self, directory: Path, second_reader: SecondReader) -> Client:
+        """Return the client that runs a root in the working tree, with or without a lock file."""
+        path = self.find_inherited_lock_file(directory) or directory / LOCK_FILE_NAME
+        if not self.files.exists(path):
+            return self.choose_client(directory)
+        try:
+            return self.get_client(read_for_client(path, second_reader))
+        except LockFileError:
+            return self._client or self.files.read_client(path) or self.choose_client(directory)
+
     def choose_client(self, directory: Path) -> Client:
         """Return the client for a root in the working tree that has no lock file yet, so step 3 does not apply."""
+        if directory not in self._chosen_clients:
+            self._chosen_clients[directory] = self._choose_client(directory)
+        return self._chosen_clients[directory]
+
+    def _choose_client(self, directory: Path) -> Client:
         # 1. and 2. `--client`, then the settings of Terragrunt or of a stack.
         if explicit := self._client or self.find_declared_client(directory / LOCK_FILE_NAME):
             return explicit
@@ -300,8 +339,10 @@ class RepositoryModel:
         if pinned := self._find_pinned_client(directory):
             return pinned
 
-        # 6. A new root probably uses the same client as all the others.
-        headers = {self.files.read_client(path) for path in self._get_index(directory).by_lock_file}
+        # 6. Installed modules show which registry `init` used. A new root probably uses the client of all others.
+        if installer := self._find_installing_client(directory):
+            return installer
+        headers = {self.files.read_client(path) for path in self.get_index(directory).by_lock_file}
         if used_elsewhere := _get_only(headers - {None}):
             return used_elsewhere
 
@@ -311,7 +352,7 @@ class RepositoryModel:
     def find_declared_client(self, path: Path) -> Client | None:
         """Return the client that Terragrunt's settings or a stack select for a lock file's roots, if they agree."""
         directory = self.files.resolve(path.parent)
-        index = self._get_index(directory)
+        index = self.get_index(directory)
         if directory in index.directories and not index.may_declare_clients:
             return None  # Known without parsing the configurations, which would delay the first request.
 
@@ -327,14 +368,27 @@ class RepositoryModel:
 
     def _find_pinned_client(self, directory: Path) -> Client | None:
         """Return the client of the nearest `.terraform-version` or `.opentofu-version` in the repository."""
-        top = self.files.find_repository(directory) or directory
-        for parent in (directory, *directory.parents):
-            if not parent.is_relative_to(top):
-                break
-            pinned = {client for client in Client if self.files.exists(parent / f".{client}-version")}
+        for files in self._iter_version_files(directory):
+            pinned = {client for client, path in files.items() if self.files.exists(path)}
             if client := _get_only(pinned):
                 return client
         return None
+
+    def list_version_files(self, directory: Path) -> list[Path]:
+        """Return the version managers' files that can choose the client of a root, whether they exist or not."""
+        return [path for files in self._iter_version_files(directory) for path in files.values()]
+
+    def _iter_version_files(self, directory: Path) -> Iterator[dict[Client, Path]]:
+        top = self.files.find_repository(directory) or directory
+        for parent in (directory, *directory.parents):
+            if parent.is_relative_to(top):
+                yield {client: parent / f".{client}-version" for client in Client}
+
+    def _find_installing_client(self, directory: Path) -> Client | None:
+        from lockwarden.core.modules.model.installed import list_installing_clients  # Rarely needed.
+
+        files = DirectoryFiles(self.files.find_repository(directory) or directory, ConfigurationLimits())
+        return _get_only(list_installing_clients(directory, files.read, self._environ.get("TF_DATA_DIR", "")))
 
 
 def resolve_path(path: Path) -> Path:

@@ -39,12 +39,20 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
         return not self.is_ignored and not self.may_be_child
 
 
+def _select_all(_directory: Path) -> bool:
+    return True
+
+
 def find_unlocked_roots(
-    paths: Iterable[str], lock_files: Iterable[str], finder: ContextFinder, model: RepositoryModel
+    paths: Iterable[str],
+    lock_files: Iterable[str],
+    finder: ContextFinder,
+    model: RepositoryModel,
+    is_selected: Callable[[Path], bool] = _select_all,
 ) -> Iterator[UnlockedRoot]:
     """Yield the roots under `paths` in the working tree that may need providers and use none of `lock_files`."""
     tops = map(Path, filter(is_directory, tuple(paths) or (".",)))
-    return iter_unlocked_roots(tops, map(Path, lock_files), model, partial(find_ignored, finder=finder))
+    return iter_unlocked_roots(tops, map(Path, lock_files), model, partial(find_ignored, finder=finder), is_selected)
 
 
 def iter_unlocked_roots(
@@ -52,6 +60,7 @@ def iter_unlocked_roots(
     lock_files: Iterable[Path],
     model: RepositoryModel,
     select_ignored: Callable[[Iterable[Path]], Collection[Path]],
+    is_selected: Callable[[Path], bool] = _select_all,
 ) -> Iterator[UnlockedRoot]:
     """Yield the roots under `tops` that may need providers and use none of `lock_files`.
 
@@ -65,7 +74,7 @@ def iter_unlocked_roots(
     used_by_file: dict[Path, Path] = {}
     for top in tops:
         for path, directory in model.list_directories(top).items():
-            if path in locked:
+            if path in locked or not is_selected(path):
                 continue
             inherited = model.find_inherited_lock_file(path)
             if inherited is None or inherited.parent not in locked:
@@ -116,12 +125,17 @@ def _is_in_library(file: Path, top: Path, model: RepositoryModel) -> bool:
 
 
 def check_unlocked_roots(
-    paths: Iterable[str], lock_files: Iterable[str], finder: ContextFinder, *, base: str
+    paths: Iterable[str],
+    lock_files: Iterable[str],
+    finder: ContextFinder,
+    *,
+    base: str,
+    is_selected: Callable[[Path], bool] = _select_all,
 ) -> tuple[FileResult, ...]:
     """Report each root that has no lock file. Raises InputError for an unusable policy."""
     if finder.configurations is None:
         return ()
-    roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations.model)
+    roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations.model, is_selected)
     policy_finder = replace(finder, configurations=None)
     return tuple(report_unlocked_root(root, _load_policy(root, policy_finder, base)) for root in roots)
 

@@ -145,6 +145,7 @@ def check(
     *,
     base: str | None = None,
     changed_only: bool = False,
+    affected_only: bool = False,
     modules: bool = False,
     fetch_modules: bool = False,
     config: bool = True,
@@ -163,6 +164,7 @@ def check(
         options,
         base,
         changed_only=changed_only,
+        affected_only=affected_only,
         config=config,
         fetch_modules=fetch_modules,
         allow_removal=allow_removal,
@@ -251,6 +253,7 @@ def _prepare(
     base: str | None = None,
     *,
     changed_only: bool = False,
+    affected_only: bool = False,
     config: bool = True,
     fetch_modules: bool = False,
     allow_removal: Sequence[str] = (),
@@ -278,6 +281,7 @@ def _prepare(
         attestations=_to_strings(options.attestations),
         base=base,
         changed_only=changed_only,
+        affected_only=affected_only,
     )
     parsed = parse_audit_options(flags, directory=Path.cwd(), current=current_platform())
     runtime = build_guarded_runtime(parsed, paths, recursive=options.recursive)

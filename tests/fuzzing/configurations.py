@@ -12,8 +12,8 @@ from pathlib import Path
 from fuzzing.oracle import ensure
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
 from lockwarden.core.tfconfig.reading import read_requirements
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, SourceFile, build_module
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, build_module
+from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values import Client
 
 _TOP = Path("/repository")
@@ -47,6 +47,9 @@ class MemoryFiles:
         if self.list_directory(path) is None:
             raise UnreadableProblem("no such file")
         return None
+
+    def is_ignored(self, path: Path) -> bool:
+        return path.name == ".env"
 
 
 def configuration(data: bytes) -> None:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+from builders.module_calls import extract_module_calls
 from hypothesis import example, given
 from hypothesis import strategies as st
 
-from lockwarden.core.modules.model.calls import CallsFile, extract_module_calls
 from lockwarden.core.modules.model.installed import parse_module_manifest
 from lockwarden.core.modules.model.pinning import Pinning, classify_module_source
 from lockwarden.core.modules.model.resolution import (
@@ -17,7 +17,7 @@ from lockwarden.core.modules.model.resolution import (
 )
 from lockwarden.core.modules.model.sources import Getter, RemoteSource, parse_module_source
 from lockwarden.core.tfconfig.native_parser import parse_native_body
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.source_redaction import redact_source
@@ -91,7 +91,7 @@ def test_trailing_text_never_hides_module_call(text: str) -> None:
         body = parse_native_body(f'module "m" {{\n  source = "./a"\n}}\n{text}')
     except UnreadableProblem:
         return
-    assert extract_module_calls([CallsFile(path="main.tf", body=body)])[0].line == 2
+    assert extract_module_calls([SourceFile(path="main.tf", body=body)])[0].line == 2
 
 
 @given(st.binary(max_size=80))

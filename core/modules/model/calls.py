@@ -1,10 +1,9 @@
-"""Extract a directory's module calls, applying override files."""
+"""A module call as the module checks and their reports see it."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from msgspec import Struct
 from msgspec.structs import replace as replace_struct
 
 from lockwarden.core.modules.model.pinning import (
@@ -15,23 +14,11 @@ from lockwarden.core.modules.model.pinning import (
     classify_unknown_source,
 )
 from lockwarden.core.modules.model.sources import ModuleSource, parse_module_source
-from lockwarden.core.tfconfig.constants import ConstantScope
-from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Span, Text, Value
+from lockwarden.core.tfconfig.calls import ChildModule
+from lockwarden.core.tfconfig.syntax import Reference, Span, Text, Value
 from lockwarden.core.values.errors import ModuleSourceError
 
 _MAX_QUOTED_LENGTH: Final = 100
-
-
-class CallsFile(Struct, frozen=True, kw_only=True):
-    """A parsed configuration file."""
-
-    path: str
-    """The display path."""
-    file: str = ""
-    """The absolute path."""
-    body: Body
-    override: bool = False
-    test: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -62,7 +49,6 @@ class ModuleCall:
     """Whether the source is not written at `path` and `line`, because it is computed or is in a downloaded package."""
     is_terragrunt: bool = False
     """Whether this is the `source` of a Terragrunt unit."""
-    arguments: Mapping[str, Attribute] = field(default_factory=dict, compare=False, repr=False)
     variables: frozenset[str] = frozenset()
     """The root module variables that were used to evaluate `source` and `version`."""
 
@@ -85,83 +71,39 @@ class ModuleCall:
         return classification
 
 
-def extract_module_calls(files: Iterable[CallsFile]) -> tuple[ModuleCall, ...]:
-    """Return the calls in file order. Duplicates are preserved, although `init` rejects them."""
-    all_files = tuple(files)
-    calls = [call for file in all_files if not file.override or file.test for call in _iter_calls(file)]
-    for file in all_files:
-        if file.override and not file.test:
-            for override in _iter_module_blocks(file):
-                _apply_override(calls, file, *override)
-    return tuple(calls)
-
-
-def _iter_calls(file: CallsFile) -> Iterator[ModuleCall]:
-    for name, block in _iter_module_blocks(file):
-        empty = ModuleCall(
-            name=name,
-            path=file.path,
-            line=block.line,
-            file=file.file,
-            test=file.test,
-            invalid_reason="the `module` block has no `source`",
-        )
-        yield _apply_attributes(empty, file, block)
-
-
-def _iter_module_blocks(file: CallsFile) -> Iterator[tuple[str, Block]]:
-    if not file.test:
-        yield from ((block.labels[0] if block.labels else "", block) for block in file.body.get_blocks("module"))
-        return
-    for run in file.body.get_blocks("run"):
-        name = run.labels[0] if run.labels else ""
-        yield from ((name, block) for block in run.body.get_blocks("module"))
-
-
-def _apply_override(calls: list[ModuleCall], file: CallsFile, name: str, block: Block) -> None:
-    indexes = [index for index, call in enumerate(calls) if call.name == name and not call.test]
-    for index in indexes:
-        calls[index] = _apply_attributes(calls[index], file, block)
-    if not indexes:
-        reason = "the override file overrides a `module` block that does not exist"
-        calls.append(ModuleCall(name=name, path=file.path, line=block.line, file=file.file, invalid_reason=reason))
-
-
-def _apply_attributes(call: ModuleCall, file: CallsFile, block: Block) -> ModuleCall:
-    for attribute in block.body.attributes:
-        text = attribute.value.value if isinstance(attribute.value, Text) else ""
-        unknown_reason = _explain_unknown_value(attribute.name, attribute.value)
-        if attribute.name == "source":
-            call = replace(
-                call,
-                path=file.path,
-                line=attribute.line,
-                file=file.file,
-                span=attribute.span,
-                source=text,
-                source_unknown=unknown_reason,
-                invalid_reason="" if text or unknown_reason else "`source` is empty",
-            )
-        elif attribute.name == "version":
-            call = replace(call, version=text, versioned=True, version_unknown=unknown_reason)
-    return replace(
-        call, arguments={**call.arguments, **{attribute.name: attribute for attribute in block.body.attributes}}
+def describe_call(child: ChildModule, format_path: Callable[[str], str]) -> ModuleCall:
+    """`format_path` converts an absolute path for display."""
+    file = child.source_path or child.path
+    call = ModuleCall(
+        name=child.name,
+        path=format_path(file),
+        file=file,
+        line=child.line,
+        source=child.source,
+        version=child.version or "",
+        test=child.is_test,
+        variables=child.variables,
     )
+    if version := child.arguments.get("version"):
+        call = replace(call, versioned=True)
+        if child.version is None:
+            call = replace(call, version_unknown=_explain_unknown_value("version", version.value))
+
+    source = child.arguments.get("source")
+    if child.overrides_nothing:
+        return replace(call, invalid_reason="the override file overrides a `module` block that does not exist")
+    if source is None:
+        return replace(call, invalid_reason="the `module` block has no `source`")
+    call = replace(call, line=source.line, span=source.span)
+    is_literal = isinstance(source.value, Text)
+    if child.source:
+        return replace(call, is_indirect=not is_literal)
+    if is_literal:
+        return replace(call, invalid_reason="`source` is empty")
+    return replace(call, source_unknown=_explain_unknown_value("source", source.value))
 
 
 def _explain_unknown_value(name: str, value: Value) -> str:
-    """Return why a value cannot be determined, or an empty string for a literal."""
-    if isinstance(value, Text):
-        return ""
     if isinstance(value, Reference):
         return f"`{name}` depends on {'.'.join(value.names)[:_MAX_QUOTED_LENGTH]}, which is only known at run time"
     return f"`{name}` is an expression that is only known at run time"
-
-
-def evaluate_call(call: ModuleCall, scope: ConstantScope) -> ModuleCall:
-    """Fill in the call's `source` and `version` if they are constant expressions."""
-    if call.source_unknown and (source := scope.evaluate(call.arguments.get("source"))):
-        call = replace(call, source=source.value, source_unknown="", is_indirect=True, variables=source.variables)
-    if call.version_unknown and (version := scope.evaluate(call.arguments.get("version"))):
-        call = replace(call, version=version.value, version_unknown="", variables=call.variables | version.variables)
-    return call

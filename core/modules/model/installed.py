@@ -4,19 +4,22 @@ It records each module's directory and source address, but not the resolved revi
 """
 
 import posixpath
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from pathlib import Path
 from typing import Final
 
 import msgspec
 from msgspec import Struct
 
 from lockwarden.core.modules.model.sources import ModuleSource, RemoteSource, parse_module_source
+from lockwarden.core.tfconfig.names import DEFAULT_DATA_DIRECTORY
+from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.labels import LabelledEnum
 
 MANIFEST: Final = "modules/modules.json"
-DEFAULT_DATA_DIRECTORY: Final = ".terraform"
 
 
 class InstalledState(LabelledEnum):
@@ -66,6 +69,22 @@ def parse_module_manifest(data: bytes) -> Mapping[str, InstalledModule]:
         directory = posixpath.normpath(module.Dir.replace("\\", "/")) if module.Dir else ""
         modules[module.Key] = InstalledModule(source=module.Source, version=module.Version, directory=directory)
     return modules
+
+
+def load_module_manifest(
+    root: Path, read: Callable[[Path], bytes | None], data_directory: str
+) -> Mapping[str, InstalledModule]:
+    """Read a root's `modules.json`. If it is missing or invalid, nothing is installed."""
+    try:
+        return parse_module_manifest(read(root / (data_directory or DEFAULT_DATA_DIRECTORY) / MANIFEST) or b"")
+    except (UnreadableProblem, BodyError):
+        return {}
+
+
+def list_installing_clients(root: Path, read: Callable[[Path], bytes | None], data_directory: str) -> set[Client]:
+    """Return the clients from whose default registries a root's modules were installed."""
+    hosts = {module.source.partition("/")[0] for module in load_module_manifest(root, read, data_directory).values()}
+    return {client for client in Client if client.default_registry in hosts}
 
 
 def _normalize_source(source: ModuleSource) -> object:

@@ -4,26 +4,21 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 
-from lockwarden.core.modules.model.installed import DEFAULT_DATA_DIRECTORY, MANIFEST, parse_module_manifest
+from lockwarden.core.modules.model.installed import load_module_manifest
 from lockwarden.core.modules.model.pinning import Pinning, classify_module_source
 from lockwarden.core.modules.model.registry_versions import select_newest_version
 from lockwarden.core.modules.model.sources import parse_module_source
+from lockwarden.core.tfconfig.calls import ChildModule
 from lockwarden.core.tfconfig.reading import InstalledCopy, InstalledFinder
-from lockwarden.core.tfconfig.requirements import ChildModule
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
-from lockwarden.core.values.go_json import BodyError
 
 
 def load_installed_finder(
     root: Path, read: Callable[[Path], bytes | None], data_directory: str, client: Client
 ) -> InstalledFinder:
     """Read a root's `modules.json`. A copy from another source or of an excluded version counts as not installed."""
-    try:
-        manifest = parse_module_manifest(read(root / (data_directory or DEFAULT_DATA_DIRECTORY) / MANIFEST) or b"")
-    except (UnreadableProblem, BodyError):
-        manifest = {}
+    manifest = load_module_manifest(root, read, data_directory)
 
     def find_installed(key: str, call: ChildModule) -> InstalledCopy | None:
         entry = manifest.get(key)

@@ -27,12 +27,12 @@ from msgspec.structs import replace
 from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, read_blocks
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
 from lockwarden.core.hcl.writing import NamedValue, append_hcl_block, format_hcl_block
+from lockwarden.core.modules.model.names import MODULE_LOCK
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.errors import ModuleLockError, OwnFileEditError
 from lockwarden.core.values.hashes import compute_h1
 
 _T = TypeVar("_T")
-MODULE_LOCK: Final = ".lockwarden/modules.hcl"
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_FILES: Final = 2_000
 """Per module."""

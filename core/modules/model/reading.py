@@ -1,4 +1,4 @@
-"""Walk the module calls of a root module, its local modules and its installed modules.
+"""List the module calls of a root module, its local modules and its installed modules.
 
 Runs no programs and uses no network. Unreadable parts are reported as problems and do not stop the walk.
 """
@@ -9,21 +9,12 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final, Protocol
 
-from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.lockfile.read import detect_lock_file_client
-from lockwarden.core.modules.model.calls import CallsFile, ModuleCall, evaluate_call, extract_module_calls
-from lockwarden.core.modules.model.installed import (
-    DEFAULT_DATA_DIRECTORY,
-    MANIFEST,
-    InstalledModule,
-    InstalledState,
-    parse_module_manifest,
-)
+from lockwarden.core.modules.model.calls import ModuleCall, describe_call
+from lockwarden.core.modules.model.installed import MANIFEST, InstalledModule, InstalledState, parse_module_manifest
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.modules.model.sources import LocalSource
+from lockwarden.core.modules.model.sources import LocalSource, ModuleSource
 from lockwarden.core.modules.model.terragrunt_calls import (
     TERRAGRUNT_FILES,
     UNSUPPORTED_FILES,
@@ -31,14 +22,18 @@ from lockwarden.core.modules.model.terragrunt_calls import (
     build_unit_call,
     iter_generated_calls,
 )
-from lockwarden.core.tfconfig.constants import ConstantScope, Inputs
+from lockwarden.core.tfconfig.calls import ChildModule
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
-from lockwarden.core.tfconfig.hosts import find_remote_backend
-from lockwarden.core.tfconfig.names import is_override, is_test, select_configuration_files
-from lockwarden.core.tfconfig.reading import TESTS
+from lockwarden.core.tfconfig.instances import ModuleInstance
+from lockwarden.core.tfconfig.module_files import Entries, ModuleDirectory, ModuleReader
+from lockwarden.core.tfconfig.names import DEFAULT_DATA_DIRECTORY, UNIT_FILE
+from lockwarden.core.tfconfig.requirements import Module
 from lockwarden.core.tfconfig.root_inputs import RootInputs
+from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
-from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, read_terragrunt_unit
+from lockwarden.core.tfconfig.terragrunt import UnitReader
+from lockwarden.core.tfconfig.unread_parts import UnreadPart
+from lockwarden.core.tfconfig.walker import Destination, Refusal, Visit, walk_modules
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
@@ -46,8 +41,9 @@ from lockwarden.core.values.go_json import BodyError
 MAX_CALLS: Final = 10_000
 """Per configuration. Exceeding it stops the walk and reports a problem."""
 MAX_PROBLEMS: Final = 1_000
+LIMITS: Final = ConfigurationLimits(modules=MAX_CALLS + 1, calls=MAX_CALLS, files=50_000, bytes=64 * 1024 * 1024)
 _MODULES: Final = MANIFEST.partition("/")[0]
-LIMITS: Final = ConfigurationLimits(files=50_000, bytes=64 * 1024 * 1024)
+_EMPTY_MODULE: Final = Module(requirements=frozenset(), children=(), own_gaps=())
 
 
 class ModuleFiles(ConfigurationFiles, Protocol):
@@ -65,131 +61,120 @@ def list_calls(
     files: ModuleFiles,
     *,
     display_path: str,
+    client: Client,
     data_directory: str = "",
-    client: Client | None = None,
     environ: Mapping[str, str] | None = None,
+    placement: Placement | None = None,
 ) -> ModuleListing:
     """List the module calls under `root`, an absolute path without symlinks. Never raises.
 
-    All reads go through `files`. `data_directory` overrides `.terraform`. `client` defaults to the one that wrote the
-    lock file.
+    All reads go through `files`. `data_directory` overrides `.terraform`.
     """
-    return _ModuleWalker(root, files, display_path, data_directory, client, environ or {}).walk()
+    return _CallCollector(root, files, display_path, data_directory, client).collect_root(environ or {}, placement)
 
 
 def list_package_calls(module: Path, files: ModuleFiles, client: Client) -> ModuleListing:
     """List the calls of a module in a downloaded package, ignoring its tests and `.terraform`. Never raises."""
-    return _ModuleWalker(module, files, ".", "", client, {}, is_root=False).walk()
+    return _CallCollector(module, files, ".", "", client).collect_package()
 
 
-class _ModuleDirectory(Struct, frozen=True, kw_only=True):
-    path: Path
-    package: Path
-    """The package or repository root, which local calls must not escape."""
-    key: str
-    ancestors: frozenset[Path]
-    """The directories of the calling modules, for cycle detection."""
-    inputs: Inputs | None = None
+class _CallCollector:
+    """Implements `ModuleVisitor`."""
 
-
-class _ModuleWalker:
-    def __init__(
-        self,
-        root: Path,
-        files: ModuleFiles,
-        display_path: str,
-        data_directory: str,
-        client: Client | None,
-        environ: Mapping[str, str],
-        *,
-        is_root: bool = True,
-    ) -> None:
-        self._is_root = is_root
-        self._environ = environ
+    def __init__(self, root: Path, files: ModuleFiles, display_path: str, data_directory: str, client: Client) -> None:
         self._root = root
-        self._display_path = display_path
         self._files = files
+        self._display_path = display_path
         self._data_directory = root / (data_directory or DEFAULT_DATA_DIRECTORY)
-        self._problems: dict[ReadingProblem, None] = {}
-        self._installed = self._read_manifest() if is_root else {}
-        self._client = client or self._detect_client()
-        self._other_files = False
-        self._calls_by_directory: dict[Path, tuple[ModuleCall, ...] | None] = {}
-        self._files_by_directory: dict[Path, list[CallsFile]] = {}
+        self._client = client
+        self._reader = ModuleReader(files, client, LIMITS, {}, outline=False)
+        self._installed: Mapping[str, InstalledModule] = {}
+        self._unit_calls: dict[ChildModule, ModuleCall] = {}
         self._includes: tuple[str, ...] = ()
+        self._calls: list[ListedCall] = []
+        self._problems: dict[ReadingProblem, None] = {}
 
-    def walk(self) -> ModuleListing:
-        inputs: Inputs | None = RootInputs(self._root, self._files, self._environ) if self._is_root else None
-        if self._load_calls(self._root) is None and self._is_root:
+    def collect_root(self, environ: Mapping[str, str], placement: Placement | None) -> ModuleListing:
+        self._installed = self._read_manifest()
+        gaps: list[UnreadPart] = []
+        path, entries = self._reader.list_entries(self._root, gaps)
+        directory = self._reader.read_root(path, entries, gaps)
+        is_unit = any(name in entries for name in TERRAGRUNT_FILES)
+        if directory.module is None and not is_unit:
             self._report_problem(self._root, "no configuration files found")
-        calls: list[ListedCall] = []
-        pending = [
-            _ModuleDirectory(path=self._root, package=self._files.within, key="", ancestors=frozenset(), inputs=inputs)
-        ]
-        while pending:
-            directory = pending.pop()
-            children = []
-            scope = ConstantScope(self._files_by_directory[directory.path], self._client, directory.inputs)
-            for call in self._load_calls(directory.path) or ():
-                if len(calls) >= MAX_CALLS:
-                    self._report_problem(self._root, f"the configuration exceeds the limit of {MAX_CALLS} module calls")
-                    return self._build_listing(calls)
-                listed, child = self._inspect_call(call if call.test else evaluate_call(call, scope), directory)
-                calls.append(listed)
-                if child is not None and self._check_child(child, call):
-                    inputs = None if call.is_terragrunt else scope.bind_arguments(call.arguments)
-                    children.append(replace(child, inputs=inputs))
-            pending += reversed(children)
-        return self._build_listing(calls)
 
-    def _build_listing(self, calls: list[ListedCall]) -> ModuleListing:
-        problems = tuple(self._problems)[:MAX_PROBLEMS]
-        files = sorted(self._files_by_directory[self._root], key=lambda file: file.override)
-        backend = find_remote_backend(block.body for file in files for block in file.body.get_blocks("terraform"))
+        # A unit's source is listed as one more call of the unit's directory.
+        for call in self._iter_unit_calls(entries, environ, placement):
+            child = ChildModule(name=call.name, source=call.source, path=call.file, line=call.line)
+            self._unit_calls[child] = dataclasses.replace(call, path=self._format_path(call.file))
+        listing = self._walk(directory, RootInputs(self._root, self._files, environ))
+        if directory.module is None or directory.module.remote_backend is None:
+            return listing
+        return replace(listing, backend_host=directory.module.remote_backend.get_host(environ))
+
+    def collect_package(self) -> ModuleListing:
+        return self._walk(self._reader.read_child(self._root), None)
+
+    def _walk(self, directory: ModuleDirectory, inputs: RootInputs | None) -> ModuleListing:
+        instance = ModuleInstance(directory, directory.module or _EMPTY_MODULE, self._reader, inputs)
+        calls = (*instance.list_calls(), *self._unit_calls)
+        root = Visit(instance=instance, calls=calls, package=self._files.within, tag=None)
+        if exceeded := walk_modules(root, self._reader, self):
+            self._report_problem(self._root, exceeded)
         return ModuleListing(
             path=self._display_path,
             client=self._client,
-            calls=tuple(calls),
-            problems=problems,
-            other_files=self._other_files,
+            calls=tuple(self._calls),
+            problems=tuple(self._problems),
+            other_files=self._reader.has_client_specific_files,
             includes=self._includes,
-            backend_host="" if backend is None else backend.get_host(self._environ),
         )
 
-    def _inspect_call(
-        self, call: ModuleCall, directory: _ModuleDirectory
-    ) -> tuple[ListedCall, _ModuleDirectory | None]:
-        """Return the listed call and its module directory, if known."""
-        key = f"{directory.key}.{call.name}" if directory.key else call.name
+    def locate(self, visit: Visit[None], call: ChildModule) -> Destination[None] | None:
+        described = self._unit_calls.get(call) or describe_call(call, self._format_path)
         listed = ListedCall(
-            key=key,
-            call=call,
-            classification=call.classify(self._client.default_registry),
-            is_editable=directory.package == self._files.within and self._data_directory not in directory.path.parents,
+            key=visit.prefix + call.name,
+            call=described,
+            classification=described.classify(self._client.default_registry),
+            is_editable=visit.package == self._files.within and self._data_directory not in visit.directory.parents,
         )
-        if call.test or not call.source:
-            return listed, None
-        try:
-            source = call.parse_source(self._client.default_registry)
-        except ModuleSourceError:
-            return listed, None
-        ancestors = directory.ancestors | {directory.path}
+        destination = None
+        source = self._parse_source(described)
         if isinstance(source, LocalSource):
-            path = self._files.resolve(directory.path / source.path)
-            child = _ModuleDirectory(path=path, package=directory.package, key=key, ancestors=ancestors)
-            return replace(listed, directory=self._format_path(path)), child
-        entry = None if call.is_terragrunt else self._installed.get(key)
-        if entry is None or not entry.directory:
+            path = self._files.resolve(visit.directory / source.path)
+            listed = replace(listed, directory=self._format_path(path))
+            destination = Destination(path, visit.package, None)
+        elif source is not None:
+            listed, destination = self._find_installed(listed, source)
+        self._calls.append(listed)
+        return destination
+
+    def _parse_source(self, call: ModuleCall) -> ModuleSource | None:
+        """Return None if the call is not followed. Its classification says why."""
+        if call.test or not call.source:
+            return None
+        try:
+            return call.parse_source(self._client.default_registry)
+        except ModuleSourceError:
+            return None
+
+    def _find_installed(self, listed: ListedCall, source: ModuleSource) -> tuple[ListedCall, Destination[None] | None]:
+        entry = self._installed.get(listed.key)
+        if listed.call.is_terragrunt or entry is None or not entry.directory:
             return replace(listed, installed=InstalledState.NOT_INSTALLED), None
         path = self._files.resolve(self._root / entry.directory)
         listed = replace(listed, directory=self._format_path(path), version=entry.version)
-        if not entry.matches_source(source):
+        if isinstance(source, LocalSource) or not entry.matches_source(source):
             return replace(listed, installed=InstalledState.OTHER_SOURCE), None
         if self._is_missing(path):
             return replace(listed, installed=InstalledState.MISSING), None
-        package = self._find_package_root(path, key, source.subdirectory)
-        child = _ModuleDirectory(path=path, package=package, key=key, ancestors=ancestors)
-        return replace(listed, installed=InstalledState.INSTALLED, package=str(package)), child
+
+        package = self._find_package_root(path, listed.key, source.subdirectory)
+        listed = replace(listed, installed=InstalledState.INSTALLED, package=str(package))
+        # `modules.json` can name any directory of the machine.
+        if not package.is_relative_to(self._files.within):
+            package = self._files.within
+        return listed, Destination(path, package, None)
 
     def _find_package_root(self, path: Path, key: str, subdirectory: str) -> Path:
         """Find the root of the package that contains an installed module.
@@ -202,95 +187,41 @@ class _ModuleWalker:
         if package.parent == modules and path.is_relative_to(package):
             return package
         parts = tuple(part for part in subdirectory.split("/") if part)
-        return path.parents[len(parts) - 1] if parts and path.parts[-len(parts) :] == parts else path
+        if parts and path.parts[-len(parts) :] == parts:
+            return path.parents[len(parts) - 1]
+        return path
 
-    def _check_child(self, child: _ModuleDirectory, call: ModuleCall) -> bool:
-        """Return whether the walk can enter `child`, and record a problem if not."""
-        reason = ""
-        if child.path in child.ancestors:
-            reason = f"module “{call.name}” creates a cycle of module calls"
-        elif not child.path.is_relative_to(self._files.within):
-            reason = f"module “{call.name}” is outside the repository: {self._format_path(child.path)}"
-        elif not child.path.is_relative_to(child.package):
-            reason = (
-                f"module “{call.name}” points outside the downloaded module that calls it: "
-                f"{self._format_path(child.path)}"
-            )
-        elif self._load_calls(child.path) is None:
-            reason = f"module “{call.name}” is missing or has no configuration files: {self._format_path(child.path)}"
-        if reason:
-            self._add(ReadingProblem(path=call.path, line=call.line, message=reason))
-        return not reason
+    def refuse(self, _visit: Visit[None], call: ChildModule, destination: Destination[None], refusal: Refusal) -> None:
+        path = self._format_path(destination.directory)
+        if refusal is Refusal.CYCLE:
+            reason = "creates a cycle of module calls"
+        elif refusal is Refusal.MISSING:
+            reason = f"is missing or has no configuration files: {path}"
+        elif destination.directory.is_relative_to(self._files.within):
+            reason = f"points outside the downloaded module that calls it: {path}"
+        else:
+            reason = f"is outside the repository: {path}"
+        located = self._calls[-1].call
+        self._add(ReadingProblem(path=located.path, line=located.line, message=f"module “{call.name}” {reason}"))
 
-    def _load_calls(self, directory: Path) -> tuple[ModuleCall, ...] | None:
-        """Return a directory's calls (cached), or None if it has no configuration."""
-        if directory not in self._calls_by_directory:
-            is_root = self._is_root and directory == self._root
-            files = list(self._read_files(directory, tests=is_root))
-            if is_root:
-                files += self._read_files(directory / TESTS, tests=True, only_tests=True)
-            self._files_by_directory[directory] = [file for file in files if file is not None]
-            calls = extract_module_calls(self._files_by_directory[directory])
-            is_unit = is_root and any(self._files.exists(directory / name) for name in TERRAGRUNT_FILES)
-            if is_unit:
-                calls += tuple(
-                    dataclasses.replace(call, path=self._format_path(Path(call.file)))
-                    for call in self._read_unit_calls()
-                )
-            self._calls_by_directory[directory] = calls if files or is_unit else None
-        return self._calls_by_directory[directory]
+    def finish(self, visit: Visit[None], _located: set[ChildModule]) -> None:
+        for part in visit.instance.module.unread_parts:
+            self._report_problem(Path(part.path), part.cause, part.line)
 
-    def _read_unit_calls(self) -> Iterator[ModuleCall]:
+    def _iter_unit_calls(
+        self, entries: Entries, environ: Mapping[str, str], placement: Placement | None
+    ) -> Iterator[ModuleCall]:
         for name in UNSUPPORTED_FILES:
-            if self._files.exists(self._root / name):
-                yield build_unchecked_call(
-                    self._root / name, f"Lockwarden does not read {name}, so its modules were not checked"
-                )
-        if self._files.exists(self._root / UNIT_FILE):
-            unit = read_terragrunt_unit(self._root, self._files)
-            self._includes = tuple(map(str, unit.includes))
-            if call := build_unit_call(unit, self._root, self._files.exists, self._environ):
-                yield call
-            yield from iter_generated_calls(unit)
-
-    def _read_files(self, directory: Path, *, tests: bool, only_tests: bool = False) -> Iterator[CallsFile | None]:
-        """Yield a directory's configuration files, with None for each unreadable one."""
-        try:
-            entries = self._files.list_directory(directory)
-        except UnreadableProblem as problem:
-            self._report_problem(directory, problem.message)
-            yield None
+            if name in entries:
+                reason = f"Lockwarden does not read {name}, so its modules were not checked"
+                yield build_unchecked_call(self._root / name, reason)
+        if UNIT_FILE not in entries:
             return
-        if entries is None:
-            return
-        if not entries.complete:
-            self._report_problem(
-                directory, "the directory has too many entries to read, so some module calls may be missing"
-            )
-        names, other_client_names = (
-            select_configuration_files(entries.names, client) for client in (self._client, self._client.other)
-        )
-        self._other_files = self._other_files or names != other_client_names
-        for name in names:
-            test = is_test(name)
-            if (test and not tests) or (only_tests and not test):
-                continue
-            try:
-                body = self._files.parse_file(entries.path / name)
-            except UnreadableProblem as problem:
-                self._report_problem(
-                    directory / name, f"cannot read this configuration file: {problem.message}", problem.line
-                )
-                yield None
-                continue
-            if body is not None:
-                yield CallsFile(
-                    path=self._format_path(directory / name),
-                    file=str(directory / name),
-                    body=body,
-                    override=is_override(name),
-                    test=test,
-                )
+        unit = UnitReader(self._root, self._reader.files, placement).read()
+        self._includes = tuple(map(str, unit.includes))
+        if call := build_unit_call(unit, self._root, self._files.exists, environ):
+            yield call
+        yield from iter_generated_calls(unit)
 
     def _read_manifest(self) -> Mapping[str, InstalledModule]:
         """Read `modules.json`, treating a missing file as empty."""
@@ -313,30 +244,16 @@ class _ModuleWalker:
         try:
             return self._files.list_directory(path) is None
         except UnreadableProblem:
-            return False  # reported when the directory is read
-
-    def _detect_client(self) -> Client:
-        """Detect the client from the lock file, or else from the installed modules, defaulting to OpenTofu."""
-        path = self._root / LOCK_FILE_NAME
-        if not self._files.exists(path):
-            hosts = {module.source.partition("/")[0] for module in self._installed.values()}
-            return next(
-                (client for client in (Client.OPENTOFU, Client.TERRAFORM) if client.default_registry in hosts),
-                Client.OPENTOFU,
-            )
-        try:
-            return detect_lock_file_client((self._files.read(path) or b"").decode(errors="replace"))
-        except UnreadableProblem:
-            return Client.OPENTOFU
+            return False  # It is reported when the directory is read.
 
     def _report_problem(self, path: Path, message: str, line: int = 0) -> None:
         self._add(ReadingProblem(path=self._format_path(path), line=line, message=message))
 
     def _add(self, problem: ReadingProblem) -> None:
-        if len(self._problems) <= MAX_PROBLEMS:
+        if len(self._problems) < MAX_PROBLEMS:
             self._problems[problem] = None
 
-    def _format_path(self, path: Path) -> str:
+    def _format_path(self, path: Path | str) -> str:
         """Format a path relative to the directory given by the user."""
         relative = os.path.relpath(path, self._root)
         return os.path.normpath(f"{self._display_path}/{relative}")

@@ -10,7 +10,8 @@ from typing import Final
 
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.terragrunt import UNIT_FILE, TerragruntUnit
+from lockwarden.core.tfconfig.names import UNIT_FILE
+from lockwarden.core.tfconfig.terragrunt import TerragruntUnit
 from lockwarden.core.values.errors import ModuleSourceError
 
 UNSUPPORTED_FILES: Final = ("terragrunt.hcl.json", "terragrunt.stack.hcl")
@@ -36,7 +37,7 @@ def build_unit_call(
     """Return the unit's source in `module` block syntax, or None if it has no source."""
     source = unit.source
     if unit.gaps and (source is None or source.path != directory / UNIT_FILE):
-        return build_unchecked_call(directory / UNIT_FILE, unit.gaps[0])
+        return build_unchecked_call(directory / UNIT_FILE, unit.gaps[0].reason)
     if source is None:
         return None
     unknown = build_unchecked_call(source.path, "the Terragrunt `source` could not be evaluated", source.line)
@@ -47,7 +48,7 @@ def build_unit_call(
         address, version = registry_module
         version_unknown = "the Terragrunt `version` could not be evaluated" if version is None else ""
         return replace(call, source=address, version=version or "", versioned=True, version_unknown=version_unknown)
-    local = source.find_local_directory(directory)
+    local = source.local_directory
     if local is None:
         with suppress(ModuleSourceError):
             if isinstance(parse_module_source(source.value), RemoteSource):

@@ -1,20 +1,25 @@
-"""Decide when a module that was not read makes the result incomplete.
+"""Decide when a module or another part of a configuration that was not read makes the result incomplete.
 
-An unread module can require provider versions that are not locked, which breaks `init` without touching the lock file.
+An unread part can require provider versions that are not locked, which breaks `init` without touching the lock file.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from enum import Enum, auto
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall
+from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 
 FETCH_HINT: Final = Hint("add `--fetch-modules` to read the requirements of remote modules", Action.FETCH_MODULES)
 INSTALL_HINT: Final = "install the module with `terraform get` or `tofu get`, then run Lockwarden again"
 _COMPUTED_HINT: Final = "use a constant `source` and `version`, or test the change with `init -lockfile=readonly`"
+_UNREAD_PART_HINT: Final = "test the change with `init -lockfile=readonly`"
+_MISSING_MODULE_HINT: Final = (
+    "run `git submodule update --init` if the module is in a submodule, or correct its `source`"
+)
 
 
 class Fetching(Enum):
@@ -37,6 +42,21 @@ def select_changed_calls(calls: Iterable[UnreadCall], at_base: Sequence[Configur
     return [unread for unread in calls if unread.origin not in known]
 
 
+def select_changed_parts(
+    parts: Iterable[UnreadPart], at_base: Sequence[ConfigurationRequirements], is_path_changed: Callable[[str], bool]
+) -> list[UnreadPart]:
+    """Return the parts that no base revision has, or whose unreadable path the change touches."""
+    if not at_base:
+        return []
+    known = {part.origin for side in at_base for part in side.unread_parts}
+    changed = []
+    for part in parts:
+        has_changed_path = bool(part.input_path) and is_path_changed(part.input_path)
+        if part.origin not in known or has_changed_path:
+            changed.append(part)
+    return changed
+
+
 def makes_incomplete(cause: UnreadCause, fetching: Fetching, *, is_changed: bool) -> bool:
     if fetching is Fetching.OFF or cause is UnreadCause.NOT_FETCHED:
         return False
@@ -54,16 +74,11 @@ def report_not_read(unread: UnreadCall, path: str, *, is_changed: bool) -> Probl
     if failure.is_host_down:  # Reports merge equal findings, so each host is reported once.
         subject = failure.host
         message = f"calls to modules on {subject} were not checked: {failure.reason}"
-    hint = failure.hint or INSTALL_HINT
-    if failure.cause is UnreadCause.UNSUPPORTED:
-        hint = INSTALL_HINT
-    elif failure.cause is UnreadCause.COMPUTED:
-        hint = _COMPUTED_HINT
     return Problem(
         code=ProblemCode.MODULE_NOT_READ,
         severity=Severity.WARNING,
         message=message,
-        hint=hint,
+        hint=_suggest_for_call(unread),
         subject=subject,
         path=path,
         line=unread.line,
@@ -77,8 +92,37 @@ def report_not_fetched(unread: UnreadCall, path: str) -> Problem:
         severity=Severity.WARNING,
         message=f"the call to {unread.call} is new or changed, and the module was not read. It may need "
         "provider versions that are not locked",
-        hint=FETCH_HINT,
+        hint=_suggest_for_call(unread),
         subject=str(unread.call),
         path=path,
         line=unread.line,
+    )
+
+
+def _suggest_for_call(unread: UnreadCall) -> str:
+    if unread.failure is None:
+        return FETCH_HINT
+    if unread.cause is UnreadCause.COMPUTED:
+        return _COMPUTED_HINT
+    if unread.cause is UnreadCause.UNSUPPORTED:
+        return INSTALL_HINT
+    return unread.failure.hint or INSTALL_HINT
+
+
+def report_changed_part(part: UnreadPart, path: str, fetching: Fetching) -> Problem:
+    """Report a change to an unread part with the severity of a changed call that cannot be downloaded."""
+    code = ProblemCode.MODULE_NOT_READ
+    if fetching is Fetching.OFF:
+        code = ProblemCode.MODULE_CHANGE_UNCHECKED
+    hint = _UNREAD_PART_HINT
+    if part.is_missing:
+        hint = _MISSING_MODULE_HINT
+    return Problem(
+        code=code,
+        severity=Severity.WARNING,
+        message=f"a new or changed part of the configuration was not checked: {part.reason}",
+        hint=hint,
+        subject=part.reason,
+        path=path,
+        line=part.line or None,
     )

@@ -10,9 +10,11 @@ from typing import Final
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.trees import TreeDirectory, find_tree_directory, read_small_files, read_tree_file
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
+from lockwarden.core.tfconfig.module_files import ModuleCache
 from lockwarden.core.tfconfig.names import is_configuration
-from lockwarden.core.tfconfig.reading import ModuleCache, read_requirements
+from lockwarden.core.tfconfig.reading import read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError
@@ -28,12 +30,19 @@ def read_committed_requirements(
     client: Client = Client.OPENTOFU,
     cache: ModuleCache | None = None,
     environ: Mapping[str, str] | None = None,
+    placement: Placement | None = None,
 ) -> ConfigurationRequirements:
     """Return the providers that a root module requires. Paths in the result start with `COMMIT_ROOT`. Never raises."""
     limits = ConfigurationLimits()
     root = COMMIT_ROOT / os.fsdecode(directory) if directory else COMMIT_ROOT
     return read_requirements(
-        root, CommittedFiles(git, commit, limits), client=client, limits=limits, cache=cache, environ=environ
+        root,
+        CommittedFiles(git, commit, limits),
+        client=client,
+        limits=limits,
+        cache=cache,
+        environ=environ,
+        placement=placement,
     )
 
 
@@ -83,6 +92,9 @@ class CommittedFiles:
         if blob is None:
             raise UnreadableProblem(os.strerror(errno.ENOENT))  # The same reason as for a file on disk.
         return self._usage.count_bytes(blob[1])
+
+    def is_ignored(self, _path: Path, /) -> bool:
+        return False
 
     def _take_prefetched(self, path: Path) -> bytes | None:
         """A module's files are read one after the other, so request them all from Git with the first one."""

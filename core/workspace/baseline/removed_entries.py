@@ -20,11 +20,10 @@ from lockwarden.core.lockfile.read import detect_lock_file_client
 from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sides, find_removed_entries
 from lockwarden.core.review.changes.removal_rules import check_removed_entries as evaluate_removals
 from lockwarden.core.review.changes.removal_rules import check_unreadable_removal as evaluate_unreadable_removal
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.names import is_configuration, is_test
-from lockwarden.core.tfconfig.requirements import SourceFile, build_module, merge_requirements
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.requirements import build_module, merge_requirements
+from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.roots import RepositoryModel
@@ -84,7 +83,13 @@ def check_removed_entries(
 
 
 def check_unreadable_removal(
-    repository: Repository, lock_file: LockFile, sides: Sequence[BaseSide], *, git_path: bytes, moved: bool = False
+    repository: Repository,
+    lock_file: LockFile,
+    sides: Sequence[BaseSide],
+    *,
+    git_path: bytes,
+    moved: bool = False,
+    model: RepositoryModel | None = None,
 ) -> tuple[Problem, ...]:
     """Check whether a deleted lock file whose base version is unreadable may still be needed.
 
@@ -95,10 +100,8 @@ def check_unreadable_removal(
         return ()
     directory = Path(lock_file.path).parent
     client = lock_file.client
-    required = tuple(
-        read_requirements_from_disk(directory, within=repository.root, client=reader)
-        for reader in (client, client.other)
-    )
+    model = model or RepositoryModel({}, None)
+    required = tuple(model.read(directory, reader) for reader in (client, client.other))
     had_configuration = moved or any(_had_configuration(repository, side.commit, git_path) for side in unreadable)
     problem = evaluate_unreadable_removal(required, base=unreadable[0].name, had_configuration=had_configuration)
     return () if problem is None else (problem,)

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
+from builders.module_calls import build_finder
 from contract.oci.kinds import MemoryRepository
 from end_to_end.module_packages import HOST, ZIP, BareRepository, add_module, call, serve
 from msgspec.structs import replace
@@ -161,7 +162,7 @@ def test_usage_error_sends_no_requests(lockwarden: Lockwarden, root: Path, https
 
 def test_concurrently_modified_file_is_not_overwritten(root: Path) -> None:
     (root / "main.tf").write_text(call("a", f"{GIT}?ref=v1"))
-    (listing,) = list_modules([str(root)], {})
+    (listing,) = list_modules([str(root)], build_finder())
     resolved = replace(
         listing.calls[0], resolution=Resolved(revision="b" * 40, description="x", pinned=f"{GIT}?ref={'b' * 40}")
     )

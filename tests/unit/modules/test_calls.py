@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from lockwarden.core.modules.model.calls import CallsFile, ModuleCall, extract_module_calls
+from builders.module_calls import extract_module_calls
+
+from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.tfconfig.json_parser import parse_json_body
 from lockwarden.core.tfconfig.native_parser import parse_native_body
+from lockwarden.core.tfconfig.syntax import SourceFile
 
 REGISTRY = "registry.opentofu.org"
 
 
-def hcl_file(text: str, name: str = "main.tf", *, override: bool = False, test: bool = False) -> CallsFile:
-    return CallsFile(path=name, body=parse_native_body(text), override=override, test=test)
+def hcl_file(text: str, name: str = "main.tf", *, override: bool = False, test: bool = False) -> SourceFile:
+    return SourceFile(path=name, body=parse_native_body(text), override=override, test=test)
 
 
-def extract_call(*files: CallsFile) -> ModuleCall:
+def extract_call(*files: SourceFile) -> ModuleCall:
     (call,) = extract_module_calls(files)
     return call
 
@@ -33,7 +36,7 @@ def test_json_call_records_source_line() -> None:
         '{\n  "//": "a \\" : {", "locals": {"module": {"source": "./b"}},\n'
         '  "module": [\n    {"m": {\n      "source"\n  : "./a"}},\n    {"n": [{"source": "${var.x}"}]}\n  ]\n}\n'
     )
-    first, second = extract_module_calls([CallsFile(path="main.tf.json", body=parse_json_body(text))])
+    first, second = extract_module_calls([SourceFile(path="main.tf.json", body=parse_json_body(text))])
     assert (first.name, first.line, first.source) == ("m", 5, "./a")
     assert (second.name, second.line, second.source) == ("n", 7, "")
     assert second.classify(REGISTRY).pinning is Pinning.UNKNOWN

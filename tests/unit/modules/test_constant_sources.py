@@ -3,7 +3,9 @@
 from pathlib import Path
 
 import pytest
+from builders.module_calls import build_finder
 
+from lockwarden.core.module_audit.listing import list_modules
 from lockwarden.core.modules.model.listing import ModuleListing
 from lockwarden.core.modules.model.reading import LIMITS, list_calls, list_package_calls
 from lockwarden.core.modules.rules.findings import collect_module_findings, compute_module_exit_code
@@ -15,7 +17,7 @@ CALL = 'module "m" { source = "https://example.test/${local.name}.zip" }\n'
 VARIABLE = 'variable "v" { default = "a" }\nlocals { name = var.v }\n'
 
 
-def read(root: Path, files: dict[str, str], client: Client | None = None, **environ: str) -> ModuleListing:
+def read(root: Path, files: dict[str, str], client: Client = Client.OPENTOFU, **environ: str) -> ModuleListing:
     root = root.resolve()
     for name, text in files.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
@@ -97,5 +99,8 @@ def test_unread_terragrunt_modules_are_reported(tmp_path: Path, name: str, text:
 
 
 def test_client_is_detected_from_installed_modules(tmp_path: Path) -> None:
-    manifest = '{"Modules": [{"Key": "m", "Source": "registry.terraform.io/acme/vpc/aws"}]}'
-    assert read(tmp_path, {"main.tf": "", ".terraform/modules/modules.json": manifest}).client is Client.TERRAFORM
+    manifest = '{"Modules": [{"Key": "m", "Source": "registry.opentofu.org/acme/vpc/aws"}]}'
+    read(tmp_path, {"main.tf": ""})
+    assert list_modules([str(tmp_path)], build_finder())[0].client is Client.TERRAFORM
+    read(tmp_path, {".terraform/modules/modules.json": manifest})
+    assert list_modules([str(tmp_path)], build_finder())[0].client is Client.OPENTOFU

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import pytest
+from builders.module_calls import extract_module_calls
 from builders.tables import table
 
-from lockwarden.core.modules.model.calls import CallsFile, extract_module_calls
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.modules.model.pins import PinnedFile, pin_file_sources
 from lockwarden.core.tfconfig.editing import parse_body
+from lockwarden.core.tfconfig.syntax import SourceFile
 from lockwarden.core.values.errors import FileChangedError
 
 SECRET = 'module "s" {\n  source = "https://ada:s3cret@example.test/v.zip"\n}\n'
@@ -16,7 +17,7 @@ SECRET = 'module "s" {\n  source = "https://ada:s3cret@example.test/v.zip"\n}\n'
 
 def parse_calls(text: str, name: str = "main.tf", *, test: bool = False) -> list[ListedCall]:
     body = parse_body(text, in_json=name.endswith(".json"))
-    calls = extract_module_calls([CallsFile(path=name, file=f"/x/{name}", body=body, test=test)])
+    calls = extract_module_calls([SourceFile(path=f"/x/{name}", body=body, test=test)], lambda _: name)
     return [
         ListedCall(key=call.name, call=call, classification=call.classify("registry.opentofu.org")) for call in calls
     ]

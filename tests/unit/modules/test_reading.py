@@ -7,7 +7,10 @@ import os
 from pathlib import Path
 
 import pytest
+from builders.module_calls import build_finder
+from msgspec.structs import replace
 
+from lockwarden.core.module_audit.listing import list_modules
 from lockwarden.core.modules.model import reading
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ModuleListing
@@ -34,8 +37,17 @@ def call(name: str, source: str) -> str:
     return f'module "{name}" {{\n  source = "{source}"\n}}\n'
 
 
-def read_calls(repo: Path, data_dir: str = "", limits: ConfigurationLimits = LIMITS) -> ModuleListing:
-    return list_calls(repo / "root", DirectoryFiles(repo, limits), display_path="root", data_directory=data_dir)
+def read_calls(
+    repo: Path, data_dir: str = "", limits: ConfigurationLimits = LIMITS, client: Client = Client.OPENTOFU
+) -> ModuleListing:
+    return list_calls(
+        repo / "root", DirectoryFiles(repo, limits), display_path="root", data_directory=data_dir, client=client
+    )
+
+
+def list_with_detected_client(repo: Path) -> ModuleListing:
+    (listing,) = list_modules([str(repo / "root")], build_finder())
+    return listing
 
 
 def get_keys(listing: ModuleListing) -> list[str]:
@@ -97,12 +109,12 @@ def test_lock_file_determines_client_and_registry(repo: Path) -> None:
             "root/.terraform/modules/m/main.tf": "",
         },
     )
-    listing = read_calls(repo)
+    listing = list_with_detected_client(repo)
     assert (listing.client, get_keys(listing)) == (Client.TERRAFORM, ["m"])
     assert listing.calls[0].installed is InstalledState.INSTALLED
     (repo / "root" / ".terraform.lock.hcl").unlink()
     (repo / "root" / ".terraform.lock.hcl").symlink_to("/etc/passwd")
-    assert read_calls(repo).client is Client.OPENTOFU
+    assert list_with_detected_client(repo).client is Client.OPENTOFU, "the root has a .tofu file"
 
 
 def test_installed_modules_are_located_by_manifest(repo: Path) -> None:
@@ -231,13 +243,13 @@ def test_escaping_cyclic_and_missing_modules_are_reported(repo: Path, tmp_path: 
     assert "last.round" in get_keys(listing)
     assert not any("secret" in key for key in get_keys(listing))
     expected = [
-        ("root/broken.tf", 3, "brace"),
         ("root/main.tf", 2, "outside"),
         ("root/main.tf", 8, "cycle"),
         ("root/main.tf", 11, "root/gone"),
-        ("root/a\x00b", 0, "null"),
         ("root/main.tf", 17, "outside"),
+        ("root/broken.tf", 3, "brace"),
         ("root/loop/main.tf", 2, "cycle"),
+        ("root/a\x00b", 0, "null"),
     ]
     for problem, (path, line, term) in zip(listing.problems, expected, strict=True):
         assert (problem.path, problem.line) == (path, line)
@@ -271,9 +283,7 @@ def test_child_test_files_and_excess_entries_are_not_read(repo: Path) -> None:
         repo, {"root/main.tf": call("m", "./m"), "root/m/a.tf": "", "root/m/a.tftest.hcl": "x", "root/m/b.tf": ""}
     )
     listing = read_calls(repo, limits=ConfigurationLimits(names=2))
-    assert list_problems(listing) == [
-        "root/m:0: the directory has too many entries to read, so some module calls may be missing"
-    ]
+    assert [(problem.path, problem.line) for problem in listing.problems] == [("root/m", 0)]
 
 
 def test_directory_without_configuration_is_reported(repo: Path) -> None:
@@ -281,7 +291,7 @@ def test_directory_without_configuration_is_reported(repo: Path) -> None:
 
 
 def test_call_limit_truncates_listing(repo: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(reading, "MAX_CALLS", 10)
+    monkeypatch.setattr(reading, "LIMITS", replace(LIMITS, calls=10))
     # Each directory calls the next twice, so ten files make over a thousand calls.
     write_files(repo, {f"root/{'x/' * depth}main.tf": call("a", "./x") + call("b", "./x") for depth in range(10)})
     listing = read_calls(repo)

@@ -93,10 +93,11 @@ PURE_PACKAGES: Final = (
     *("policy", "approvals", "modules", "registry_metadata", "review", "reports", "organisation/reports"),
 )
 NOT_FILE_ACCESS: Final = {
-    "core/modules/model/reading.py": ("self._files.", "_ModuleWalker("),
+    "core/modules/model/reading.py": ("self._files.",),
     "core/modules/model/terragrunt_calls.py": ("exists",),
     "core/tfconfig/expressions.py": ("resolve",),
-    "core/tfconfig/reading.py": ("_ModuleWalker(",),
+    "core/tfconfig/terragrunt.py": ("self._files.",),
+    "core/tfconfig/terragrunt_scope.py": ("self._files.", "self.files."),
     "core/signing/ssh/ssh_signature.py": ("reader.read_bytes",),
     "core/signing/ssh/ssh_wire.py": ("self.read_bytes",),
 }

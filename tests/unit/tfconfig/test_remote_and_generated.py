@@ -107,4 +107,4 @@ def test_terraform_stack_requires_its_providers_and_components(tmp_path: Path) -
 def test_terragrunt_stack_lists_its_local_units(tmp_path: Path) -> None:
     files = {"root/terragrunt.stack.hcl": 'unit "a" {\n  source = "../unit"\n}\n', "unit/terragrunt.hcl": ""}
     required = read(tmp_path, files)
-    assert (required.stack_units, required.gaps) == ((tmp_path / "unit",), ())
+    assert ([unit.source for unit in required.stack_units], required.gaps) == ([tmp_path / "unit"], ())

@@ -7,9 +7,13 @@ from builders.tables import table
 
 from lockwarden.core.tfconfig.json_parser import parse_json_body
 from lockwarden.core.tfconfig.native_parser import parse_native_body
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Module, SourceFile, build_module
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Module, build_module
+from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values.addresses import ProviderAddress
+
+
+def list_gaps(parsed: Module) -> tuple[str, ...]:
+    return (*parsed.own_gaps, *parsed.list_call_gaps())
 
 
 def module(*texts: str, test: str = "", override: str = "") -> Module:
@@ -62,7 +66,7 @@ def required(entry: str) -> str:
 def test_declared_and_implied_providers(text: str, expected: set[str]) -> None:
     parsed = module(text)
     assert names(parsed) == expected
-    assert (parsed.calls, parsed.list_gaps()) == ((), ())
+    assert (parsed.calls, list_gaps(parsed)) == ((), ())
 
 
 @table(
@@ -75,7 +79,7 @@ def test_declared_and_implied_providers(text: str, expected: set[str]) -> None:
     ],
 )
 def test_unreadable_source_is_a_gap(entry: str, message: str) -> None:
-    (gap,) = module(required(entry)).list_gaps()
+    (gap,) = list_gaps(module(required(entry)))
     assert message in gap
 
 
@@ -98,14 +102,14 @@ def test_remote_or_computed_module_source_is_a_gap() -> None:
     text = "".join(f'module "m{number}" {{\n  source = {source}\n}}\n' for number, source in enumerate(calls))
     parsed = module(text + 'module "none" {}\n')
     assert parsed.calls == ("./a", "../b", ".\\c")
-    computed, remote = parsed.list_gaps()
+    computed, remote = list_gaps(parsed)
     assert "not a literal string" in computed
     assert "acme/x/cloud and 1 more" in remote
 
 
 def test_module_source_secrets_are_redacted() -> None:
     parsed = module('module "m" {\n  source = "git::https://ada:s3cret@host.test/x?token=s3cret"\n}\n')
-    (gap,) = parsed.list_gaps()
+    (gap,) = list_gaps(parsed)
     assert "git::https://(secret)@host.test/x?token=(secret)" in gap
     assert "s3cret" not in gap
 
@@ -140,7 +144,7 @@ def test_json_reads_repeated_keys() -> None:
     parsed = build_module([SourceFile(body=parse_json_body(text))])
     assert names(parsed) == {"acme/a", "hashicorp/b", "hashicorp/beta", "hashicorp/c", "hashicorp/d"}
     assert parsed.calls == ("./m",)
-    (gap,) = parsed.list_gaps()
+    (gap,) = list_gaps(parsed)
     assert "not a literal string" in gap
 
 
@@ -180,9 +184,7 @@ ONE = 'a = { source = "acme/aws", version = "1.0" }'
 )  # fmt: skip
 def test_constraints_are_merged_or_unknown(texts: tuple[str, ...], override: str, constraints: str | None) -> None:
     parsed = module(*texts, override=override)
-    needed = ConfigurationRequirements(
-        requirements=parsed.requirements, gaps=parsed.list_gaps(), has_configuration=True
-    )
+    needed = ConfigurationRequirements(requirements=parsed.requirements, gaps=list_gaps(parsed), has_configuration=True)
     assert needed.get_constraints(AWS) == constraints
     assert ConfigurationRequirements(requirements=parsed.requirements).get_constraints(AWS) is None
 

@@ -8,13 +8,8 @@ import pytest
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.expressions import evaluate_string
 from lockwarden.core.tfconfig.native_parser import parse_native_body
-from lockwarden.core.tfconfig.requirements import (
-    ConfigurationRequirements,
-    SourceFile,
-    build_module,
-    merge_requirements,
-)
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, build_module, merge_requirements
+from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import Client
 
@@ -87,7 +82,7 @@ def test_terragrunt_local_source_is_followed(tmp_path: Path, source: str) -> Non
         (generate("${local.x}\n", "a_override.tf"), None, False),
         (generate("", "${local.x}"), None, False),
         ("generate = local.common.generate\n", None, False),
-        ("invalid", None, False),
+        ("invalid", "1.0", False),
     ],
 )
 def test_generated_files_replace_requirements(

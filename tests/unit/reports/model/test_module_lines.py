@@ -5,15 +5,16 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
+from builders.module_calls import extract_module_calls
 from builders.schema import violations
 
-from lockwarden.core.modules.model.calls import CallsFile, extract_module_calls
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
 from lockwarden.core.reports.model.module_lines import format_module_listings
 from lockwarden.core.reports.modules.json_listing import render_modules_json
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.tfconfig.native_parser import parse_native_body
+from lockwarden.core.tfconfig.syntax import SourceFile
 from lockwarden.core.values.clients import Client
 
 SCHEMA = json.loads((Path(__file__).parents[4] / "docs" / "modules.schema.json").read_text(encoding="utf-8"))
@@ -37,7 +38,7 @@ def make_module_listing() -> ModuleListing:
         call = calls[index]
         return ListedCall(key=call.name, call=call, classification=call.classify("registry.opentofu.org"))
 
-    calls = extract_module_calls([CallsFile(path="infra/main.tf", body=parse_native_body(TEXT))])
+    calls = extract_module_calls([SourceFile(path="infra/main.tf", body=parse_native_body(TEXT))])
     registry = ListedCall(
         key="registry",
         call=calls[0],
@@ -46,7 +47,7 @@ def make_module_listing() -> ModuleListing:
         directory="infra/.terraform/modules/registry",
         version="1.4.0",
     )
-    test = CallsFile(
+    test = SourceFile(
         path="infra/a.tftest.hcl",
         body=parse_native_body('run "r" {\n  module {\n    source = "a/b/c"\n  }\n}\n'),
         test=True,

@@ -1,0 +1,223 @@
+"""Find the paths in a working tree that differ from a commit.
+
+`git diff` and `git status` run the repository's filters, and trust the file status that the index has cached. This
+module hashes the files instead. Files that Git ignores do not count.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import stat
+from collections.abc import Collection, Iterable, Sequence
+from functools import cached_property
+from pathlib import Path
+from typing import Final
+
+from lockwarden.core.git.listing import read_commit_listing
+from lockwarden.core.git.paths import trace_path
+from lockwarden.core.git.repository import Repository, open_repository
+from lockwarden.core.git.tracked_files import collect_directories, list_parents
+from lockwarden.core.system.safe_open import open_to_read
+from lockwarden.core.system.watching import DISCOVERED_SUFFIXES
+from lockwarden.core.values.errors import GitError
+
+_SYMLINK: Final = b"120000"
+_SUBMODULE: Final = b"160000"
+_UNTRACKED: Final = b"?"
+_NOT_CHECKED_OUT: Final = b"S"
+_SHA1_LENGTH: Final = 40
+_MAX_HASHED_BYTES: Final = 32 * 1024 * 1024
+"""A larger file counts as changed. No configuration that we can read is that large."""
+_DISCOVERED_SUFFIXES: Final = tuple(map(os.fsencode, DISCOVERED_SUFFIXES))
+
+
+class ChangedPaths:
+    """Compares on demand, and each path once. Methods block and raise GitError. Paths are absolute."""
+
+    def __init__(
+        self,
+        repository: Repository,
+        commits: Sequence[str],
+        edited_files: Collection[Path] | None = None,
+    ) -> None:
+        """A path has changed if it differs from any of the `commits`. There are several during a merge.
+
+        If `edited_files` is given, those count as changed, and no other regular file that still exists does.
+        """
+        self.repository = repository
+        self._commits = commits
+        self._prefix = os.fsencode(os.path.join(repository.root, ""))  # noqa: PTH118 - ends with a separator
+        self._edited: frozenset[bytes] | None = None
+        if edited_files is not None:
+            self._edited = frozenset(filter(None, map(repository.to_git_path, edited_files)))
+        self._is_changed: dict[bytes, bool] = {}
+        self._submodules: dict[bytes, ChangedPaths] = {}
+
+    def touches(self, path: Path | str) -> bool:
+        """Return whether reading the path may give another result than in the commits."""
+        try:
+            full_path = os.fsencode(path)
+        except ValueError:
+            return False  # No file has this name.
+        if self._symlinks:
+            names = trace_path(Path(path), self.repository.root).names
+        elif full_path.startswith(self._prefix):
+            names = (full_path.removeprefix(self._prefix),)
+        else:
+            return False
+        return any(self._touches_name(self.repository.spelling.spell(name)) for name in names)
+
+    @cached_property
+    def found(self) -> frozenset[str]:
+        """The changed paths that a root can find without naming them. For any other, use `touches`.
+
+        These are all that are added or deleted, the edited files of the kinds that are found by listing a directory,
+        the symlinks that lead to a change, and the submodules.
+        """
+        names = set(self._edited or ())
+        for committed in self._committed:
+            names |= committed.keys() ^ self._current.keys()
+            names.update(name for name in committed if name.endswith(_DISCOVERED_SUFFIXES))
+        submodules = self._list_current(_SUBMODULE)
+        found = {self._make_absolute(name) for name in (*names, *submodules) if self._has_changed(name)}
+        found.update(filter(self.touches, map(self._make_absolute, self._symlinks)))
+        for submodule in self._submodules.values():
+            found |= submodule.found
+        return frozenset(found)
+
+    def _make_absolute(self, name: bytes) -> str:
+        return os.fsdecode(self._prefix + name)
+
+    def _touches_name(self, name: bytes) -> bool:
+        # A parent may be a symlink that was redirected, or a submodule that moved to another commit.
+        for parent in reversed(list_parents(name)):
+            if self._has_changed(parent):
+                return True
+            if parent in self._submodules:
+                return self._submodules[parent].touches(self._make_absolute(name))
+        return self._has_changed(name)
+
+    def _has_changed(self, name: bytes) -> bool:
+        if name not in self._is_changed:
+            is_edited = self._edited is not None and name in self._edited
+            self._is_changed[name] = is_edited or any(self._differs(name, side) for side in range(len(self._commits)))
+        return self._is_changed[name]
+
+    def _differs(self, name: bytes, side: int) -> bool:
+        committed, current = self._committed[side].get(name), self._current.get(name)
+        if committed is None and current is None:
+            return self._is_directory(name) != (name in self._committed_directories[side])
+        if committed is None:
+            return self._edited is None or self._is_special(current or b"")
+        # A file that is no longer tracked is missing from other checkouts.
+        if current is None or current == _UNTRACKED:
+            return True
+
+        mode, _, committed_id = committed.split()
+        tag, current_mode, current_id, _ = current.split()
+        if _SUBMODULE in (mode, current_mode):
+            return committed_id != current_id or not self._add_submodule(name, committed_id.decode())
+        try:
+            return not self._has_content(name, mode, committed_id.decode())
+        except FileNotFoundError:
+            return tag != _NOT_CHECKED_OUT or committed_id != current_id
+        except OSError:
+            return True
+
+    def _has_content(self, name: bytes, mode: bytes, blob_id: str) -> bool:
+        """Raises OSError, also if a symlink has replaced the file or the reverse."""
+        path = self._prefix + name
+        if mode == _SYMLINK:
+            return _is_blob(os.readlink(path), blob_id)  # noqa: PTH115 - Git paths are bytes
+        descriptor = open_to_read(path, follow=False)
+        try:
+            if self._edited is not None:
+                return True
+            status = os.fstat(descriptor)
+            if not stat.S_ISREG(status.st_mode) or status.st_size > _MAX_HASHED_BYTES:
+                return False
+            data = os.read(descriptor, status.st_size + 1)
+        finally:
+            os.close(descriptor)
+        # Git may have converted the line endings on checkout.
+        return _is_blob(data, blob_id) or _is_blob(data.replace(b"\r\n", b"\n"), blob_id)
+
+    def _add_submodule(self, name: bytes, commit: str) -> bool:
+        """Prepare to compare the files of a checked-out submodule. Return False if that is impossible."""
+        directory = Path(self._make_absolute(name))
+        if self._edited is not None or not os.path.lexists(directory / ".git"):
+            return True
+        try:
+            inner = open_repository(directory, self.repository.git.environ)
+            inner.resolve_commit(commit)
+        except GitError:
+            return False
+        self._submodules[name] = ChangedPaths(inner, [commit])
+        return True
+
+    def _is_directory(self, name: bytes) -> bool:
+        if name not in self._current_directories:
+            return False
+        # The index still lists the files of a directory that was deleted without `git rm`.
+        return os.path.isdir(self._prefix + name) or self._is_sparse  # noqa: PTH112 - Git paths are bytes
+
+    @staticmethod
+    def _is_special(entry: bytes) -> bool:
+        return entry[2:8] in (_SYMLINK, _SUBMODULE)
+
+    def _list_current(self, mode: bytes) -> list[bytes]:
+        return [name for name, entry in self._current.items() if entry[2:8] == mode]
+
+    @cached_property
+    def _symlinks(self) -> list[bytes]:
+        untracked = (name for name, entry in self._current.items() if entry == _UNTRACKED)
+        new_links = [name for name in untracked if os.path.islink(self._prefix + name)]  # noqa: PTH114 - bytes
+        return [*self._list_current(_SYMLINK), *new_links]
+
+    @cached_property
+    def _is_sparse(self) -> bool:
+        return any(entry.startswith(_NOT_CHECKED_OUT) for entry in self._current.values())
+
+    @cached_property
+    def _current(self) -> dict[bytes, bytes]:
+        """The files that Git tracks, each with "TAG MODE ID STAGE", and those that it would track, with "?"."""
+        arguments = ("ls-files", "-z", "-t", "--stage", "--others", "--exclude-standard")
+        listing = self.repository.git.check_output(*arguments, operation="list the files of the working tree")
+        entries = {}
+        for record in _split_records(listing):
+            if record.startswith(_UNTRACKED):
+                entries[record[2:].removesuffix(b"/")] = _UNTRACKED  # A nested clone ends with a slash.
+            else:
+                entry, _, name = record.partition(b"\t")
+                entries[name] = entry
+        return entries
+
+    @cached_property
+    def _committed(self) -> list[dict[bytes, bytes]]:
+        """The files of each commit, with "MODE TYPE ID"."""
+        sides = []
+        for commit in self._commits:
+            listing = read_commit_listing(self.repository.git, commit, operation=f"list the files of {commit[:12]}")
+            records = (record.partition(b"\t") for record in _split_records(listing))
+            sides.append({name: entry for entry, _, name in records})
+        return sides
+
+    @cached_property
+    def _current_directories(self) -> frozenset[bytes]:
+        return collect_directories(self._current)
+
+    @cached_property
+    def _committed_directories(self) -> list[frozenset[bytes]]:
+        return [collect_directories(committed) for committed in self._committed]
+
+
+def _split_records(listing: bytes) -> Iterable[bytes]:
+    return listing.split(b"\0")[:-1]
+
+
+def _is_blob(data: bytes, blob_id: str) -> bool:
+    blob = b"blob %d\0%s" % (len(data), data)
+    if len(blob_id) == _SHA1_LENGTH:
+        return hashlib.sha1(blob, usedforsecurity=False).hexdigest() == blob_id
+    return hashlib.sha256(blob).hexdigest() == blob_id

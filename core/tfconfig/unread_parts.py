@@ -1,0 +1,29 @@
+"""Describe a part of a configuration that could not be read, so that a change to it can still be noticed."""
+
+from pathlib import Path
+
+from msgspec import Struct
+
+
+class UnreadPart(Struct, frozen=True, kw_only=True):
+    """Anything unread except a call to a remote module, which is an `UnreadCall`."""
+
+    reason: str
+    path: str = ""
+    line: int = 0
+    origin: str = ""
+    """Identifies the part in any revision, and includes the expressions and files that it is computed from.
+
+    Empty if nothing is known to be missing. May contain secrets.
+    """
+    input_path: str = ""
+    """The file or directory that could not be read. Only Git can tell whether it changed."""
+    cause: str = ""
+    """The error of reading that path, without its name."""
+    is_missing: bool = False
+    """Whether that path is a module's directory without files, as in a submodule that is not checked out."""
+
+
+def describe_unread_path(path: Path, reason: str, *, cause: str = "", line: int = 0) -> UnreadPart:
+    name = str(path)
+    return UnreadPart(reason=reason, path=name, line=line, origin=name, input_path=name, cause=cause or reason)

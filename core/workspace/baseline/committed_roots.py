@@ -1,0 +1,56 @@
+"""Read the working tree's roots as they were in a commit."""
+
+import os
+from collections.abc import Mapping
+from pathlib import Path
+
+from lockwarden.core.git.repository import Repository
+from lockwarden.core.tfconfig.module_files import ModuleCache
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_placements
+from lockwarden.core.tfconfig.stacks import Placement
+from lockwarden.core.values import Client
+from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT, read_committed_requirements
+from lockwarden.core.workspace.roots import RepositoryModel
+
+
+class CommittedRoots:
+    """Reads each root once. Blocks, and never raises."""
+
+    def __init__(self, model: RepositoryModel, environ: Mapping[str, str] | None) -> None:
+        self._model = model
+        self._environ = environ
+        self._modules: dict[str, ModuleCache] = {}
+        self._roots: dict[tuple[Path, Client, str], ConfigurationRequirements] = {}
+
+    def read(self, root: Path, client: Client, repository: Repository, commit: str) -> ConfigurationRequirements:
+        """Paths in the result start with `COMMIT_ROOT`. See `find_on_disk`."""
+        key = root, client, commit
+        if key in self._roots:
+            return self._roots[key]
+        directory = _to_git_path(root, repository)
+        cache = self._modules.setdefault(commit, {})
+        copies = []
+        for placement in self._model.list_placements(root):
+            committed = _place_in_commit(placement, repository)
+            copies.append(
+                read_committed_requirements(repository.git, commit, directory, client, cache, self._environ, committed)
+            )
+        self._roots[key] = merge_placements(copies)
+        return self._roots[key]
+
+
+def find_on_disk(path: Path, repository: Repository) -> Path:
+    """Return the working tree's path for one in a commit."""
+    if not path.is_relative_to(COMMIT_ROOT):
+        return path
+    return repository.root / path.relative_to(COMMIT_ROOT)
+
+
+def _place_in_commit(placement: Placement | None, repository: Repository) -> Placement | None:
+    if placement is None:
+        return None
+    return placement._replace(stack=COMMIT_ROOT / os.fsdecode(_to_git_path(placement.stack, repository)))
+
+
+def _to_git_path(path: Path, repository: Repository) -> bytes:
+    return repository.spelling.spell(os.fsencode(os.path.relpath(path, repository.root)))

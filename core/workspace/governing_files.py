@@ -1,0 +1,89 @@
+"""Decide whether a change edits the rules that govern a root: its policy, the approvals or the module lock."""
+
+import os
+from functools import cached_property
+from pathlib import Path
+
+from lockwarden.core.approvals.model import APPROVALS_FILE, SIGNATURE_FILES
+from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.modules.model.names import MODULE_LOCK
+from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME
+from lockwarden.core.system.project_files import read_project_file
+from lockwarden.core.values.errors import InputError, PolicyError
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
+
+
+class GoverningFiles:
+    def __init__(self, changed: ChangedPaths, repository: Path, finder: ContextFinder) -> None:
+        """If `repository` is a submodule, `changed` belongs to the outermost repository, whose rules apply too."""
+        self._changed = changed
+        self._repository = repository
+        self._finder = finder
+        self._is_policy_changed: dict[str, bool] = {}
+
+    def have_changed(self, directory: Path) -> bool:
+        if self._are_shared_rules_changed:
+            return True
+        return self._explicit_policy is None and self._has_nearest_policy_changed(str(directory))
+
+    @cached_property
+    def _explicit_policy(self) -> Path | None:
+        explicit = get_explicit_policy(self._finder.policy, self._finder.environ)
+        if explicit is None:
+            return None
+        return resolve_policy_path(self._finder.directory, explicit[0])
+
+    @cached_property
+    def _are_shared_rules_changed(self) -> bool:
+        outermost = self._changed.repository.root
+        names = (APPROVALS_FILE, *SIGNATURE_FILES, MODULE_LOCK)
+        if any(self._changed.touches(top / name) for top in {outermost, self._repository} for name in names):
+            return True
+        if self._explicit_policy is not None:
+            return self._has_policy_changed(self._explicit_policy)
+        is_submodule = self._repository != outermost
+        return is_submodule and self._has_nearest_policy_changed(str(self._repository.parent))
+
+    def _has_nearest_policy_changed(self, directory: str) -> bool:
+        """A policy governs its directory and those below it, up to the next policy."""
+        visited = []
+        while directory not in self._is_policy_changed:
+            visited.append(directory)
+            policy = f"{directory}/{POLICY_FILE_NAME}"
+            parent = os.path.dirname(directory)  # noqa: PTH120 - pathlib would dominate the time for 1,000 roots
+            is_top = directory in (str(self._changed.repository.root), parent)
+            if os.path.lexists(policy):
+                self._is_policy_changed[directory] = self._has_policy_changed(Path(policy))
+            elif policy in self._changed.found or is_top:
+                self._is_policy_changed[directory] = policy in self._changed.found
+            else:
+                directory = parent
+        is_changed = self._is_policy_changed[directory]
+        self._is_policy_changed |= dict.fromkeys(visited, is_changed)
+        return is_changed
+
+    def _has_policy_changed(self, policy: Path) -> bool:
+        """The keys and trusted roots that a policy names are part of it."""
+        from lockwarden.core.workspace.files.policy_named_files import create_disk_reader
+
+        if self._changed.touches(policy):
+            return True
+        is_external = not policy.is_relative_to(self._changed.repository.root)
+        read_from_disk = create_disk_reader(policy.parent, follow_links=is_external)
+        named_files = []
+
+        def read(name: str) -> bytes:
+            named_files.append(os.path.normpath(policy.parent / name))
+            return read_from_disk(name)
+
+        try:
+            data = read_project_file(
+                policy, name=policy.name, limit=MAX_BYTES, error=PolicyError, follow_links=is_external
+            )
+            if data is None:
+                return True  # Loading a root then reports the missing file.
+            build_policy(data, path=policy.name, directory=policy.parent, files=read)
+        except InputError:
+            return True
+        return any(map(self._changed.touches, named_files))
