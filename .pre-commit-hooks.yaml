@@ -1,7 +1,7 @@
 # pre-commit appends file names to args. If a user's args do not end with --, the hook rejects any argument that looks
 # like an option and is also a path in the repository.
 # pre-commit never names a deleted file, so the hooks always run and look for deleted lock files themselves.
-# A root can read a file with any name, so the hooks have no files pattern.
+# A root can read a file with any name, so the hooks take every name.
 # Without stages, they would also run for commit-msg and every other Git hook that is installed.
 - id: lockwarden
   name: lockwarden check
@@ -9,6 +9,7 @@
   entry: python -I -m lockwarden.cli check --names-follow --base HEAD
   args: [--]
   language: python
+  files: .
   always_run: true
   stages: [pre-commit, pre-merge-commit, pre-push, manual]
   require_serial: true
@@ -19,6 +20,7 @@
   entry: python -I -m lockwarden.cli check --modules --names-follow --base HEAD
   args: [--]
   language: python
+  files: .
   always_run: true
   stages: [pre-commit, pre-merge-commit, pre-push, manual]
   require_serial: true
@@ -29,6 +31,7 @@
   entry: python -I -m lockwarden.cli fix --names-follow
   args: [--]
   language: python
+  files: .
   always_run: true
   stages: [pre-commit, pre-merge-commit, pre-push, manual]
   verbose: true  # pre-commit does not notice new files, so show the output even on success.

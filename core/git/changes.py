@@ -47,7 +47,7 @@ class ChangedPaths:
         """
         self.repository = repository
         self._commits = commits
-        self._prefix = os.fsencode(os.path.join(repository.root, ""))  # noqa: PTH118 - ends with a separator
+        self._prefix = os.fsencode(repository.root_prefix)
         self._edited: frozenset[bytes] | None = None
         if edited_files is not None:
             self._edited = frozenset(filter(None, map(repository.to_git_path, edited_files)))
@@ -66,7 +66,7 @@ class ChangedPaths:
             names = (full_path.removeprefix(self._prefix),)
         else:
             return False
-        return any(self._touches_name(self.repository.spelling.spell(name)) for name in names)
+        return any(map(self._touches_name, map(self.repository.spelling.spell, names)))
 
     @cached_property
     def found(self) -> frozenset[str]:
@@ -100,8 +100,10 @@ class ChangedPaths:
 
     def _has_changed(self, name: bytes) -> bool:
         if name not in self._is_changed:
-            is_edited = self._edited is not None and name in self._edited
-            self._is_changed[name] = is_edited or any(self._differs(name, side) for side in range(len(self._commits)))
+            is_changed = self._edited is not None and name in self._edited
+            for side in range(len(self._commits)):
+                is_changed = is_changed or self._differs(name, side)
+            self._is_changed[name] = is_changed
         return self._is_changed[name]
 
     def _differs(self, name: bytes, side: int) -> bool:

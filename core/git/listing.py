@@ -61,11 +61,17 @@ def read_commit_listing(git: Git, commit: str, *, operation: str) -> bytes:
 
 def _parse_listing(stdout: bytes, include: Callable[[bytes], bool]) -> Iterator[ListedFile]:
     for line in _split_records(stdout):
+        details, _, path = line.partition(b"\t")
+        # Most entries are regular files that are not wanted, so avoid parsing those.
+        is_regular_file = details.startswith(b"100") or details[1:5] == b" 100"
+        if is_regular_file and not include(path):
+            continue
         match = _LINE.fullmatch(line)
-        kind = None if match is None else classify_mode(int(match[2], 8))
-        if match is not None and kind is not None and (kind is not ObjectKind.FILE or include(match[5])):
-            checked_out = match[1] != _NOT_CHECKED_OUT
-            yield ListedFile(path=match[5], kind=kind, id=match[3].decode(), checked_out=checked_out)
+        if match is None:
+            continue
+        kind = classify_mode(int(match[2], 8))
+        if kind is not None:
+            yield ListedFile(path=path, kind=kind, id=match[3].decode(), checked_out=match[1] != _NOT_CHECKED_OUT)
 
 
 def _split_records(stdout: bytes) -> Iterable[bytes]:

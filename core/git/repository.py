@@ -90,6 +90,11 @@ class Repository(Struct, frozen=True, kw_only=True):
     git: Git
     spelling: TrackedSpelling
 
+    @property
+    def root_prefix(self) -> str:
+        """The start of every absolute path in the working tree."""
+        return str(self.root).removesuffix("/") + "/"
+
     def to_git_path(self, path: Path) -> bytes | None:
         """Return an absolute path as Git spells it: empty for the root itself, None if outside the working tree."""
         git_path = to_git_path(path, self.root)

@@ -69,7 +69,7 @@ def _iter_nested_working_trees(top: Path) -> Iterator[Path]:
         if not isinstance(entry, FoundLockFile):
             continue
         # The walk follows no symlinks, so any other lock file is in the same working trees as `top`.
-        may_be_nested = entry.repository not in {None, top} or bool(entry.cache)
+        may_be_nested = entry.repository not in (None, top) or bool(entry.cache)
         if may_be_nested or os.path.islink(entry.path):  # noqa: PTH114 - pathlib raises on permission errors
             yield from _iter_working_trees(entry.path)
 

@@ -15,9 +15,9 @@ from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.system.configuration_files import IgnoreTest
 from lockwarden.core.tfconfig.files import ConfigurationLimits, ReadBudget
 from lockwarden.core.tfconfig.module_files import ModuleCache
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.reading import read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError

@@ -20,9 +20,9 @@ from lockwarden.core.tfconfig.files import (
     parse_configuration,
 )
 from lockwarden.core.tfconfig.module_files import ModuleCache
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.reading import InstalledFinder, read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values import Client
 

@@ -4,6 +4,7 @@ import contextlib
 import os
 from collections import deque
 from collections.abc import Iterator
+from operator import attrgetter
 from pathlib import Path
 from typing import Final, TypeAlias
 
@@ -79,7 +80,7 @@ def walk_lock_files(top: Path) -> Iterator[SearchEntry]:
             note_directory(current.path)
         try:
             with os.scandir(current.path) as entries:
-                children = sorted(entries, key=lambda entry: entry.name)
+                children = sorted(entries, key=attrgetter("name"))
         except OSError as error:
             yield UnreadableDirectory(path=current.path, reason=error.strerror or "cannot open directory")
             continue
@@ -89,20 +90,20 @@ def walk_lock_files(top: Path) -> Iterator[SearchEntry]:
                 yield NestedWorktree(path=current.path)
                 continue
             repository = current.path
-        for entry in children:
-            if is_lock_file_name(entry.name):
-                yield FoundLockFile(path=current.path / entry.name, repository=repository, cache=current.cache)
-            elif is_instance_lock_file_name(entry.name) and not current.cache:
-                yield InstanceLockFile(path=current.path / entry.name)
         subdirectories = []
         for entry in children:
-            if entry.name == _VERSION_CONTROL:
+            name = entry.name
+            if is_lock_file_name(name):
+                yield FoundLockFile(path=current.path / name, repository=repository, cache=current.cache)
+            elif is_instance_lock_file_name(name) and not current.cache:
+                yield InstanceLockFile(path=current.path / name)
+            if entry.is_file(follow_symlinks=False) or name == _VERSION_CONTROL:
                 continue
             if entry.is_dir(follow_symlinks=False):
-                cache = current.cache or (entry.name if entry.name in _CACHES else "")
-                subdirectories.append(_PendingDirectory(current.path / entry.name, repository, cache))
+                cache = current.cache or (name if name in _CACHES else "")
+                subdirectories.append(_PendingDirectory(current.path / name, repository, cache))
             elif not current.cache and entry.is_symlink() and points_to_directory(entry):
-                yield LinkedDirectory(path=current.path / entry.name)
+                yield LinkedDirectory(path=current.path / name)
         pending += reversed(subdirectories)
 
 

@@ -26,6 +26,7 @@ from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimi
 from lockwarden.core.tfconfig.hosts import is_on_generic_host
 from lockwarden.core.tfconfig.instances import ModuleInstance
 from lockwarden.core.tfconfig.module_files import ModuleCache, ModuleReader
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import (
     ConfigurationRequirements,
     InvalidFile,
@@ -35,7 +36,6 @@ from lockwarden.core.tfconfig.requirements import (
 )
 from lockwarden.core.tfconfig.root_inputs import RootInputs
 from lockwarden.core.tfconfig.root_module import RootReader, find_base
-from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.terragrunt import TerragruntSource
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.tfconfig.walker import Destination, Refusal, Visit, walk_modules

@@ -13,8 +13,8 @@ from lockwarden.core.tfconfig.constants import ConstantScope
 from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.hosts import RemoteBackend, find_remote_backend
 from lockwarden.core.tfconfig.input_paths import InputPaths, merge_input_paths
+from lockwarden.core.tfconfig.placements import PlacedUnit
 from lockwarden.core.tfconfig.resource_addresses import parse_resource_address
-from lockwarden.core.tfconfig.stacks import PlacedUnit
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, SourceFile, Table, Text, Value
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProviderAddress

@@ -9,8 +9,9 @@ from msgspec.structs import replace
 
 from lockwarden.core.tfconfig.module_files import Entries, ModuleDirectory, ModuleReader
 from lockwarden.core.tfconfig.names import STACK_FILE, STACK_SUFFIXES, UNIT_FILE, is_configuration
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Module
-from lockwarden.core.tfconfig.stacks import Placement, list_placed_units
+from lockwarden.core.tfconfig.stacks import list_placed_units
 from lockwarden.core.tfconfig.terragrunt import TerragruntSource, TerragruntUnit, UnitReader, identify_client
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.values import Client

@@ -11,6 +11,7 @@ from typing import Final, NamedTuple
 from lockwarden.core.tfconfig.expressions import Evaluated
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.names import STACK_FILE, UNIT_FILE
+from lockwarden.core.tfconfig.placements import PlacedUnit, Placement
 from lockwarden.core.tfconfig.syntax import Block, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
 
@@ -19,21 +20,6 @@ _MAX_DEPTH: Final = 8
 _MAX_BLOCKS: Final = 2_000
 """Limits per stack. A stack that contains itself has no end."""
 _UNKNOWN_UNIT: Final = "the Terragrunt stack has a unit whose `source` is not a unit in this repository"
-
-
-class Placement(NamedTuple):
-    """Identifies one copy of a unit in any revision."""
-
-    stack: Path
-    """The directory of the outermost stack."""
-    blocks: tuple[tuple[str, str], ...]
-    """The type and name of each `stack` block on the way, and of the `unit` block."""
-
-
-class PlacedUnit(NamedTuple):
-    source: Path
-    """The directory that is copied: a unit, or a nested stack."""
-    placement: Placement
 
 
 class Copy(NamedTuple):

@@ -17,7 +17,8 @@ from lockwarden.core.tfconfig.expressions import Evaluated, LazyObject, get_attr
 from lockwarden.core.tfconfig.hosts import read_default_registry
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.names import UNIT_FILE
-from lockwarden.core.tfconfig.stacks import Placement, place_unit
+from lockwarden.core.tfconfig.placements import Placement
+from lockwarden.core.tfconfig.stacks import place_unit
 from lockwarden.core.tfconfig.syntax import Block, Body, Table, Text, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path

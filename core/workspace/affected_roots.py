@@ -79,30 +79,30 @@ class AffectedRoots:
     def affects_lock_file(self, lock_file: Path) -> bool:
         """Return whether the change touches a lock file or any root that uses it."""
         directory = self._model.files.resolve(lock_file.parent)
-        change = self._find_change(lock_file, directory)
+        change = self._find_change(directory, lock_file)
         if change is None:
             return True
-        path = directory / lock_file.name
         # The path as written may lead through a symlink that was redirected.
-        if change.paths.touches(self._finder.directory / lock_file) or change.paths.touches(path):
+        spellings = {os.path.join(self._finder.directory, lock_file), f"{directory}/{lock_file.name}"}  # noqa: PTH118
+        if any(map(change.paths.touches, spellings)):
             return True
-        return self._affects_directory(change, directory) or change.affects_users(path)
+        return self._affects_directory(change, directory) or change.affects_users(lock_file)
 
     def affects_root(self, directory: Path) -> bool:
         real_path = self._model.files.resolve(directory)
-        change = self._find_change(directory / LOCK_FILE_NAME, real_path)
+        change = self._find_change(real_path)
         return change is None or self._affects_directory(change, real_path)
 
     def edits_root(self, directory: Path) -> bool:
         """Return whether the change touches the root's own directory, and not only a module that it shares."""
         real_path = self._model.files.resolve(directory)
-        change = self._find_change(directory / LOCK_FILE_NAME, real_path)
+        change = self._find_change(real_path)
         return change is None or change.edits_directory(real_path)
 
     def changes_use(self, directory: Path) -> bool:
         """Return whether another configuration starts or stops using the directory."""
         real_path = self._model.files.resolve(directory)
-        change = self._find_change(directory / LOCK_FILE_NAME, real_path)
+        change = self._find_change(real_path)
         return change is None or real_path in change.used_differently
 
     def _affects_directory(self, change: "_Change", directory: Path) -> bool:
@@ -110,11 +110,12 @@ class AffectedRoots:
             return True
         return change.affects_directory(directory)
 
-    def _find_change(self, lock_file: Path, directory: Path) -> "_Change | None":
+    def _find_change(self, directory: Path, lock_file: Path | None = None) -> "_Change | None":
         """Return None if there is nothing to compare the directory with."""
         top = self._model.files.find_repository(directory)
         if top in self._changes:
             return self._changes[top]
+        lock_file = lock_file or directory / LOCK_FILE_NAME
         repository = self._finder.require_repository(lock_file)
         try:
             baselines = self._finder.resolve_baselines(lock_file, repository, self._base or HEAD)

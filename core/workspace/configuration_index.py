@@ -1,7 +1,7 @@
 """Find the directories that hold a configuration, and index how they refer to each other."""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from functools import cached_property
+from functools import cached_property, lru_cache
 from itertools import islice
 from pathlib import Path
 from typing import Final
@@ -11,8 +11,8 @@ from msgspec import Struct
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.watching import TOOL_DIRECTORIES
 from lockwarden.core.tfconfig.names import STACK_FILE, STACK_SUFFIXES, UNIT_FILE, is_configuration
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.workspace.file_trees import FileTree
 
 _TERRAGRUNT_FILES: Final = frozenset({UNIT_FILE, f"{UNIT_FILE}.json", STACK_FILE})
@@ -49,6 +49,7 @@ def find_configurations(files: FileTree, top: Path, limit: int | None = None) ->
     return found
 
 
+@lru_cache(maxsize=4096)  # Roots mostly have the same file names.
 def may_define_root(name: str) -> bool:
     """Return whether a file with this name can make its directory a root. Test files cannot."""
     if name in _TERRAGRUNT_FILES or name.endswith(STACK_SUFFIXES):

@@ -4,9 +4,8 @@ import os
 from collections.abc import Iterator, Mapping
 from functools import partial
 from pathlib import Path
-from typing import Protocol
+from typing import Final, Protocol
 
-from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.system.configuration_files import IgnoreTest, assume_no_git, read_requirements_from_disk
 from lockwarden.core.system.lock_file_search import is_nested_worktree
@@ -14,13 +13,16 @@ from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.system.watching import note_directory, note_file
 from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.tfconfig.module_files import ModuleCache
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.workspace.call_scan import CallScanner
 from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_bytes
 from lockwarden.core.workspace.ignored_files import IgnoredFiles
+
+_MAX_SHARED_PARENT_LENGTH: Final = 256
+"""Keeps the recursion shallow in a deeply nested directory."""
 
 
 class FileTree(Protocol):
@@ -65,25 +67,50 @@ class WorkingTree:
     def __init__(self, environ: Mapping[str, str], downloads: DownloadedModules, base: str = "") -> None:
         self._environ = environ
         self._downloads = downloads
-        self._real_paths: dict[Path, Path] = {}
-        self._repositories: dict[Path, Path | None] = {}
+        self._real_paths: dict[str, Path] = {}
+        self._real_parents: dict[str, str] = {}
+        self._repositories: dict[str, Path | None] = {}
         self._ignored_files = IgnoredFiles(environ, base)
         self._scanner = CallScanner()
 
     def resolve(self, path: Path) -> Path:
-        if path not in self._real_paths:
-            self._real_paths[path] = Path(os.path.realpath(path))
-        return self._real_paths[path]
+        name = str(path)
+        if name not in self._real_paths:
+            real_name = self._resolve_name(name)
+            if real_name == name:
+                self._real_paths[name] = path
+            else:
+                self._real_paths[name] = Path(real_name)
+        return self._real_paths[name]
+
+    def _resolve_name(self, path: str) -> str:
+        """Like `os.path.realpath`, but the parents that thousands of paths share are examined once."""
+        parent, _, name = path.rpartition("/")
+        is_plain_name = bool(parent) and name not in (".", "..") and len(parent) < _MAX_SHARED_PARENT_LENGTH
+        if not is_plain_name or os.path.islink(path):  # noqa: PTH114 - pathlib would double the cost
+            return os.path.realpath(path)
+        if parent not in self._real_parents:
+            self._real_parents[parent] = self._resolve_name(parent).removesuffix("/")
+        return f"{self._real_parents[parent]}/{name}"
 
     def exists(self, path: Path) -> bool:
         note_file(path)
         return os.path.lexists(path)
 
     def find_repository(self, directory: Path) -> Path | None:
-        repositories = self._repositories
-        if directory not in repositories:
-            repositories[directory] = find_git_root(directory)
-        return repositories[directory]
+        path = str(self.resolve(directory))
+        visited = []
+        while path not in self._repositories:
+            visited.append(path)
+            if os.path.lexists(f"{path}/.git"):
+                self._repositories[path] = Path(path or "/")
+            elif not path:
+                self._repositories[path] = None
+            else:
+                path = path.rpartition("/")[0]
+        repository = self._repositories[path]
+        self._repositories.update(dict.fromkeys(visited, repository))
+        return repository
 
     def walk(self, top: Path) -> Iterator[tuple[Path, list[str], list[str]]]:
         for name, subdirectories, files in walk_directory(top, before_listing=note_directory):

@@ -112,6 +112,10 @@ class BaseFiles:
                     if not full_path.startswith(prefix) or (root, full_path) in seen:
                         continue
                     seen.add((root, full_path))
+                    # Nearly every file is still where it was. The search does not follow symlinks to directories.
+                    is_found = full_path in selected and git_path in owner.entries
+                    if is_found and not os.path.islink(selected[full_path]):  # noqa: PTH114 - pathlib is slower
+                        continue
                     path = str(tree.top / os.fsdecode(full_path.removeprefix(prefix)))
                     kind = self._classify_removal(git_path, owner, selected=full_path in selected)
                     if kind is not None:

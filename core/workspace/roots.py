@@ -28,8 +28,8 @@ from lockwarden.core.tfconfig.files import ConfigurationLimits
 from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.tfconfig.module_files import ModuleCache
 from lockwarden.core.tfconfig.names import STACK_FILE, UNIT_FILE
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_placements, merge_requirements
-from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.terragrunt import identify_client
 from lockwarden.core.values import Client
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY

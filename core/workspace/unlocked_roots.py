@@ -67,18 +67,22 @@ def iter_unlocked_roots(
     Without a lock file, a directory that nothing calls may still be a module. It counts as a root if it is a Terragrunt
     unit or a stack, or has a backend, a `provider` block or an ignored lock file.
     """
+    selected = {top: list(filter(is_selected, model.list_directories(top))) for top in tops}
+    if not any(selected.values()):
+        return
     lock_files = tuple(lock_files)
     locked = {model.files.resolve(path.parent) for path in lock_files if path.name == LOCK_FILE_NAME}
     real_lock_files = set(map(model.files.resolve, lock_files))
     top_by_file: dict[Path, Path] = {}
     used_by_file: dict[Path, Path] = {}
-    for top in tops:
-        for path, directory in model.list_directories(top).items():
-            if path in locked or not is_selected(path):
+    for top, paths in selected.items():
+        directories = model.list_directories(top)
+        for path in paths:
+            if path in locked:
                 continue
             inherited = model.find_inherited_lock_file(path)
             if inherited is None or inherited.parent not in locked:
-                file = Path(model.format_path(top, directory.file))
+                file = Path(model.format_path(top, directories[path].file))
                 top_by_file[file] = top
                 used_by_file[file] = inherited or file.with_name(LOCK_FILE_NAME)
 
@@ -110,7 +114,12 @@ def find_lock_files_used_from(top: Path, finder: ContextFinder, model: Repositor
     """Return the lock files outside `top` that Terragrunt copies for the units and stacks under it."""
     used = set()
     for path, directory in model.list_directories(top).items():
-        used.add(path / LOCK_FILE_NAME if directory.lock_file else model.find_inherited_lock_file(path))
+        if not directory.uses_terragrunt:
+            continue
+        if directory.lock_file is None:
+            used.add(model.find_inherited_lock_file(path))
+        else:
+            used.add(path / LOCK_FILE_NAME)
     real_top = resolve_path(top)
     outside = {path for path in used if path is not None and not path.is_relative_to(real_top)}
     return sorted(format_path_from(top, path) for path in outside - find_ignored(outside, finder))

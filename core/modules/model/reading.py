@@ -27,9 +27,9 @@ from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimi
 from lockwarden.core.tfconfig.instances import ModuleInstance
 from lockwarden.core.tfconfig.module_files import Entries, ModuleDirectory, ModuleReader
 from lockwarden.core.tfconfig.names import DEFAULT_DATA_DIRECTORY, UNIT_FILE
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import Module
 from lockwarden.core.tfconfig.root_inputs import RootInputs
-from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt import UnitReader
 from lockwarden.core.tfconfig.unread_parts import UnreadPart

@@ -12,9 +12,9 @@ from lockwarden.core.git.trees import TreeDirectory, find_tree_directory, read_s
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
 from lockwarden.core.tfconfig.module_files import ModuleCache
 from lockwarden.core.tfconfig.names import is_configuration
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.reading import read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError

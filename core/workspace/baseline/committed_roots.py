@@ -6,8 +6,8 @@ from pathlib import Path
 
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.tfconfig.module_files import ModuleCache
+from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_placements
-from lockwarden.core.tfconfig.stacks import Placement
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT, read_committed_requirements
 from lockwarden.core.workspace.roots import RepositoryModel

@@ -12,8 +12,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.git.listing import ListedFile, list_tracked_files
-from lockwarden.core.git.paths import find_git_root, resolve_parent
+from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.git.repository import Repository
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.names import is_lock_file_name
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.system.lock_file_search import (
@@ -42,10 +43,6 @@ class RepositoryIndex(Struct, frozen=True, kw_only=True):
     repository: Repository
     entries: Mapping[bytes, ListedFile]
 
-    def to_git_path(self, path: Path) -> bytes | None:
-        """Return a file's repository path, or None if it is outside the working tree."""
-        return self.repository.to_git_path(resolve_parent(path))
-
 
 class TrackedLockFiles(Struct, frozen=True, kw_only=True):
     """The result of a recursive lock file search."""
@@ -63,7 +60,8 @@ class TrackedLockFiles(Struct, frozen=True, kw_only=True):
 
 def is_lock_file(path: bytes) -> bool:
     """Return whether a Git path names a lock file, including variants that some filesystems treat as equal."""
-    return is_lock_file_name(os.fsdecode(path[path.rfind(b"/") + 1 :]))
+    name = path.rpartition(b"/")[2]
+    return len(name) >= len(LOCK_FILE_NAME) and is_lock_file_name(os.fsdecode(name))
 
 
 def get_git_prefix(top: Path, repository: Repository) -> bytes | None:
@@ -97,6 +95,9 @@ class _Search:
 
     def __init__(self, top: Path, open_repository: Callable[[Path], Repository]) -> None:
         self._top = top
+        self._top_prefix = str(top / "_").removesuffix("_")
+        """What the walk's paths start with. Empty for the current directory."""
+        self._real_top = os.path.join(os.path.realpath(top), "")  # noqa: PTH118 - ends with a separator
         self._open_repository = open_repository
         self._counts: Counter[tuple[str, str]] = Counter()
         self._notes: list[SkippedPaths] = []
@@ -128,7 +129,7 @@ class _Search:
         by_git_path = {
             git_path: str(path)
             for path in selected
-            if index is not None and (git_path := index.to_git_path(path)) is not None
+            if index is not None and (git_path := self._to_git_path(path, index)) is not None
         }
         if index is not None:
             self._count(
@@ -156,7 +157,7 @@ class _Search:
             if index is None:
                 selected |= {file.path for file in files}
                 continue
-            tracked_paths = {file.path for file in files if index.to_git_path(file.path) in index.entries}
+            tracked_paths = {file.path for file in files if self._to_git_path(file.path, index) in index.entries}
             in_caches = [file for file in files if file.cache and file.path not in tracked_paths]
             for file in in_caches:
                 location = f"under {file.cache}"
@@ -168,6 +169,14 @@ class _Search:
             self._count(len(ignored), "lock file ignored by Git was skipped", _IGNORED)
             selected |= tracked_paths | (untracked - ignored)
         return selected
+
+    def _to_git_path(self, path: Path, index: RepositoryIndex) -> bytes | None:
+        """The walk follows no symlinks, so only its top needs resolving."""
+        real_path = self._real_top + str(path).removeprefix(self._top_prefix)
+        root = index.repository.root_prefix
+        if not real_path.startswith(root):
+            return None
+        return index.repository.spelling.spell(os.fsencode(real_path.removeprefix(root)))
 
     def _get_index(self, directory: Path | None) -> RepositoryIndex | None:
         """Return the repository's index, or None if there is no repository or Git fails."""

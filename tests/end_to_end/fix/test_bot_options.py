@@ -89,9 +89,9 @@ def test_deleted_file_is_a_change_but_converted_line_endings_are_not(repository:
 def test_broken_module_or_symlink_is_a_change(repository: Project) -> None:
     shutil.rmtree(repository.directory / "modules")
     (repository.directory / "shared/versions.tf").unlink()
-    assert "skipped 3 roots" in repository.run("fix", "-r", "--changed-only").err
-    repository.commit()  # Git cannot read a broken symlink, so its root is not known to be unchanged.
-    assert "skipped 4 roots" in repository.run("fix", "-r", "--changed-only").err
+    assert "skipped 3 roots" in repository.run("fix", "-r", "--changed-only", expected=3).err
+    repository.commit()
+    assert "skipped 5 roots" in repository.run("fix", "-r", "--changed-only").err
 
 
 def test_base_is_the_merge_base(repository: Project) -> None:

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from builders.schema import violations
+from msgspec.structs import replace
 from servers.installed import Lockwarden
 
 from lockwarden.core.modules.model import reading
@@ -42,7 +43,7 @@ def test_lists_and_classifies_all_calls(lockwarden: Lockwarden, root: Path) -> N
         "  ▲ local/main.tf.json:3  a.c  floating, registry",
         "      acme/vpc/aws",
         "      no `version` is set, so `init` installs the latest version",
-        "  2 modules are not installed. Run `tofu init` to list nested module calls too.",
+        "  2 modules are not installed. Run `terraform init` to list nested module calls too.",
     ]
     assert result.err == ""
 
@@ -98,7 +99,7 @@ def test_source_secrets_are_redacted(lockwarden: Lockwarden, root: Path, options
 
 def test_exceeding_call_limit_is_an_error(lockwarden: Lockwarden, root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert reading.MAX_CALLS == 10_000
-    monkeypatch.setattr(reading, "MAX_CALLS", 100)
+    monkeypatch.setattr(reading, "LIMITS", replace(reading.LIMITS, calls=100))
     (root / "main.tf").write_text("".join(call(f"m{index}", "acme/vpc/aws") for index in range(101)))
     result = lockwarden.run("modules", folder=root, expected=2)
     assert result.out.startswith(".: 100 module calls; 100 floating\n")

@@ -207,7 +207,8 @@ def test_hooks_do_not_run_again_for_the_commit_message(id_: str) -> None:
 
 
 def test_hook_checks_given_lock_files(change: PullRequest) -> None:
-    assert not re.search(get_hook_field("files"), "README.md")
+    (change.folder / "notes.txt").touch()
+    assert run_hook(change, ["notes.txt"]).out == ""
     # Case-insensitive file systems on macOS and Windows treat this name as the lock file.
     assert all(
         re.search(get_hook_field("files", id_), "infra/.Terraform.LOC\u212a.hcl") for id_ in ("lockwarden", MODULES)
@@ -234,7 +235,6 @@ def test_hook_and_action_check_modules_when_enabled(change: PullRequest, runner:
     assert f"--> infra/{LOCK}:" in result.out.partition("warning[unchecked]")[2]
     assert "✗ modules of infra" in result.out
     assert all(re.search(get_hook_field("files", MODULES), name) for name in ("a.tofu", "x/a.tf.json", "a.tftest.hcl"))
-    assert not re.search(get_hook_field("files", MODULES), "README.md")
     assert "s3cret" not in result.out + result.err
 
     _, summary, outputs = run(runner, base="HEAD", modules="true")

@@ -1,0 +1,19 @@
+"""Name the places where Terragrunt stacks run a unit. See `stacks.py`."""
+
+from pathlib import Path
+from typing import NamedTuple
+
+
+class Placement(NamedTuple):
+    """Identifies one copy of a unit in any revision."""
+
+    stack: Path
+    """The directory of the outermost stack."""
+    blocks: tuple[tuple[str, str], ...]
+    """The type and name of each `stack` block on the way, and of the `unit` block."""
+
+
+class PlacedUnit(NamedTuple):
+    source: Path
+    """The directory that is copied: a unit, or a nested stack."""
+    placement: Placement
