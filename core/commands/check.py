@@ -89,8 +89,10 @@ def run_check(
 
     # 4. Compare each lock file with its configuration, and look for roots that have none.
     state = add_configurations(state, finder)
-    files = tuple(map(_apply_context, result.files, state.files))
+    files = tuple(map(partial(_apply_context, state), result.files, state.files))
     result = replace(result, files=files, unlocked_roots=state.unlocked_roots, left_out=state.skipped)
+    if state.affected is not None:
+        result = replace(result, skipped_roots=len(state.affected.skipped))
 
     # 5. Resolve the module sources and compare them with the module locks.
     if modules is not None:
@@ -154,8 +156,9 @@ async def _audit(
         await asyncio.wait([parsing])
 
 
-def _apply_context(file: FileResult, loaded: LoadedLockFile) -> FileResult:
+def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile) -> FileResult:
     """Give an audited file the problems of its configuration. They do not change the verdicts."""
+    file = replace(file, is_unaffected=loaded.path in state.unaffected)
     if file.review is None:
         return file
     context = loaded.context.with_audits_from(file.review.context)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import os
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -11,7 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
-from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.errors import GitError, LockwardenError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile, LoadProgress, load_lock_files
 
@@ -44,6 +45,9 @@ class LoadedState(Struct, frozen=True, kw_only=True):
     """Says which roots the change affects. None without a base."""
     unread: tuple[str, ...] = ()
     """The lock files that were found but not read, because `on_progress` stopped the load."""
+
+    unaffected: frozenset[str] = frozenset()
+    """The paths of the loaded files and unlocked roots that the change does not affect."""
 
     # The other fields only describe the change. `describe_change` sets them.
     uncommitted_deletions: tuple[LoadedLockFile, ...] = ()
@@ -116,14 +120,31 @@ def add_configurations(state: LoadedState, finder: ContextFinder) -> LoadedState
     """Compare each lock file with its configuration, and look for roots that have no lock file."""
     selection = state.selection
     state = replace(state, files=tuple(_compare(file, finder, selection.base) for file in state.files))
-    if not selection.recursive or finder.configurations is None:
-        return state
-    from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+    if selection.recursive and finder.configurations is not None:
+        from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 
-    unlocked_roots = check_unlocked_roots(
-        selection.paths, state.list_lock_paths(), finder, base=selection.base, is_selected=state.is_selected
-    )
-    return replace(state, unlocked_roots=unlocked_roots)
+        unlocked_roots = check_unlocked_roots(
+            selection.paths, state.list_lock_paths(), finder, base=selection.base, is_selected=state.is_selected
+        )
+        state = replace(state, unlocked_roots=unlocked_roots)
+    if state.affected is None or selection.affected_only:
+        return state
+
+    unaffected = frozenset(_iter_unaffected(state, state.affected))
+    unlocked_roots = tuple(replace(root, is_unaffected=root.path in unaffected) for root in state.unlocked_roots)
+    return replace(state, unaffected=unaffected, unlocked_roots=unlocked_roots)
+
+
+def _iter_unaffected(state: LoadedState, affected: AffectedRoots) -> Iterator[str]:
+    # The marks only order the report. A path that Git cannot compare has an error of its own.
+    with suppress(GitError):
+        for file in state.files:
+            is_lock_file = file.lock_file is not None or os.path.isfile(file.path)  # noqa: PTH113 - never raises
+            if is_lock_file and not affected.affects_lock_file(Path(file.path)):
+                yield file.path
+        for root in state.unlocked_roots:
+            if not affected.affects_root(Path(root.path).parent):
+                yield root.path
 
 
 def _compare(file: LoadedLockFile, finder: ContextFinder, base: str) -> LoadedLockFile:

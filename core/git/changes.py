@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import hashlib
 import os
-import stat
 from collections.abc import Collection, Iterable, Sequence
 from functools import cached_property
 from pathlib import Path
@@ -27,6 +26,7 @@ _SUBMODULE: Final = b"160000"
 _UNTRACKED: Final = b"?"
 _NOT_CHECKED_OUT: Final = b"S"
 _SHA1_LENGTH: Final = 40
+_TYPICAL_BYTES: Final = 32 * 1024
 _MAX_HASHED_BYTES: Final = 32 * 1024 * 1024
 """A larger file counts as changed. No configuration that we can read is that large."""
 _DISCOVERED_SUFFIXES: Final = tuple(map(os.fsencode, DISCOVERED_SUFFIXES))
@@ -136,10 +136,9 @@ class ChangedPaths:
         try:
             if self._edited is not None:
                 return True
-            status = os.fstat(descriptor)
-            if not stat.S_ISREG(status.st_mode) or status.st_size > _MAX_HASHED_BYTES:
-                return False
-            data = os.read(descriptor, status.st_size + 1)
+            data = os.read(descriptor, _TYPICAL_BYTES)
+            if len(data) == _TYPICAL_BYTES:
+                data += os.read(descriptor, min(os.fstat(descriptor).st_size, _MAX_HASHED_BYTES))
         finally:
             os.close(descriptor)
         # Git may have converted the line endings on checkout.

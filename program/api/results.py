@@ -63,6 +63,8 @@ class CheckResult(Struct, frozen=True, kw_only=True):
     """Messages about the run itself, such as ignored configuration or skipped files."""
     skipped_entries: int = 0
     """The number of unchanged entries that `changed_only` did not authenticate. They are not in `hashes`."""
+    skipped_roots: int = 0
+    """The number of lock files that `affected_only` left out. They are not in `paths`."""
 
     @property
     def passed(self) -> bool:
@@ -221,6 +223,7 @@ def convert_result(run: RunResult, notices: tuple[str, ...]) -> CheckResult:
         findings=tuple(findings),
         notices=(*notices, *(skipped.message for skipped in run.left_out)),
         skipped_entries=run.skipped_entries,
+        skipped_roots=run.skipped_roots,
     )
 
 

@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 from lockwarden.core.reports.model.concerns import Attention, list_phrases
 from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup
+from lockwarden.core.reports.model.summary import OLD_PROBLEM
 from lockwarden.core.review.bumps import SignerChange
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
@@ -61,7 +62,8 @@ class RowLayout:
         names = dict(zip(single_roots, shortened, strict=True))
         column = max((width for name in shortened if (width := measure_width(name)) <= _MAX_ALIGNED_NAME), default=0)
         overview = self._overview
-        self._shared_inputs = (self._width, self._drifting, names, overview.names, overview.is_stopped)
+        unaffected = [path for path, root in overview.roots.items() if root.problems.is_unaffected]
+        self._shared_inputs = (self._width, self._drifting, names, overview.names, overview.is_stopped, unaffected)
         known = previous._laid_out if previous and previous._shared_inputs == self._shared_inputs else {}
         for row in rows:
             old_row, lines = known.get(row.key, (None, []))
@@ -194,6 +196,8 @@ class RowLayout:
         if row.attention is Attention.PENDING:
             return ["not checked" if self._overview.is_stopped else _CHECKING]
         caveats = []
+        if self._overview.is_old_problem(row.attention, row.paths):
+            caveats.append(OLD_PROBLEM)
         if any(entry.summary.counts.reported for entry in row.entries):
             caveats.append("some hashes only registry-reported")
         if any(entry.summary.counts.approved for entry in row.entries):

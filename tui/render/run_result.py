@@ -39,6 +39,8 @@ def _build_file_result(path: Path, session: Session) -> FileResult | None:
         return FileResult(path=str(path), problems=(problem,))
 
     result = session.get_lock_result(path)
+    if result is not None:
+        result = replace(result, is_unaffected=session.is_unaffected)
     # A report that names a base implies that the base was enforced.
     if result is not None and result.review is not None and result.review.context.view_only:
         return replace(result, review=result.review.with_context(result.review.context.without_view()))

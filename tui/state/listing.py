@@ -107,15 +107,32 @@ class _ListingBuilder:
         blocks = [*self._list_root_problems(), *self._list_edits(), *self._fold_unchanged(groups)]
         blocks += self._list_idle_roots(groups)
         blocks += self._list_unread_modules()
-        # A pending row keeps its place, so that rows do not jump when it passes.
-        return sorted(blocks, key=lambda block: min(block[0].attention, Attention.PENDING))
+        return sorted(blocks, key=self._rank_block)
 
     def list_lock_files(self) -> list[_Block]:
-        roots = sorted(
-            self._overview.roots.items(),
-            key=lambda item: (min(item[1].attention, Attention.PENDING), not item[1].is_changed),
-        )
-        return [block for path, root in roots if (block := self._list_lock_file(path, root))]
+        blocks = (self._list_lock_file(path, root) for path, root in self._overview.roots.items())
+        return sorted(filter(None, blocks), key=self._rank_block)
+
+    def _rank_block(self, block: _Block) -> tuple[int, Attention]:
+        """The change and its problems come first, then the problems that the base already had, then the rest."""
+        row = block[0]
+        # A pending row keeps its place, so that rows do not jump when it passes.
+        attention = min(row.attention, Attention.PENDING)
+        problem_rows = [member for member in block if member.concerns] or [row]
+        problem_paths = (path for member in problem_rows for path in member.paths)
+        if self._overview.is_old_problem(row.attention, problem_paths):
+            return 1, attention
+        if row.attention.is_problem or self._is_change(row):
+            return 0, attention
+        return 2, attention
+
+    def _is_change(self, row: Row) -> bool:
+        if row.group is not None:
+            return row.group.key.edit is not Edit.NONE
+        root = self._overview.roots[row.paths[0]]
+        if row.kind is RowKind.LOCK_FILE:
+            return root.is_changed
+        return root.edit_note in row.concerns
 
     # Filtering
 

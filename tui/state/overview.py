@@ -1,6 +1,6 @@
 """The results of all lock files, grouped by release and summarised. The review screen draws from this."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
@@ -21,7 +21,7 @@ from lockwarden.core.reports.model.release_groups import (
     list_root_entries,
 )
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.reports.model.summary import RootProblems, Summary, list_root_problems, summarize
+from lockwarden.core.reports.model.summary import RootProblems, Summary, is_old_problem, list_root_problems, summarize
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hints import Action, suggests
@@ -80,6 +80,11 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     has_several_roots: bool
     edited_kinds: tuple[FileKind, ...]
     """The kinds of the other files that the change edits, such as the policy."""
+
+    def is_old_problem(self, attention: Attention, paths: Iterable[Path]) -> bool:
+        """Return whether only roots that the change does not affect have a problem."""
+        is_unaffected = attention.is_problem and all(self.roots[path].problems.is_unaffected for path in paths)
+        return is_old_problem(attention, is_unaffected=is_unaffected)
 
     def name_provider(self, address: ProviderAddress) -> str:
         """Return the shortest clear name. The ASCII form of a host name exposes look-alike letters."""
@@ -197,7 +202,7 @@ def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> R
         else:
             result = replace(result, edit_note=note)
     counted = frozenset[ProblemKey]().union(*(part.counted for part in parts))
-    return replace(result, problems=RootProblems(str(path), sort_concerns(concerns), counted))
+    return replace(result, problems=RootProblems(str(path), sort_concerns(concerns), counted, session.is_unaffected))
 
 
 def _describe_deletion(note: Concern, concerns: Sequence[Concern]) -> str:

@@ -126,6 +126,11 @@ class _SessionBuilder:
         for root in state.unlocked_roots:
             path = Path(root.path).with_name(LOCK_FILE_NAME)
             sessions[path] = replace(sessions.get(path, self._blank), unlocked_root=root)
+        for name in state.unaffected:
+            path = Path(name)
+            if path not in sessions:
+                path = path.with_name(LOCK_FILE_NAME)
+            sessions[path] = replace(sessions[path], is_unaffected=True)
         for edit in state.edited_files:
             sessions[Path(edit.path)] = replace(self._blank, edit=edit)
         return {path: self._keep_if_equal(path, session) for path, session in sessions.items()}

@@ -54,6 +54,8 @@ class Session(Struct, frozen=True, kw_only=True):
     """Set if this is a deleted lock file, or an edited policy, approvals file or module lock."""
     is_only_shown: bool = False
     """Whether `review` describes an uncommitted deletion, which `check` does not look at without a base."""
+    is_unaffected: bool = False
+    """Whether there is a base, and the change since then does not affect this root."""
     last_write: LastWrite | None = None
     """None if nothing was written or the last write was reverted."""
 

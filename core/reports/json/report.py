@@ -50,6 +50,8 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
 
     They were not verified and are not in `providers`. Absent if there are none.
     """
+    unaffected: bool | UnsetType = UNSET
+    """True if the change since --base does not affect this root, so that the base has its problems too. Else absent."""
 
     @classmethod
     def from_model(cls, result: FileResult, shares: BudgetAllocator, coverage: CoverageCache) -> Self:
@@ -64,6 +66,7 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
             problems=[ProblemJson.from_problem(problem) for problem in problems],
             providers=[] if review is None else _convert_providers(review, shares, coverage),
             skipped_providers=[str(entry.address) for entry in review.skipped] if review and review.skipped else UNSET,
+            unaffected=result.is_unaffected or UNSET,
         )
 
 
@@ -176,6 +179,8 @@ class ReportJson(Struct, frozen=True, kw_only=True):
     """
     skipped_entries: int | UnsetType = UNSET
     """The number of unchanged `provider` blocks that --changed-only skipped without verifying them. Absent if zero."""
+    skipped_roots: int | UnsetType = UNSET
+    """The number of lock files that --affected-only left out. They are not in `lock_files`. Absent if zero."""
     omitted: int | UnsetType = UNSET
     """The number of items omitted to keep the report within its size limit. Absent if zero."""
 
@@ -232,6 +237,7 @@ def _render(
         unlocked_roots=unlocked_roots or UNSET,
         rereleases=included_rereleases or UNSET,
         skipped_entries=result.skipped_entries or UNSET,
+        skipped_roots=result.skipped_roots or UNSET,
         omitted=omitted or UNSET,
     )
     return format_json(document), omitted

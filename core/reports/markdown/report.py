@@ -5,7 +5,14 @@ from typing import Final
 from lockwarden.core.reports.markdown.escaping import escape_markdown, format_code_span, format_table_row
 from lockwarden.core.reports.markdown.page import MarkdownPage, Rank
 from lockwarden.core.reports.model.limits import truncate_lines
-from lockwarden.core.reports.model.report import SEVERITY_MARKS, Item, Report, ReportDiagnostic, Section
+from lockwarden.core.reports.model.report import (
+    OLD_PROBLEMS_TITLE,
+    SEVERITY_MARKS,
+    Item,
+    Report,
+    ReportDiagnostic,
+    Section,
+)
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.values import Severity
@@ -37,6 +44,9 @@ def render_markdown(report: Report) -> str:
         _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.HIGH, _OVERVIEW_SHARE)
     _add_diagnostics(page, report, Severity.WARNING)
     _add_diagnostics(page, report, Severity.NOTE)
+    if old := report.old_diagnostics:
+        head = ["", f"#### {OLD_PROBLEMS_TITLE}", ""]
+        page.add_section(head, map(_render_diagnostic, old), count=len(old), rank=Rank.MEDIUM, name="old problems")
     for section in report.details:
         _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.LOW)
     page.add_section(

@@ -18,6 +18,7 @@ class Mark(StrEnum):
     NOTE = "·"
 
 
+OLD_PROBLEMS_TITLE: Final = "Already present at the base, in roots that this change does not affect"
 SEVERITY_MARKS: Final = {Severity.ERROR: Mark.FAILED, Severity.WARNING: Mark.WARNING, Severity.NOTE: Mark.NOTE}
 
 
@@ -41,6 +42,8 @@ class ReportDiagnostic(Struct, frozen=True, kw_only=True):
     hints: tuple[str, ...] = ()
     from_loading: bool = False
     """Commands print these to stderr before the audit starts, so the text on stdout does not repeat them."""
+    is_old: bool = False
+    """Whether only roots that the change does not affect have the problem."""
 
     @property
     def label(self) -> str:
@@ -93,4 +96,10 @@ class Report(Struct, frozen=True, kw_only=True):
     conclusion: Conclusion
 
     def select_diagnostics(self, *severities: Severity) -> list[ReportDiagnostic]:
-        return [diagnostic for diagnostic in self.diagnostics if diagnostic.severity in severities]
+        """Return the diagnostics of these severities that the change may have caused."""
+        new = (diagnostic for diagnostic in self.diagnostics if not diagnostic.is_old)
+        return [diagnostic for diagnostic in new if diagnostic.severity in severities]
+
+    @property
+    def old_diagnostics(self) -> list[ReportDiagnostic]:
+        return [diagnostic for diagnostic in self.diagnostics if diagnostic.is_old]

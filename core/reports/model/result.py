@@ -51,6 +51,8 @@ class FileResult(Struct, frozen=True, kw_only=True):
     problems: tuple[FileProblem, ...] = ()
     checked: str = ""
     """A short description of what was checked. Empty for lock files."""
+    is_unaffected: bool = False
+    """Whether there is a base, and the change since then does not affect this root. Its problems are not new."""
 
     @property
     def unreadable(self) -> bool:
@@ -114,6 +116,8 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     unlocked_roots: tuple[FileResult, ...] = ()
     """Roots without a lock file, each identified by one of its configuration files."""
     left_out: tuple[SkippedPaths, ...] = ()
+    skipped_roots: int = 0
+    """The number of lock files that `--affected-only` left out."""
     evidence: RecordedEvidence | None = None
     """The evidence bundle used instead of querying the sources, if any."""
     modules: ModuleReview | None = None

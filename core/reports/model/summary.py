@@ -34,6 +34,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 
+OLD_PROBLEM: Final = "already at the base"
 _MAX_NAMED_ROOTS: Final = 2
 _MAX_NAMED_PROVIDERS: Final = 3
 _LABELS: Final = {
@@ -52,9 +53,16 @@ class SharedConcern(NamedTuple):
     release: ReleaseKey | None
     """None if the problem is not about a locked provider."""
     paths: tuple[str, ...]
+    is_old: bool = False
+    """Whether only roots that the change does not affect have the problem."""
 
     def describe(self) -> str:
         """Return text such as "envs/prod: a hash matches no package (acme/widget 1.2.3)"."""
+        if self.is_old:
+            return f"{self._describe_problem()}, {OLD_PROBLEM}"
+        return self._describe_problem()
+
+    def _describe_problem(self) -> str:
         roots = summarize_roots(self.paths, _MAX_NAMED_ROOTS)
         place = "" if roots == "." else f"{roots}: "
         if self.release is None:
@@ -122,6 +130,13 @@ class RootProblems(NamedTuple):
     path: str
     concerns: tuple[Concern, ...]
     counted: frozenset[ProblemKey] = frozenset()
+    is_unaffected: bool = False
+    """Whether the change since the base leaves the root alone."""
+
+
+def is_old_problem(attention: Attention, *, is_unaffected: bool) -> bool:
+    """An incomplete check is no problem of the base, wherever it shows."""
+    return is_unaffected and attention in (Attention.FAILED, Attention.WARNING)
 
 
 def list_root_problems(file: FileResult) -> RootProblems:
@@ -129,7 +144,8 @@ def list_root_problems(file: FileResult) -> RootProblems:
     if file.review is not None:
         concerns += _iter_context_concerns(file.review)
     findings = (finding for finding in iter_file_level_findings(file) if finding.severity is not Severity.NOTE)
-    return RootProblems(file.path, sort_concerns(concerns), frozenset(map(identify_file_finding, findings)))
+    counted = frozenset(map(identify_file_finding, findings))
+    return RootProblems(file.path, sort_concerns(concerns), counted, file.is_unaffected)
 
 
 def _iter_context_concerns(review: Review) -> Iterator[Concern]:
@@ -155,7 +171,8 @@ def _describe_root_problem(problem: Problem) -> Concern:
 
 def summarize(groups: Sequence[ReleaseGroup], roots: Sequence[RootProblems] = ()) -> Summary:
     """Summarise any set of releases, together with the problems that belong to no release."""
-    problems = _share_concerns(_iter_concerns(groups, roots))
+    unaffected = {root.path for root in roots if root.is_unaffected}
+    problems = _share_concerns(_iter_concerns(groups, roots), unaffected)
     variants = [variant for group in groups for variant in group.variants]
     statuses = [variant.summary.attention for variant in variants]
     statuses += (problem.concern.attention for problem in problems)
@@ -223,7 +240,7 @@ def _iter_concerns(groups: Sequence[ReleaseGroup], roots: Sequence[RootProblems]
             yield SharedConcern(concern, None, (root.path,))
 
 
-def _share_concerns(concerns: Iterable[SharedConcern]) -> tuple[SharedConcern, ...]:
+def _share_concerns(concerns: Iterable[SharedConcern], unaffected: set[str]) -> tuple[SharedConcern, ...]:
     """Merge the concerns about one problem, such as an outage that affects every release. Sort them by urgency."""
     firsts: dict[Hashable, SharedConcern] = {}
     paths: dict[Hashable, dict[str, None]] = {}
@@ -231,5 +248,8 @@ def _share_concerns(concerns: Iterable[SharedConcern]) -> tuple[SharedConcern, .
         identity = shared.concern.identity
         firsts.setdefault(identity, shared)
         paths.setdefault(identity, {}).update(dict.fromkeys(shared.paths))
-    merged = (first._replace(paths=tuple(paths[identity])) for identity, first in firsts.items())
-    return tuple(sorted(merged, key=lambda shared: shared.concern.attention))
+    merged = []
+    for identity, first in firsts.items():
+        is_old = is_old_problem(first.concern.attention, is_unaffected=paths[identity].keys() <= unaffected)
+        merged.append(first._replace(paths=tuple(paths[identity]), is_old=is_old))
+    return tuple(sorted(merged, key=lambda shared: (shared.concern.attention, shared.is_old)))

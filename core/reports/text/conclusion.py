@@ -64,10 +64,12 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         yield "No providers were added or changed"
     elif result.reviews:
         yield "No providers are locked"
-    elif not result.files:
+    elif not result.files and not result.skipped_roots:
         yield "No lock files were checked"
     if result.skipped_entries:
         yield f"{describe_skipped_entries(result.skipped_entries)} (`--changed-only`)"
+    if result.skipped_roots:
+        yield f"Skipped {format_count(result.skipped_roots, 'root')} that the change does not affect"
     touched = [file.review for file in result.files if file.review is not None and not file.untouched]
     problems = (problem for review in touched for problem in review.context.problems)
     if partly_read := sum(problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE for problem in problems):

@@ -84,6 +84,13 @@ def _choose_diagnostic(problem: ProblemKey, finding: Finding, *, verbose: bool) 
     return problem
 
 
+def _is_old(located: LocatedFinding) -> bool:
+    """An outage is no problem of the base, wherever it shows."""
+    finding = located.finding
+    is_problem = finding.severity is not Severity.NOTE and not finding.is_incomplete and finding.cause is None
+    return is_problem and located.file.is_unaffected
+
+
 def _get_shared_message(located: LocatedFinding) -> str:
     """Return the message without the lock file's path, which is added if the location does not show the root."""
     return located.finding.message.removesuffix(f" ({located.file.path})")
@@ -102,9 +109,10 @@ def _merge_similar(groups: Iterable[list[LocatedFinding]]) -> Iterator[list[Loca
     for index, group in enumerate(groups):
         first, finding = group[0], group[0].finding
         is_about_root = first.provider is None and first.file.review is not None
-        similar[(finding.code, finding.severity, finding.subject, finding.hint) if is_about_root else index].append(
-            group
-        )
+        key: Hashable = index
+        if is_about_root:
+            key = (finding.code, finding.severity, finding.subject, finding.hint, all(map(_is_old, group)))
+        similar[key].append(group)
     for members in similar.values():
         roots = {located.file.path for group in members for located in group}
         if len(members) > _MAX_EXAMPLES and len(roots) > _MAX_EXAMPLES:
@@ -140,7 +148,8 @@ class _DiagnosticBuilder:
 
     def build(self, group: Sequence[LocatedFinding]) -> ReportDiagnostic:
         """Merge a group of problems, of hashes, or of one failure and the hashes that it left unchecked."""
-        file_order = {path: index for index, path in enumerate(dict.fromkeys(located.path for located in group))}
+        paths = (located.path for located in sorted(group, key=lambda located: located.file.is_unaffected))
+        file_order = {path: index for index, path in enumerate(dict.fromkeys(paths))}
         ordered = sorted(group, key=lambda located: (file_order[located.path], located.finding.line or 0))
         hashes = [located for located in ordered if located.finding.all_reasons]
         problems = [located for located in ordered if not located.finding.all_reasons]
@@ -182,6 +191,7 @@ class _DiagnosticBuilder:
             notes=tuple(dict.fromkeys(notes)),
             hints=tuple(complete_commands(hint, map(_get_lock_path, group), self._options) for hint in hints),
             from_loading=first.file.unreadable,
+            is_old=all(map(_is_old, group)),
         )
 
     def _choose_limit(self, first: LocatedFinding) -> int | None:

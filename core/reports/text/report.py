@@ -6,7 +6,16 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import zip_longest
 from typing import TYPE_CHECKING, Final
 
-from lockwarden.core.reports.model.report import SEVERITY_MARKS, Conclusion, Report, ReportDiagnostic, Section
+from msgspec.structs import replace
+
+from lockwarden.core.reports.model.report import (
+    OLD_PROBLEMS_TITLE,
+    SEVERITY_MARKS,
+    Conclusion,
+    Report,
+    ReportDiagnostic,
+    Section,
+)
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.styling import PLAIN, SYMBOL_STYLES, Line, Style, StyledText, Table, render_blocks
@@ -41,12 +50,12 @@ def render_text_report(
 
 
 def render_text(report: Report, *, omit_load_problems: bool = False) -> StyledText:
-    diagnostics = [
-        diagnostic for diagnostic in report.diagnostics if not (omit_load_problems and diagnostic.from_loading)
-    ]
+    if omit_load_problems:
+        others = (diagnostic for diagnostic in report.diagnostics if not diagnostic.from_loading)
+        report = replace(report, diagnostics=tuple(others))
     return StyledText.from_blocks(
         (
-            *_truncate(_render_body(report, diagnostics)),
+            *_truncate(_render_body(report)),
             *map(Line, report.context),
             render_conclusion(report.conclusion),
         )
@@ -75,15 +84,17 @@ def _truncate(blocks: Iterator[Line | Table]) -> Iterator[Line | Table]:
         yield block
 
 
-def _render_body(report: Report, diagnostics: Sequence[ReportDiagnostic]) -> Iterator[Line | Table]:
-    errors = [diagnostic for diagnostic in diagnostics if diagnostic.severity is Severity.ERROR]
-    others = [diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.ERROR]
-    for paragraph in (
-        *map(_render_diagnostic, errors),
+def _render_body(report: Report) -> Iterator[Line | Table]:
+    paragraphs = [
+        *map(_render_diagnostic, report.select_diagnostics(Severity.ERROR)),
         *map(_render_section, report.overview),
-        *map(_render_diagnostic, others),
-        *map(_render_section, report.details),
-    ):
+        *map(_render_diagnostic, report.select_diagnostics(Severity.WARNING, Severity.NOTE)),
+    ]
+    if report.old_diagnostics:
+        paragraphs.append(_render_section(Section(f"{OLD_PROBLEMS_TITLE}:", ())))
+        paragraphs += map(_render_diagnostic, report.old_diagnostics)
+    paragraphs += map(_render_section, report.details)
+    for paragraph in paragraphs:
         yield from paragraph
         yield Line()
 
