@@ -16,7 +16,7 @@ from lockwarden.cli.shared.options import format_option, host_options
 )
 @click.option(
     "--client",
-    type=click.Choice(("opentofu", "terraform")),
+    type=click.Choice(("opentofu", "tofu", "terraform")),
     help="Tool whose CLI configuration to show. Default: detected from the lock file in the current directory.",
 )
 @host_options

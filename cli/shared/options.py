@@ -98,7 +98,7 @@ _TRUST_REGISTRY_HASHES: Final = click.option(
 )
 _CLIENT: Final = click.option(
     "--client",
-    type=click.Choice(("opentofu", "terraform")),
+    type=click.Choice(("opentofu", "tofu", "terraform")),
     help="Apply Terraform's or OpenTofu's installation rules. Default: detected from the lock file header.",
 )
 _POLICY: Final = click.option(

@@ -37,6 +37,11 @@ class Client(StrEnum):
     OPENTOFU = "opentofu"
     TERRAFORM = "terraform"
 
+    @classmethod
+    def _missing_(cls, value: object) -> Client | None:
+        """Accept the name of the executable too."""
+        return next((client for client in cls if client.command == value), None)
+
     @property
     def default_registry(self) -> str:
         """The hostname assumed for a provider address that has none."""
