@@ -204,27 +204,33 @@ async def audit_previous_versions(
     specs: Sequence[SourceSpec],
     settings: ClientSettings,
 ) -> tuple[Audit, ...]:
-    """Audit the previously locked version of each `current` release whose version changed.
-
-    Packages are downloaded only to name the platforms of an entry that now has fewer `h1` hashes.
-    """
+    """Audit the previously locked release of each `current` one whose version or registry changed."""
     releases = {(plan.address, plan.version) for plan in current}
     to_explain: dict[LockedRelease, frozenset[Hash]] = {}
     for lock_file, context in pairs:
         for side, entry in product(context.sides, lock_file.providers):
-            before = side.get_entry(entry.address)
-            if before is None or before.version == entry.version or (entry.address, entry.version) not in releases:
+            before = side.find_replaced_entry(entry)
+            if before is None or (entry.address, entry.version) not in releases:
                 continue
             release = before.address, before.version
             to_explain.setdefault(release, frozenset())
             # An evidence bundle has no packages of earlier versions.
-            if _count_h1(entry) < _count_h1(before) and not runner.is_replayable:
+            if _needs_old_packages(before, entry) and not runner.is_replayable:
                 to_explain[release] |= before.hash_set
     if not to_explain:
         return ()
     plans = [ReleasePlan(address=address, version=old, locked=hashes) for (address, old), hashes in to_explain.items()]
     platforms = PlatformChoice(requested=frozenset(), explain=any(to_explain.values()))
     return await runner.audit(plans, specs=specs, platforms=platforms, settings=settings, report=ignore_event)
+
+
+def _needs_old_packages(before: LockedProvider, entry: LockedProvider) -> bool:
+    # The packages name the platforms that have lost their `h1`.
+    if _count_h1(entry) < _count_h1(before):
+        return True
+    # After a move between registries, they show whether a removed `h1` belongs to the same release.
+    has_only_h1 = _count_h1(before) == len(before.hash_set)
+    return before.version == entry.version and has_only_h1 and not before.hash_set <= entry.hash_set
 
 
 def _count_h1(entry: LockedProvider) -> int:

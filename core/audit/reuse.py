@@ -26,8 +26,8 @@ def describe_audit_inputs(entry: LockedProvider, context: ReviewContext, choice:
 def has_earlier_audits(entry: LockedProvider, context: ReviewContext) -> bool:
     """Return whether the versions that the base locked have been audited, so that signers can be compared."""
     for side in context.sides:
-        before = side.get_entry(entry.address)
-        if before is not None and before.version != entry.version and side.find_audit(before) is None:
+        before = side.find_replaced_entry(entry)
+        if before is not None and side.find_audit(before) is None:
             return False
     return True
 

@@ -138,4 +138,7 @@ class Runtime(Struct, frozen=True, kw_only=True):
         """Return the client rules that apply to a lock file."""
         # Terraform is never the fallback, so it came from the header or from --client.
         is_explicit = lock_file.client is Client.TERRAFORM or client_named_in(lock_file.data) is not None
-        return ClientSettings.from_environment(self.environ, client=lock_file.client, named=is_explicit)
+        settings = ClientSettings.from_environment(self.environ, client=lock_file.client, named=is_explicit)
+        if lock_file.is_moving_to_opentofu:
+            return settings.allow_move_to_opentofu(self.environ)
+        return settings

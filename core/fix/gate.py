@@ -24,6 +24,7 @@ from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.changes.move_rules import check_lapsed_pins
 from lockwarden.core.review.outgoing_entries import count_unknown_h1
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_gate import (
@@ -48,6 +49,7 @@ from lockwarden.core.values.hashes import H1, ZH
 
 _SKIP_VERSION_HINT: Final = "to skip this version, exclude it with `!=` in the provider's `version` constraint"
 _SIGNER_CODES: Final = frozenset({ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.KEY_CHANGED})
+_MOVE_CODES: Final = frozenset({ProblemCode.CHANGE_HASHES_SWAPPED, ProblemCode.CHANGE_PROTECTION_REMOVED})
 
 
 async def check_current_entry(
@@ -108,7 +110,7 @@ def check_proposal(
 
     # 1. Refuse a release that has an error of its own, such as a bad signature or a package mismatch.
     if error := find_unfixable_error(draft_review, FIXED_BY_HASHES):
-        raise _build_refusal(error, plan)
+        raise _build_refusal(error, plan, target)
 
     # 2. No locked hash vouches for a relocked entry, so every source must have responded. The release must not
     #    contradict another root's lock file, or have another signer than an earlier run saw.
@@ -120,8 +122,10 @@ def check_proposal(
     _require_h1_hashes(plan, proposed, draft_review)
 
     # 4. Refuse what `check --base` would newly fail on, such as a policy violation, and refuse a new signer.
+    #    An entry that moves to the other default registry must also keep its packages.
     for problem in find_new_problems(plan.current, proposed):
-        raise _build_refusal(problem, plan)
+        raise _build_refusal(problem, plan, target)
+    warnings += _warn_about_lapsed_pins(plan, target)
 
     # 5. Refuse to lose a platform, unless its publisher has discontinued it.
     warnings += _check_lost_platforms(plan, proposed)
@@ -242,6 +246,15 @@ def _warn_about_lost_zh_hashes(previous: ProviderReview, proposed: ProviderRevie
         )
 
 
+def _warn_about_lapsed_pins(plan: EntryPlan, target: FixTarget) -> Iterator[str]:
+    if plan.previous is None:
+        return
+    old, new = plan.previous.entry, plan.draft
+    old_pins, new_pins = target.context.list_pins(old.address), target.context.list_pins(new.address)
+    for change in check_lapsed_pins(old, new, old_pins=old_pins, new_pins=new_pins):
+        yield f"{change.message}. To keep that protection, {change.hint}"
+
+
 def _count_hashes(entry: LockedProvider, scheme: str) -> int:
     return sum(hash_.scheme == scheme for hash_ in entry.hash_set)
 
@@ -267,9 +280,13 @@ def _join_alternatives(first: str, *others: str) -> str:
     return first
 
 
-def _build_refusal(problem: Problem, plan: EntryPlan) -> FixRefusedError:
+def _build_refusal(problem: Problem, plan: EntryPlan, target: FixTarget) -> FixRefusedError:
+    is_move = plan.previous is not None and plan.previous.address != plan.draft.address
     if problem.code in _SIGNER_CODES:
         hint = suggest_key_review(plan.draft)
+    elif is_move and problem.code in _MOVE_CODES:
+        # No option of `fix` accepts such a release, so the way forward is the client's own migration.
+        hint = problem.hint + f". If you accept the release as it is, lock it with `{target.client.command} init`"
     else:
         # Advising `fix` would send the user in a circle.
         has_useful_hint = bool(problem.hint) and not suggests_fix(problem.hint)

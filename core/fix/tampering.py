@@ -116,12 +116,14 @@ class TamperingGuard:
             )
         self._check_same_signer(entry, target)
         old = plan.previous.entry if plan.previous else None
-        is_bump = old is not None and old.address == entry.address and old.version != entry.version
+        is_bump = old is not None and old.version != entry.version
         if old is None or not is_bump or target.context.policy.keys_for(entry.address):
             return []
         if self._is_at_origin(old) and self._is_at_origin(entry):
             return []
-        cached = frozenset[str]().union(*(state.signers for state in self._list_states(old)))
+        cached = frozenset[str]()
+        if old.address == entry.address:  # An official build has another signer on each registry.
+            cached = cached.union(*(state.signers for state in self._list_states(old)))
         if not cached or not self._is_at_origin(entry):
             return [f"the signing keys of {old.version} and {entry.version} could not be compared"]
         signers = collect_origin_signers(self._releases.get_audit(entry))

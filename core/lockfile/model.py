@@ -64,6 +64,8 @@ class LockFile(Struct, frozen=True, kw_only=True, dict=True):
     """The tool that maintains the file, detected from the header comment unless overridden."""
     moved: tuple[LockedProvider, ...] = ()
     """The entries that OpenTofu implicitly migrates from Terraform addresses."""
+    is_moving_to_opentofu: bool = False
+    """Whether the header names OpenTofu, but Terraform's rules apply because the base revision's header names it."""
 
     @property
     def entries(self) -> tuple[LockedProvider, ...]:

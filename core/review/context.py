@@ -26,6 +26,7 @@ from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.changes.kinds import Change, ChangeContext
 from lockwarden.core.review.changes.model import BaseSide, EntryChange, diff_entry, filter_comparable_sides
 from lockwarden.core.review.changes.other_versions import VersionHashes, find_other_version_hashes
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.changes.rules import classify_change
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.recorded_evidence import restrict_untrusted_bundle
@@ -165,7 +166,6 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
         """
         if entry.moved_from is not None:
             return ()
-        pinned = frozenset(key.fingerprint for key in self.policy.keys_for(entry.address))
         classified = [
             change.relax() if self.view_only else change
             for side_change in diff_entry(entry.address, entry, filter_comparable_sides(self.sides))
@@ -174,13 +174,18 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
                 ChangeContext(
                     side=side_change.side,
                     evidence=evidence,
-                    pinned=pinned,
+                    pinned=self.list_pins(entry.address),
+                    pinned_before=self.list_pins(*iter_equivalent_addresses(entry.address)),
                     previously_locked=self._find_previously_locked(entry),
                     other_versions=self._find_removed_foreign_hashes(side_change.change, entry),
                 ),
             )
         ]
         return tuple(dict.fromkeys(sorted(classified, key=lambda change: change.sort_key)))
+
+    def list_pins(self, *addresses: ProviderAddress) -> frozenset[str]:
+        """Return the fingerprints that the policy pins for any of the addresses."""
+        return frozenset(key.fingerprint for address in addresses for key in self.policy.keys_for(address))
 
     def find_foreign_hashes(self, entry: LockedProvider) -> dict[Hash, VersionHashes]:
         """Return the entry's hashes that are known to belong to another version."""

@@ -13,6 +13,7 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
+from lockwarden.core.review.changes.client_changes import reject_unsigned_additions
 from lockwarden.core.review.changes.other_versions import (
     VersionHashes,
     report_other_version_hashes,
@@ -128,6 +129,8 @@ def _evaluate_with_policy(
             *check_mirror_only(entry, evidence, requirements),
             *check_registry_proxy(evidence, requirements),
         )
+        if settings.is_moving_to_opentofu:
+            problems = tuple(reject_unsigned_additions(problems, entry, context.sides, evidence))
         problems = report_withheld(problems, rows, entry, evidence)
         required = _select_required_platforms(audit, context, problems)
         problems = (*problems, *check_required_platforms(entry, audit, rows, settings, required))

@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 OPENTOFU_REGISTRY: Final = "registry.opentofu.org"
 TERRAFORM_REGISTRY: Final = "registry.terraform.io"
@@ -70,6 +71,8 @@ class ClientSettings(Struct, frozen=True, kw_only=True):
     """Reject releases that have no signing key on the default registry."""
     enforce_expiration: bool = False
     """Reject signatures by expired keys."""
+    is_moving_to_opentofu: bool = False
+    """Under Terraform's rules, read a release that has no key on OpenTofu's registry. The review decides on it."""
 
     @classmethod
     def from_environment(cls, environ: Mapping[str, str], *, client: Client, named: bool = False) -> ClientSettings:
@@ -83,6 +86,10 @@ class ClientSettings(Struct, frozen=True, kw_only=True):
             enforce_expiration=environ.get(_EXPIRATION) == "true",
         )
 
+    def allow_move_to_opentofu(self, environ: Mapping[str, str]) -> ClientSettings:
+        """Return the settings for a change that moves a lock file from Terraform to OpenTofu."""
+        return replace(self, is_moving_to_opentofu=True, enforce_validation=environ.get(_VALIDATION) == "true")
+
     @property
     def reader(self) -> Client | None:
         """The client whose interpretation of the configuration applies, or None if it could be either."""
@@ -94,7 +101,8 @@ class ClientSettings(Struct, frozen=True, kw_only=True):
         If so, it skips verification for releases without keys and records every reported hash. `host` must be in
         comparison form.
         """
-        return self.client is Client.OPENTOFU and host == OPENTOFU_REGISTRY and not self.enforce_validation
+        follows_opentofu = self.client is Client.OPENTOFU or self.is_moving_to_opentofu
+        return follows_opentofu and host == OPENTOFU_REGISTRY and not self.enforce_validation
 
     # Aliases for backward compatibility.
     takes_unsigned = accepts_unsigned

@@ -25,6 +25,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
 from lockwarden.core.review.changes.other_versions import VersionHashes
@@ -197,6 +198,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         if client is None and base:
             baseline = self.resolve_baselines(path, self.require_repository(path), base)[-1]
             client = self._caches.base_lock_files.detect_client(baseline, lock_file)
+            if client is Client.TERRAFORM and client_named_in(lock_file.data) is Client.OPENTOFU:
+                for_terraform = reinterpret_for_client(lock_file, self.second_reader, client=client)
+                return replace(for_terraform, is_moving_to_opentofu=True)
 
         # 3. Next are the settings of Terragrunt or of a stack.
         if client is None and self.model is not None:

@@ -50,7 +50,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Changes against the base
     ProblemCode.CHANGE_HASHES_SWAPPED: ProblemDescription(
         "hashes swapped",
-        "The h1 or zh hashes were replaced without a version change. A published release should never change.",
+        "The h1 or zh hashes were replaced without a version change. A published release should never change, "
+        "even when the provider moves between the Terraform and OpenTofu registries.",
         "Before merging, find out who changed the hashes and why.",
         severity=Severity.ERROR,
         severity_note="This error becomes a warning if the change restores hashes that the base branch once had for "
@@ -75,7 +76,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "The new version is signed by a different key than the previous version.",
         "Compare the new signing key's fingerprint with the one in the publisher's documentation.",
         severity_note="This warning becomes a note if the policy pins the provider's signing keys. A key that is not "
-        "pinned is reported separately, as `key-changed`.",
+        "pinned is reported separately, as `key-changed`. It becomes an error if the provider moves to the other "
+        "default registry, and the policy pins other keys for its old address.",
     ),
     ProblemCode.CHANGE_NEW_PROVIDER: ProblemDescription(
         "new provider",
@@ -91,7 +93,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.CHANGE_REGISTRY_MOVED: ProblemDescription(
         "registry changed",
         "The provider moved between registry.terraform.io and registry.opentofu.org.",
-        "Review the provider as if it were new, because the two registries may serve different packages.",
+        "Check that the move is intended. Other packages or another signer are reported separately.",
         severity=Severity.NOTE,
     ),
     ProblemCode.CHANGE_VERSION_UP: ProblemDescription(

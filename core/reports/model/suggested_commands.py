@@ -13,7 +13,8 @@ from msgspec import Struct
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 
 _COMMAND: Final = re.compile(
-    r"`lockwarden(?: (?P<name>bundle|check|fill-mirror|fix|keys|lock|resolve)(?P<arguments> [^`]*)?)?`"
+    r"`lockwarden(?: (?P<name>bundle|check|compare-registries|fill-mirror|fix|keys|lock|resolve)"
+    r"(?P<arguments> [^`]*)?)?`"
 )
 _MAX_PATHS: Final = 3
 """With more paths, a command searches their common directory."""
@@ -44,6 +45,8 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
         # `fill-mirror` reads from the origin registry. This run's source is usually the mirror to be filled.
         if match["name"] == "fill-mirror" or "--source" in arguments:
             added = _remove_source_selection(added)
+        if match["name"] == "compare-registries":  # It takes no client, policy or source.
+            added = []
         names_platforms = "--platform" in arguments
         if match["name"] != "keys" and not names_platforms:
             added += options.platforms

@@ -1,11 +1,15 @@
-"""Detect a switch between Terraform and OpenTofu in the lock file header."""
+"""Detect a switch between Terraform and OpenTofu in the lock file header, and limit what it can relax."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+
+from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.changes.move_rules import keeps_packages
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
 
@@ -41,6 +45,36 @@ def check_client_change(
             client=other,
         ),
     )
+
+
+def reject_unsigned_additions(
+    problems: Iterable[Problem], entry: LockedProvider, sides: Sequence[BaseSide], evidence: Evidence
+) -> Iterator[Problem]:
+    """Yield the problems of an entry in a change that moves the lock file from Terraform to OpenTofu.
+
+    OpenTofu accepts a release without a key, but a change must not get new packages accepted by choosing its client.
+    A missing key therefore stays an error, unless the base has locked the same packages for Terraform's registry.
+    """
+    for problem in problems:
+        if problem.code is not ProblemCode.SIGNING_SKIPPED or _was_locked_for_terraform(entry, sides, evidence):
+            yield problem
+            continue
+        yield replace(
+            problem,
+            code=ProblemCode.SIGNING_KEY_MISSING,
+            severity=Severity.ERROR,
+            message=f"{entry.address.hostname} has no signing key for this provider, and the base revision did not "
+            "lock the same packages. Terraform's rules still apply, so they are rejected",
+            hint="merge the move to OpenTofu first, and add or change this provider separately",
+        )
+
+
+def _was_locked_for_terraform(entry: LockedProvider, sides: Sequence[BaseSide], evidence: Evidence) -> bool:
+    for side in sides:
+        before = side.find_counterpart(entry.address)
+        if before is not None and keeps_packages(before, entry, side.find_audit(before), evidence):
+            return True
+    return False
 
 
 def _format_client(client: Client | None) -> str:

@@ -95,6 +95,8 @@ class ChangeContext(Struct, frozen=True, kw_only=True):
     """Evidence for the current version, or None until its audit finishes."""
     pinned: frozenset[str] = frozenset()
     """Fingerprints that the policy trusts for the provider."""
+    pinned_before: frozenset[str] = frozenset()
+    """Fingerprints that the policy trusts for the provider's address at the other default registry."""
     previously_locked: frozenset[Hash] = frozenset()
     """Hashes that the base's history locked for the current version."""
     other_versions: Mapping[Hash, VersionHashes] = msgspec.field(default_factory=dict)

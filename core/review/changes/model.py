@@ -8,6 +8,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.values import Client, Hash, ProviderAddress
 
 
@@ -93,6 +94,19 @@ class BaseSide(Struct, frozen=True, kw_only=True):
     def get_previous_entry(self, address: ProviderAddress) -> LockedProvider | None:
         """Return the provider's entry at the base, following a registry move."""
         return self.moved.get(address) or self.get_entry(address)
+
+    def find_counterpart(self, address: ProviderAddress) -> LockedProvider | None:
+        """Return the provider's entry for the other default registry, if the base has none for `address`."""
+        if self.get_entry(address) is not None:
+            return None
+        return next(filter(None, map(self.get_entry, iter_equivalent_addresses(address))), None)
+
+    def find_replaced_entry(self, entry: LockedProvider) -> LockedProvider | None:
+        """Return the base's entry if it locks another version or registry, so that its release needs an audit."""
+        before = self.get_entry(entry.address)
+        if before is not None and before.version != entry.version:
+            return before
+        return self.find_counterpart(entry.address)
 
     def find_audit(self, entry: LockedProvider) -> Audit | None:
         matches = (audit for audit in self.audits if (audit.address, audit.version) == (entry.address, entry.version))

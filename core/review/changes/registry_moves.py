@@ -18,10 +18,7 @@ def iter_equivalent_addresses(address: ProviderAddress) -> Iterator[ProviderAddr
 
 
 def find_registry_moves(before: LockFile, after: LockFile) -> Mapping[ProviderAddress, LockedProvider]:
-    """Map each moved provider's new address to its old entry.
-
-    Each registry has its own packages and keys, so the old entry is no evidence for the new one.
-    """
+    """Map each moved provider's new address to its old entry. `move_rules.py` compares the two."""
     moved = {}
     for entry in before.providers:
         if after.provider(entry.address) is None:

@@ -2,15 +2,13 @@
 
 from collections.abc import Iterable, Iterator
 
-from msgspec import Struct
-
-from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
+from lockwarden.core.review.changes.move_rules import compare_across_registries
 from lockwarden.core.review.changes.other_versions import VersionHashes, indicates_wrong_version
 from lockwarden.core.review.changes.protection_rules import find_removed_protection, suggest_lock_command
+from lockwarden.core.review.changes.signer_rules import check_signers
 from lockwarden.core.review.changes.similar_names import LookalikeName, describe_non_ascii_letters, find_lookalike_names
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Action, Hash, Hint, ProviderAddress, Severity
@@ -27,19 +25,14 @@ def _iter_changes(change: EntryChange, context: ChangeContext) -> Iterator[Chang
     if after is None:
         return
     if before is None:
-        earlier = context.side.moved.get(change.address)
-        yield from (
-            _check_new_provider(change.address, context)
-            if earlier is None
-            else _check_registry_move(earlier, after, context)
-        )
+        yield from _check_new_address(after, context)
         return
     swapped = tuple(_check_swapped_hashes(change, context))
     yield from swapped
     yield from find_removed_protection(before, after, change, context)
     if before.version != after.version:
         yield _classify_version_change(before, after, context.side)
-        yield from _check_signers(before, context)
+        yield from check_signers(before, context)
     elif not swapped:
         yield from _check_added_and_removed(change, context)
     yield from _check_constraints(before, after)
@@ -53,6 +46,16 @@ def _check_constraints(before: LockedProvider, after: LockedProvider) -> Iterato
             severity=Severity.NOTE,
             message=f"constraints changed from {old} to {new}",
         )
+
+
+def _check_new_address(after: LockedProvider, context: ChangeContext) -> Iterator[Change]:
+    if moved := context.side.moved.get(after.address):
+        yield from _check_registry_move(moved, after, context)
+    else:
+        yield from _check_new_provider(after.address, context)
+    # Leaving the old entry in the file must not avoid the comparison.
+    if counterpart := context.side.find_counterpart(after.address):
+        yield from compare_across_registries(counterpart, after, context)
 
 
 def _check_new_provider(address: ProviderAddress, context: ChangeContext) -> Iterator[Change]:
@@ -84,7 +87,6 @@ def _check_registry_move(before: LockedProvider, after: LockedProvider, context:
         severity=Severity.NOTE,
         message=f"the provider address changed from {before.address} (at {side.name}) to {after.address}"
         + (f". The version is still {after.version}" if same_version else ""),
-        hint="review the new hashes. Each registry has its own packages and signing keys",
     )
     yield from find_removed_protection(before, after, EntryChange(before=before, after=after), context)
     if not same_version:
@@ -187,39 +189,6 @@ def _classify_version_change(before: LockedProvider, after: LockedProvider, side
     )
 
 
-def _check_signers(before: LockedProvider, context: ChangeContext) -> Iterator[Change]:
-    earlier = context.side.find_audit(before)
-    if earlier is None or context.evidence is None:
-        return
-    # Uses the signatures served today. The signer at the time of locking is not recorded.
-    signers = compare_signers(earlier, context.evidence.before_policy)
-    if signers is None:
-        return
-    if not signers.new:
-        yield Change(
-            kind=ChangeKind.PROTECTION_REMOVED,
-            severity=Severity.ERROR,
-            message=f"the new version is unsigned or its signature is not accepted, but {before.version} is signed "
-            f"by {_format_fingerprints(signers.old)}",
-            hint="ask the publisher whether the new version should be signed. The registry may have dropped the "
-            "signature",
-        )
-        return
-    # With pinned keys, the policy already reports any unexpected signer.
-    is_pinned = bool(context.pinned)
-    yield Change(
-        kind=ChangeKind.NEW_SIGNER,
-        severity=Severity.NOTE if is_pinned else Severity.WARNING,
-        message=f"the new version is signed by {_format_fingerprints(signers.new)}, but {before.version} is signed by "
-        f"{_format_fingerprints(signers.old)}",
-        hint="" if is_pinned else "compare the new fingerprint with the one that the publisher documents",
-    )
-
-
-def _format_fingerprints(fingerprints: Iterable[str]) -> str:
-    return ", ".join(sorted(fingerprints))
-
-
 def _check_added_and_removed(change: EntryChange, context: ChangeContext) -> Iterator[Change]:
     """Report hashes added or removed without a version change or swap."""
     if change.added:
@@ -240,32 +209,3 @@ def _list_platforms(hashes: Iterable[Hash], evidence: Evidence | None) -> tuple[
     if evidence is None:
         return ()
     return tuple(sorted({str(platform) for hash_ in hashes for platform in evidence.get_platforms(hash_)}))
-
-
-class SignerChange(Struct, frozen=True, kw_only=True):
-    """The signing keys of the old and new versions."""
-
-    old: frozenset[str]
-    """Primary fingerprints. Never empty."""
-    new: frozenset[str]
-    """Signers of documents that no old key signed. Empty if no signature is accepted."""
-
-
-def compare_signers(earlier: Audit, later: Audit) -> SignerChange | None:
-    """Return the change of signers, or None if they are equal, the old version is unsigned or the new is unknown.
-
-    Considers only accepted signatures that the origin registry currently serves.
-    """
-    old_signers = frozenset(signer for signers in _get_origin_signers(earlier).values() for signer in signers)
-    origin = later.origin
-    if not old_signers or origin is None or not has_checksum_documents(origin):
-        return None
-    documents = _get_origin_signers(later)
-    if not documents:
-        return SignerChange(old=old_signers, new=frozenset())
-    new_signers = frozenset(signer for signers in documents.values() if not signers & old_signers for signer in signers)
-    return SignerChange(old=old_signers, new=new_signers) if new_signers else None
-
-
-def _get_origin_signers(audit: Audit) -> dict[str, frozenset[str]]:
-    return {} if audit.origin is None else signers_by_document(audit.origin)

@@ -26,7 +26,7 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.changes.rules import compare_signers
+from lockwarden.core.review.changes.signer_rules import compare_signers
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review

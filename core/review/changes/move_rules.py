@@ -1,0 +1,173 @@
+"""Compare a provider's entries for the Terraform and OpenTofu registries as one provider.
+
+Both registries normally point to the publisher's own release, so a move changes neither packages nor signer. The
+exception is a provider that OpenTofu or HashiCorp builds itself, and signs with its official key.
+"""
+
+from collections.abc import Iterator
+
+from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
+from lockwarden.core.review.changes.signer_rules import (
+    COMPARE_KEYS_HINT,
+    compare_with_keys,
+    find_new_signers,
+    format_fingerprints,
+    is_unsigned,
+)
+from lockwarden.core.review.signers.key_use import list_signer_fingerprints
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.manifests import is_manifest_hash
+from lockwarden.core.review.verdicts.pending_checks import suggest_origin_check
+from lockwarden.core.values import Hash, Platform, Severity
+from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.official_keys import find_official_key
+
+
+def compare_across_registries(
+    before: LockedProvider, after: LockedProvider, context: ChangeContext
+) -> Iterator[Change]:
+    """Report other packages, another signer and lost key pins. The entries are for different default registries."""
+    yield from check_lapsed_pins(before, after, old_pins=context.pinned_before, new_pins=context.pinned)
+    evidence = context.evidence
+    if evidence is None or _is_official_build(evidence.before_policy):
+        return
+    earlier = context.side.find_audit(before)
+    yield from _check_packages(before, after, earlier, evidence)
+    yield from _check_signers(before, after, earlier, evidence.before_policy, context)
+
+
+def keeps_packages(before: LockedProvider, after: LockedProvider, earlier: Audit | None, evidence: Evidence) -> bool:
+    """Return whether every package that `after` locks belongs to the release that `before` locked."""
+    return before.version == after.version and not _find_other_packages(before, after, earlier, evidence)
+
+
+def check_lapsed_pins(
+    before: LockedProvider, after: LockedProvider, *, old_pins: frozenset[str], new_pins: frozenset[str]
+) -> Iterator[Change]:
+    """A policy pins keys by address. Once the move is merged, any key would be accepted at the new one."""
+    if old_pins and not new_pins:
+        yield Change(
+            kind=ChangeKind.PROTECTION_REMOVED,
+            severity=Severity.WARNING,
+            message=f"the policy pins a signing key for {before.address}, but none for {after.address}",
+            hint=f'add a `signing_key` block with `providers = ["{after.address}"]` to the policy',
+        )
+
+
+def _is_official_build(audit: Audit) -> bool:
+    official = find_official_key(audit.address)
+    if official is None or not list_signer_fingerprints(audit):
+        return False
+    return not find_new_signers(frozenset({official.fingerprint}), audit)
+
+
+def _check_packages(
+    before: LockedProvider, after: LockedProvider, earlier: Audit | None, evidence: Evidence
+) -> Iterator[Change]:
+    old_host, new_host = before.address.hostname, after.address.hostname
+    lacks_signature = is_unsigned(evidence.before_policy)
+
+    # The packages of two versions cannot be compared, so only a signature ties the new one to the publisher.
+    if before.version != after.version:
+        if lacks_signature:
+            yield Change(
+                kind=ChangeKind.PROTECTION_REMOVED,
+                severity=Severity.ERROR,
+                message=f"version {after.version} has no accepted signature on {new_host}, and cannot be compared "
+                f"with {before.version} on {old_host}",
+                hint=f"move to {new_host} at version {before.version} first, and change the version separately",
+            )
+        return
+
+    platforms = _find_other_packages(before, after, earlier, evidence)
+    if not platforms:
+        return
+    # A signed package for one more platform replaces nothing. It needs no more review than any added platform.
+    replaces_locked = bool(_find_lost_hashes(before, after, evidence))
+    replaces_published = not platforms.isdisjoint(_get_published_platforms(earlier))
+    if replaces_locked or replaces_published or lacks_signature:
+        yield Change(
+            kind=ChangeKind.HASHES_SWAPPED,
+            severity=Severity.ERROR,
+            message=f"version {after.version} has other packages for {new_host} than were locked for {old_host} "
+            f"({', '.join(sorted(map(str, platforms)))})",
+            hint=_suggest_comparison(evidence),
+        )
+
+
+def _suggest_comparison(evidence: Evidence) -> str:
+    official = find_official_key(evidence.audit.address)
+    if official is not None and evidence.origin is None:
+        reason = (
+            f"{official.publisher} builds this provider itself, but a mirror cannot show its signature. To see it, "
+        )
+        return reason + suggest_origin_check(evidence.audit)
+    return "run `lockwarden compare-registries` to see how the packages differ, and ask the publisher why"
+
+
+def _find_other_packages(
+    before: LockedProvider, after: LockedProvider, earlier: Audit | None, evidence: Evidence
+) -> frozenset[Platform]:
+    """Return the platforms of the newly locked packages that are not known to belong to the old release."""
+    added = after.hash_set - before.hash_set
+    known = set(before.hash_set)
+
+    # The old registry can vouch for the added hashes, unless its release has changed since it was locked.
+    if earlier is not None:
+        old_evidence = Evidence(earlier)
+        if all(map(old_evidence.confirms, _find_lost_hashes(before, after, evidence))):
+            known.update(filter(old_evidence.confirms, added))
+
+    # A hash that no source confirms has a finding of its own.
+    confirmed = filter(evidence.confirms, added)
+    others = (hash_ for hash_ in confirmed if known.isdisjoint(_list_package_hashes(hash_, evidence)))
+    return frozenset(platform for hash_ in others for platform in evidence.get_platforms(hash_))
+
+
+def _list_package_hashes(hash_: Hash, evidence: Evidence) -> Iterator[Hash]:
+    """Yield the hash, and the `zh` of each archive that it belongs to."""
+    yield hash_
+    for observation in evidence.get_observations(hash_):
+        names_archive = isinstance(observation, ComputedLocally | ReportedByRegistry)
+        if names_archive and observation.package_zh is not None and evidence.is_sufficient(hash_, observation):
+            yield observation.package_zh
+
+
+def _find_lost_hashes(before: LockedProvider, after: LockedProvider, evidence: Evidence) -> list[Hash]:
+    """Return the removed hashes whose packages the new release does not seem to have."""
+    hashes = [hash_ for hash_ in before.hash_set if hash_.usable and not is_manifest_hash(hash_)]
+    # `init` keeps only its own machine's `h1`, so the `zh` hashes decide if there are any.
+    archives = [hash_ for hash_ in hashes if hash_.scheme == ZH]
+    return [hash_ for hash_ in archives or hashes if hash_ not in after.hash_set and not evidence.confirms(hash_)]
+
+
+def _get_published_platforms(audit: Audit | None) -> frozenset[Platform]:
+    if audit is None or audit.origin is None:
+        return frozenset()
+    return audit.origin.platforms or frozenset()
+
+
+def _check_signers(
+    before: LockedProvider, after: LockedProvider, earlier: Audit | None, later: Audit, context: ChangeContext
+) -> Iterator[Change]:
+    # The pins of the old address still say who may sign, unless the policy has pins for the new one.
+    if context.pinned_before and not context.pinned:
+        expected, severity = context.pinned_before, Severity.ERROR
+        expectation = f"the policy pins {format_fingerprints(expected)} for {before.address}"
+    else:
+        expected, severity = list_signer_fingerprints(earlier), Severity.WARNING
+        expectation = f"{before.address} {before.version} is signed by {format_fingerprints(expected)}"
+
+    # `_check_packages` decides on a release without a signature.
+    signers = compare_with_keys(expected, later)
+    if signers is None or not signers.new:
+        return
+    message = f"{after.address} {after.version} is signed by {format_fingerprints(signers.new)}, but {expectation}"
+    if context.pinned:
+        # The policy already reports a signer that is not pinned.
+        yield Change(kind=ChangeKind.NEW_SIGNER, severity=Severity.NOTE, message=message)
+    else:
+        yield Change(kind=ChangeKind.NEW_SIGNER, severity=severity, message=message, hint=COMPARE_KEYS_HINT)

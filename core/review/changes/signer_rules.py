@@ -1,0 +1,91 @@
+"""Compare the keys that signed a provider's old and new releases."""
+
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
+from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
+from lockwarden.core.review.signers.key_use import list_signer_fingerprints
+from lockwarden.core.values import Severity
+
+COMPARE_KEYS_HINT: Final = "compare the new fingerprint with the one that the publisher documents"
+
+
+def check_signers(before: LockedProvider, context: ChangeContext) -> Iterator[Change]:
+    earlier = context.side.find_audit(before)
+    if earlier is None or context.evidence is None:
+        return
+    # Uses the signatures served today. The signer at the time of locking is not recorded.
+    signers = compare_signers(earlier, context.evidence.before_policy)
+    if signers is None:
+        return
+    if not signers.new:
+        yield Change(
+            kind=ChangeKind.PROTECTION_REMOVED,
+            severity=Severity.ERROR,
+            message=f"the new version is unsigned or its signature is not accepted, but {before.version} is signed "
+            f"by {format_fingerprints(signers.old)}",
+            hint="ask the publisher whether the new version should be signed. The registry may have dropped the "
+            "signature",
+        )
+        return
+    # With pinned keys, the policy already reports any unexpected signer.
+    is_pinned = bool(context.pinned)
+    yield Change(
+        kind=ChangeKind.NEW_SIGNER,
+        severity=Severity.NOTE if is_pinned else Severity.WARNING,
+        message=f"the new version is signed by {format_fingerprints(signers.new)}, but {before.version} is signed by "
+        f"{format_fingerprints(signers.old)}",
+        hint="" if is_pinned else COMPARE_KEYS_HINT,
+    )
+
+
+def format_fingerprints(fingerprints: Iterable[str]) -> str:
+    return ", ".join(sorted(fingerprints))
+
+
+class SignerChange(Struct, frozen=True, kw_only=True):
+    """The signing keys of the old and new versions."""
+
+    old: frozenset[str]
+    """Primary fingerprints. Never empty."""
+    new: frozenset[str]
+    """Signers of documents that no old key signed. Empty if no signature is accepted."""
+
+
+def compare_signers(earlier: Audit, later: Audit) -> SignerChange | None:
+    """Return the change of signers, or None if they are equal, the old version is unsigned or the new is unknown.
+
+    Considers only accepted signatures that the origin registry currently serves.
+    """
+    return compare_with_keys(list_signer_fingerprints(earlier), later)
+
+
+def compare_with_keys(expected: frozenset[str], later: Audit) -> SignerChange | None:
+    """Like `compare_signers`, for the keys that are expected to sign the release."""
+    if not expected:
+        return None
+    if is_unsigned(later):
+        return SignerChange(old=expected, new=frozenset())
+    if new_signers := find_new_signers(expected, later):
+        return SignerChange(old=expected, new=new_signers)
+    return None
+
+
+def is_unsigned(audit: Audit) -> bool:
+    """Return whether the origin registry's checksums were read, and have no accepted signature."""
+    return audit.origin is not None and has_checksum_documents(audit.origin) and not list_signer_fingerprints(audit)
+
+
+def find_new_signers(expected: frozenset[str], audit: Audit) -> frozenset[str]:
+    """Return the signers of the documents that no expected key signed."""
+    documents = _get_origin_signers(audit).values()
+    return frozenset(signer for signers in documents if expected.isdisjoint(signers) for signer in signers)
+
+
+def _get_origin_signers(audit: Audit) -> dict[str, frozenset[str]]:
+    return {} if audit.origin is None else signers_by_document(audit.origin)
