@@ -19,6 +19,7 @@ from lockwarden.core.fix.summary import (
     count_outcomes,
     describe_fixes,
     describe_holds,
+    describe_next_steps,
     describe_skipped_versions,
     summarize_fixes,
 )
@@ -103,6 +104,8 @@ def _print_result(result: FixResult, *, dry_run: bool, verbose: bool) -> None:
         run = replace(result.run, left_out=())  # The skipped paths were reported on stderr.
         print_styled(render_text_report(run, every_hash=verbose))
     write_stdout(f"{_describe_outcome(result, dry_run=dry_run)}\n")
+    if not dry_run:
+        write_stdout(join_escaped(describe_next_steps(changed)))
 
 
 def _describe_outcome(result: FixResult, *, dry_run: bool) -> str:

@@ -24,6 +24,11 @@ class ArchiveFacts(Struct, frozen=True, kw_only=True):
     repeated: int = 0
     """The number of members that repeat an earlier name."""
 
+    @property
+    def unpacked(self) -> tuple[int, int]:
+        """The number of files and their total size. Extraction overwrites a repeated name, so both can be too high."""
+        return self.members - self.folders, self.unpacked_size
+
 
 class ArchiveLimits(Struct, frozen=True, kw_only=True):
     """Resource limits for one archive. The largest real providers use less than a tenth of each."""

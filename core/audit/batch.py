@@ -1,11 +1,13 @@
 """Audit a batch of lock files, querying each provider version only once."""
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import product
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.registry_trust import decide_registry_trust
@@ -248,6 +250,7 @@ def plan_releases(
     are not trusted.
     """
     plans: dict[LockedRelease, ReleasePlan] = {}
+    installations: defaultdict[LockedRelease, list[Installation]] = defaultdict(list)
     for lock_file, context in pairs:
         for entry in lock_file.entries:
             if skipped and entry.address in skipped[lock_file.path]:
@@ -258,6 +261,8 @@ def plan_releases(
                 trust = decide_registry_trust(entry.address, choice, context)
             needs_date = context.needs_release_date(entry)
             release = entry.address, entry.version
+            if context.installed_providers:
+                installations[release].append(Installation(context.installed_providers, entry.hash_set))
             if other := plans.get(release):
                 # The files share one audit, so it must satisfy the strictest policy.
                 locked, trust = locked | other.locked, min(trust, other.registry_trust)
@@ -265,7 +270,7 @@ def plan_releases(
             plans[release] = ReleasePlan(
                 address=entry.address, version=entry.version, locked=locked, registry_trust=trust, needs_date=needs_date
             )
-    return tuple(plans.values())
+    return tuple(replace(plan, installations=tuple(installations[release])) for release, plan in plans.items())
 
 
 def build_review(

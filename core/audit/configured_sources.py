@@ -171,7 +171,25 @@ def with_sources(
     if any(sources[id_].unproxied_host for id_ in chosen.values()):
         chained = False  # `init` would use the proxy, which is not queried.
     chain = methods if chained and len(chosen) > 1 else ()  # A single source needs no chain.
-    return replace(release, sources=frozenset(chosen.values()), chain=chain, problems=problems)
+    hiding = select_hiding_mirrors(release.address, serving, contains=contains)
+    return replace(
+        release, sources=frozenset(chosen.values()), chain=chain, problems=problems, hiding_mirrors=tuple(hiding)
+    )
+
+
+def select_hiding_mirrors(
+    address: ProviderAddress, sources: Mapping[str, SourceSpec], *, contains: ContainsProvider = contains_provider
+) -> dict[str, SourceSpec]:
+    """Return the implied mirrors, such as `~/.terraform.d/plugins`, that replace the provider's registry. May block.
+
+    A vendored mirror is left out, because it is a deliberate part of the repository.
+    """
+    hiding = {}
+    for id_, spec in sources.items():
+        is_implied = isinstance(spec.method, FilesystemMirror) and spec.method.origin == BY_DEFAULT
+        if is_implied and not spec.is_vendored and contains(spec.location, address):
+            hiding[id_] = spec
+    return hiding
 
 
 def report_skipped_sources(release: ReleasePlan, skipped: Iterable[SourceSpec]) -> ReleasePlan:

@@ -16,7 +16,7 @@ from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.platforms import by_popularity
 
 _UNCHECKED_OUTCOMES: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
-_RETRY_HINT: Final = "fix the problem reported for this platform, then run `lockwarden lock` again"
+_RETRY_HINT: Final = "fix the problem reported for this platform, then try again"
 
 
 def add_policy_platforms(choice: PlatformChoice, contexts: Iterable[ReviewContext]) -> PlatformChoice:

@@ -12,12 +12,13 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from enum import IntEnum, auto
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 from msgspec import Struct
 
+from lockwarden.core.audit.installed_copies import Installation, find_modified_copies
 from lockwarden.core.audit.opened_sources import OpenedSources, PackageKey
 from lockwarden.core.audit.platform_hints import PlatformHint
 from lockwarden.core.audit.platform_search import PlatformSearch, find_matching_platforms
@@ -31,6 +32,7 @@ from lockwarden.core.evidence.events import (
 )
 from lockwarden.core.evidence.source_answers import (
     Audit,
+    InstalledCopy,
     Outcome,
     Problem,
     RegistryDate,
@@ -39,6 +41,7 @@ from lockwarden.core.evidence.source_answers import (
 )
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.sources.interface import OpenRelease, Source
+from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.system.budget import AuditLimits, TotalUsage, start_budget
 from lockwarden.core.system.release_timeouts import ReleaseTimeouts
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
@@ -112,6 +115,10 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     """Whether to ask the origin registry when it added the release."""
     is_urgent: bool = False
     """Whether a user is waiting for this result, so that it must not wait for another release's."""
+    hiding_mirrors: tuple[str, ...] = ()
+    """See `Audit.hiding_mirrors`."""
+    installations: tuple[Installation, ...] = ()
+    """The roots in which to look for a modified copy of the release."""
 
     @property
     def h1_hashes(self) -> frozenset[Hash]:
@@ -214,6 +221,7 @@ class _ReleaseAudit:
         self._opened = OpenedSources([source.ref for source in self._sources], plan.preferred_mirrors, download_slots)
         self._origin_id = self._opened.origin_id
         self._registry_date: RegistryDate | None = None
+        self._installed_copies: tuple[InstalledCopy, ...] = ()
         self._timed_out = False
 
     async def run(self, timeouts: ReleaseTimeouts) -> Audit:
@@ -248,6 +256,11 @@ class _ReleaseAudit:
         # 5. Hash more packages until every locked `h1` is explained.
         if self._choice.explain:
             await self._create_search().run()
+
+        # 6. Compare this machine's package with the copies that `init` has installed.
+        if self._release.installations:
+            find = partial(find_modified_copies, self.build_audit(), self._release.installations)
+            self._installed_copies = await run_stoppable(find)
 
     # Steps 1 and 2: metadata.
 
@@ -421,6 +434,8 @@ class _ReleaseAudit:
             source_answers=tuple(map(self._attach_attestations, results)),
             problems=problems,
             chain=release.chain,
+            hiding_mirrors=release.hiding_mirrors,
+            installed_copies=self._installed_copies,
             registry_date=self._registry_date,
             trusts_registry_hashes=self._trust is RegistryTrust.ON,
         )

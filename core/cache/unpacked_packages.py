@@ -72,6 +72,20 @@ def inspect_directory(
     )
 
 
+def measure_directory(path: Path) -> tuple[int, int]:
+    """Return the number of files and their total size, without reading them. Raises like `inspect_directory`."""
+    root = os.fsencode(path)
+    count = size = 0
+    for name in _walk_files(root, DirectoryLimits()):
+        file = root + b"/" + name
+        try:
+            size += os.stat(file).st_size  # noqa: PTH116 - the path is bytes
+        except OSError as error:
+            raise _make_read_error(file, name, error) from error
+        count += 1
+    return count, size
+
+
 def hash_directory_files(
     path: Path, *, exclude: str, limits: DirectoryLimits | None = None
 ) -> tuple[tuple[bytes, bytes], ...]:

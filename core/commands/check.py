@@ -153,4 +153,4 @@ def _apply_context(file: FileResult, loaded: LoadedLockFile) -> FileResult:
     if file.review is None:
         return file
     context = loaded.context.with_audits_from(file.review.context)
-    return replace(file, review=replace(file.review, context=context))
+    return replace(file, review=file.review.with_configuration(context))

@@ -1,7 +1,8 @@
 """The `fix` command, shared by the CLI, the TUI and the public API."""
 
 import asyncio
-from collections.abc import Callable, Collection, Sequence
+import os
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -19,6 +20,7 @@ from lockwarden.core.fix.affected_roots import AffectedRoots
 from lockwarden.core.fix.editing import write_entries
 from lockwarden.core.fix.hints import remove_fix_hints
 from lockwarden.core.fix.model import (
+    EntryFix,
     FixedFile,
     FixResult,
     FixTarget,
@@ -37,7 +39,7 @@ from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Sever
 from lockwarden.core.values.argument_lists import split_lists
 from lockwarden.core.values.errors import LockwardenError, SaveError
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
-from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.context_finder import ContextFinder, locate_installed_providers
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 
@@ -120,7 +122,7 @@ async def fix_lock_files(
             jobs.append(FixJob(target=target, platforms=platforms, releases=releases, guard=guard))
         await fix_entries(jobs, upgrades, finder)
         files = [FixedFile(result=result) for result in unreadable]
-        files += [await _finish_file(job, finder) for job in jobs]
+        files += [await _finish_file(job, finder, upgrades) for job in jobs]
 
     run = build_run_result(groups, (file.result for file in files), options, runtime)
     if recursive:
@@ -157,7 +159,7 @@ def _is_in_scope(target: FixTarget, upgrades: Collection[ProviderAddress]) -> bo
     return any(block.lock_file for layer in policy.layers for block in layer.requirements)
 
 
-async def _finish_file(job: FixJob, finder: ContextFinder) -> FixedFile:
+async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[ProviderAddress]) -> FixedFile:
     """Apply the fixes in memory and review the result."""
     target, releases = job.target, job.releases
     lock_file = target.lock_file
@@ -180,14 +182,25 @@ async def _finish_file(job: FixJob, finder: ContextFinder) -> FixedFile:
     else:
         is_changed = lock_file.data != target.original
     return FixedFile(
-        result=FileResult(path=lock_file.path, review=remove_fix_hints(review) if job.problems else review),
+        result=FileResult(path=lock_file.path, review=remove_fix_hints(review, upgrades) if job.problems else review),
         before=target.original,
         after=lock_file.data if is_changed else None,
         fixes=tuple(fixes),
         pruned=pruned,
         holds=tuple(job.holds),
         too_new=job.too_new,
+        outdated_roots=tuple(_find_outdated_roots(target, fixes, finder.environ)),
     )
+
+
+def _find_outdated_roots(target: FixTarget, fixes: Sequence[EntryFix], environ: Mapping[str, str]) -> Iterator[str]:
+    """Yield the roots in which `plan` will fail until `init` has installed the newly locked releases."""
+    releases = [Path(str(fix.after.address), str(fix.after.version)) for fix in fixes if fix.locks_new_release]
+    for root in target.roots:
+        installed = locate_installed_providers(root, environ)
+        is_initialised = os.path.lexists(installed)
+        if is_initialised and not all(os.path.lexists(installed / release) for release in releases):
+            yield target.format_path(root)
 
 
 def save_fixes(result: FixResult, is_interrupted: Callable[[], bool] = lambda: False) -> FixResult:

@@ -20,6 +20,7 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, ProviderAddress
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, Stage
+from lockwarden.core.values.hints import suggest_unhiding
 from lockwarden.core.values.platforms import by_popularity
 
 _EXCLUDE_HINT: Final = "or add the provider to that source's `exclude` list in the CLI configuration"
@@ -69,6 +70,7 @@ def evaluate_install_chain(
         version=str(entry.version),
         methods=methods,
         lists={method.source.id: _classify_version_list(method) for method in methods},
+        hiding=[result.source.location for result in audit.hiding_results],
         cells={(cell.platform, cell.source): cell for cell in cells},
     )
     return tuple(chain.evaluate(platform) for platform in sorted(frozenset(platforms), key=by_popularity))
@@ -111,6 +113,8 @@ class _Chain(Struct, frozen=True, kw_only=True):
     methods: Sequence[SourceResult]
     lists: Mapping[str, _VersionList]
     cells: Mapping[tuple[Platform, str], Coverage]
+    hiding: Sequence[str]
+    """The directories whose copy of the provider keeps `init` from querying the registry."""
 
     def evaluate(self, platform: Platform) -> ChainVerdict:
         if (failed := next(self._filter_methods(_VersionList.ABORTS), None)) is not None:
@@ -122,7 +126,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
             )
         unknown = next(self._filter_methods(_VersionList.UNKNOWN), None)
         if unknown is None and not any(self._filter_methods(_VersionList.LISTED)):
-            return _build_not_found_verdict(
+            return self._build_not_found_verdict(
                 platform, f"no installation method has version {self.version}{self._format_details()}"
             )
         for result in self.methods:
@@ -133,8 +137,22 @@ class _Chain(Struct, frozen=True, kw_only=True):
                     if unknown is None or verdict.installability is Installability.FAILS
                     else _build_unknown_verdict(platform, unknown)
                 )
-        return _build_not_found_verdict(
+        return self._build_not_found_verdict(
             platform, f"no installation method has version {self.version} for this platform"
+        )
+
+    def _build_not_found_verdict(self, platform: Platform, reason: str) -> ChainVerdict:
+        hint = "add the package to a configured mirror, configure a source that has it, or select an available version"
+        if self.hiding:
+            hint = suggest_unhiding(self.address, self.hiding)
+        return ChainVerdict(
+            platform=platform,
+            source="",
+            installability=Installability.FAILS,
+            json_value=CoverageOutcome.NOT_THERE.value,
+            label=CoverageOutcome.NOT_THERE.label,
+            reason=reason,
+            hint=hint,
         )
 
     def _filter_methods(self, state: _VersionList) -> Iterator[SourceResult]:
@@ -146,7 +164,7 @@ class _Chain(Struct, frozen=True, kw_only=True):
     def _try_method(self, result: SourceResult, platform: Platform) -> ChainVerdict | None:
         """Return the verdict at this method, or None if `init` moves on to the next."""
         source = result.source.id
-        name = format_source(source, self.address)
+        name = format_source(result.source.name, self.address)
         match self.lists[source]:
             case _VersionList.UNKNOWN:
                 return _build_unknown_verdict(platform, result)
@@ -225,18 +243,6 @@ def _build_abort_verdict(platform: Platform, result: SourceResult, reason: str) 
         label="init fails",
         reason=reason,
         hint=f"make the provider available from {format_source(result.source.id)}, {_EXCLUDE_HINT}",
-    )
-
-
-def _build_not_found_verdict(platform: Platform, reason: str) -> ChainVerdict:
-    return ChainVerdict(
-        platform=platform,
-        source="",
-        installability=Installability.FAILS,
-        json_value=CoverageOutcome.NOT_THERE.value,
-        label=CoverageOutcome.NOT_THERE.label,
-        reason=reason,
-        hint="add the package to a configured mirror, configure a source that has it, or select an available version",
     )
 
 

@@ -12,9 +12,10 @@ from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.values import Action, Hint, Platform
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import H1, ZH
-from lockwarden.core.values.hints import join_hints
+from lockwarden.core.values.hints import join_hints, suggest_fill_mirror, suggest_unhiding
 from lockwarden.core.values.platforms import by_popularity
 
 _MAX_LISTED_PLATFORMS: Final = 5
@@ -58,7 +59,13 @@ def explain_missing_package(case: InstallCase) -> CoverageReason:
         text = case.result.detail or "this registry or mirror does not have the locked version"
     else:
         text = (case.package and case.package.detail) or "the locked version has no package for this platform"
-    name = case.result.source.id
+    source = case.result.source
+    if source.id in case.evidence.audit.hiding_mirrors:
+        return CoverageReason(
+            f"{source.location} has a copy of this provider, but no {case.platform} package of the locked version",
+            suggest_unhiding(case.entry.address, [source.location]),
+        )
+    name = source.name
     if not case.result.source.is_origin and text.startswith(f"{name} "):
         text = f"the mirror{text.removeprefix(name)}"  # The reason is shown next to the mirror's name.
     if case.result.source.is_origin and case.result.ended_at in _NO_PROVIDER:
@@ -66,7 +73,20 @@ def explain_missing_package(case: InstallCase) -> CoverageReason:
     suggestion = suggest_platform(case.platform, case.evidence.audit)
     prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
     hint = f"{prefix}use a registry or mirror that has the package, or select an available version"
+    if not suggestion and _can_fill_mirror(case):
+        fill = suggest_fill_mirror(source.location, case.platform)
+        hint = "if the origin registry has the package, " + fill + " to copy it. Otherwise, " + hint
     return CoverageReason(text, hint)
+
+
+def _can_fill_mirror(case: InstallCase) -> bool:
+    """Return whether the source is a directory that may get the package from the origin registry."""
+    has_registry = not is_placeholder_host(case.entry.address.hostname.ascii)
+    return (
+        case.kind is SourceKind.FILESYSTEM_MIRROR
+        and has_registry
+        and not case.evidence.audit.is_unpublished(case.platform)
+    )
 
 
 def explain_mismatch(case: InstallCase) -> CoverageReason:
@@ -98,6 +118,8 @@ def explain_mismatch(case: InstallCase) -> CoverageReason:
         return CoverageReason(
             "only a zh hash is locked for this platform, but an unpacked package needs an h1", _suggest_lock(case, H1)
         )
+    if case.evidence.audit.is_unpublished(case.platform):
+        return CoverageReason("the origin registry has no such package, and none is locked", _suggest_lock(case))
     if all(hash_ in platforms_by_hash for hash_ in usable):
         others = frozenset[Platform]().union(*(platforms_by_hash[hash_] for hash_ in usable))
         return CoverageReason(
@@ -238,7 +260,7 @@ def _suggest_investigation(case: InstallCase) -> str:
 
 
 def _describe_source(case: InstallCase) -> str:
-    return "the registry" if case.kind is SourceKind.DIRECT else case.result.source.id
+    return "the registry" if case.kind is SourceKind.DIRECT else case.result.source.name
 
 
 def _format_platforms(platforms: Iterable[Platform]) -> str:

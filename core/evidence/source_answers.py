@@ -20,6 +20,8 @@ from lockwarden.core.values.signing_keys import Conclusion, KeyEvaluation, KeySe
 
 DIRECT: Final = "direct"
 """Source ID for each provider's origin registry."""
+ListedVersions = tuple[tuple[Version, frozenset[Platform]], ...]
+"""Every version of a provider at one source, each with its platforms if the source lists them."""
 
 
 def format_source(source_id: str, address: ProviderAddress | None = None) -> str:
@@ -90,6 +92,13 @@ class SourceRef(Struct, frozen=True, kw_only=True):
     def is_origin(self) -> bool:
         return self.kind is SourceKind.DIRECT
 
+    @property
+    def name(self) -> str:
+        """The name for messages. Every implied mirror is called `plugins`, so only its path identifies one."""
+        if self.kind is SourceKind.FILESYSTEM_MIRROR and self.id.rpartition("/")[2] == "plugins":
+            return self.location
+        return self.id
+
 
 class Problem(Struct, frozen=True, kw_only=True):
     """A finding about a source or lock file entry, separate from the hash verdicts."""
@@ -138,6 +147,8 @@ class PackageFacts(Struct, frozen=True, kw_only=True):
     """`h1` of the archive's entries, including directory entries."""
     h1_directory: Hash | None = None
     """`h1` of the extracted directory. This is the one that clients record."""
+    unpacked: tuple[int, int] | None = None
+    """The number of files in the extracted directory, and their total size in bytes."""
     promised: frozenset[Hash] = frozenset()
     """Hashes that the source advertised and the package matches."""
     client_refusal: str = ""
@@ -247,12 +258,14 @@ class SourceResult(Struct, frozen=True, kw_only=True):
     """The size in bytes that the source reports for each platform's archive."""
     proxy: str = ""
     """The host that responded in place of the origin registry, because of a `host` block."""
+    versions: ListedVersions | None = None
+    """None if unknown. Used only for hints."""
 
     def describe_source(self, address: ProviderAddress) -> str:
         """Name the server that this result comes from."""
         if self.proxy:
             return f"{self.proxy} (a proxy for {address.hostname.display})"
-        return format_source(self.source.id, address)
+        return format_source(self.source.name, address)
 
     def package(self, platform: Platform) -> PackageFacts | None:
         """Return the package for `platform`, or None if it was not requested."""
@@ -265,6 +278,17 @@ class RegistryDate(Struct, frozen=True, kw_only=True):
     at: datetime | None = None
     error: str = ""
     """Why the query failed."""
+
+
+class InstalledCopy(Struct, frozen=True, kw_only=True):
+    """A package in a root's `.terraform/providers` that differs from the one that the sources serve."""
+
+    providers_directory: str
+    path: str
+    link_target: str
+    """Empty unless `path` is a symlink."""
+    h1: Hash
+    difference: str
 
 
 class Audit(Struct, frozen=True, kw_only=True, dict=True):
@@ -285,6 +309,27 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
     """Whether an `h1` that the origin reports may be confirmed without downloading its package."""
     is_offline: bool = False
     """Whether `--offline` disabled the network. Affects only hints."""
+    hiding_mirrors: tuple[str, ...] = ()
+    """IDs of the implied mirrors whose copy of the provider keeps `init` from querying the registry."""
+    installed_copies: tuple[InstalledCopy, ...] = ()
+    """They are not observations, so they cannot confirm a hash."""
+
+    @property
+    def hiding_results(self) -> list[SourceResult]:
+        return [result for result in self.source_answers if result.source.id in self.hiding_mirrors]
+
+    def is_unpublished(self, platform: Platform) -> bool:
+        """Return whether the origin has the release, but neither lists nor serves a package for the platform."""
+        origin = self.origin
+        if origin is None or origin.outcome is not Outcome.ANSWERED or platform in (origin.platforms or ()):
+            return False
+        package = origin.package(platform)
+        return package is not None and package.outcome is Outcome.NOT_THERE
+
+    def name_source(self, source_id: str) -> str:
+        """Return a source's name for messages."""
+        names = (result.source.name for result in self.source_answers if result.source.id == source_id)
+        return format_source(next(names, source_id), self.address)
 
     @cached_property
     def observations(self) -> Mapping[Hash, tuple[Observation, ...]]:

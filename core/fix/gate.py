@@ -25,6 +25,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.move_rules import check_lapsed_pins
+from lockwarden.core.review.lock_hints import explain_withheld
 from lockwarden.core.review.outgoing_entries import count_unknown_h1
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_gate import (
@@ -43,9 +44,11 @@ from lockwarden.core.review.repair_rules import (
     may_be_unmirrored,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.review.version_advice import suggest_version_for
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.hints import suggest_unhiding
 
 _SKIP_VERSION_HINT: Final = "to skip this version, exclude it with `!=` in the provider's `version` constraint"
 _SIGNER_CODES: Final = frozenset({ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.KEY_CHANGED})
@@ -119,7 +122,7 @@ def check_proposal(
         warnings += guard.check_new_release(plan, target)
 
     # 3. Refuse if a needed platform got no `h1`.
-    _require_h1_hashes(plan, proposed, draft_review)
+    _require_h1_hashes(plan, proposed, draft_review, target)
 
     # 4. Refuse what `check --base` would newly fail on, such as a policy violation, and refuse a new signer.
     #    An entry that moves to the other default registry must also keep its packages.
@@ -175,7 +178,9 @@ def _require_responses(provider: ProviderReview) -> None:
     )
 
 
-def _require_h1_hashes(plan: EntryPlan, proposed: ProviderReview, draft_review: ProviderReview) -> None:
+def _require_h1_hashes(
+    plan: EntryPlan, proposed: ProviderReview, draft_review: ProviderReview, target: FixTarget
+) -> None:
     h1_platforms = find_h1_platforms(proposed)
     has_no_h1 = plan.is_relocked and not h1_platforms
 
@@ -184,7 +189,7 @@ def _require_h1_hashes(plan: EntryPlan, proposed: ProviderReview, draft_review: 
     if has_no_h1 or needed - h1_platforms:
         for row in draft_review.rows:
             if row.withheld and row.computed and row.restriction:
-                raise FixRefusedError(row.restriction.reason, hint=row.restriction.hint)
+                raise FixRefusedError(row.restriction.reason, hint=explain_withheld(row))
 
     # A named platform (rule 1) must get an `h1`. The others may be missing, as long as the entry gets some `h1`.
     mandatory = plan.platforms.requested if has_no_h1 else plan.named_platforms
@@ -192,8 +197,20 @@ def _require_h1_hashes(plan: EntryPlan, proposed: ProviderReview, draft_review: 
         _require_responses(draft_review)  # A failed download does not show that the package is missing.
         raise FixRefusedError(
             f"version {proposed.entry.version} has no verified package for {format_platforms(missing)}",
-            hint="select other platforms, or a version or mirror that has this package",
+            hint=_suggest_other_package(missing, draft_review, target),
         )
+
+
+def _suggest_other_package(missing: frozenset[Platform], draft_review: ProviderReview, target: FixTarget) -> str:
+    audit, entry = draft_review.audit, draft_review.entry
+    assert audit is not None  # noqa: S101 - the draft's release has been audited
+    own_builds = (explain_withheld(row) for row in draft_review.rows if row.platforms & missing)
+    if hint := next(filter(None, own_builds), ""):
+        return hint
+    if hiding := [result.source.location for result in audit.hiding_results]:
+        return suggest_unhiding(entry.address, hiding)
+    other_version = suggest_version_for(missing, entry, audit, target.locate_constraints(entry.address))
+    return other_version or "select other platforms, or a version or mirror that has this package"
 
 
 def _check_lost_platforms(plan: EntryPlan, proposed: ProviderReview) -> Iterator[str]:

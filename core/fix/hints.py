@@ -1,6 +1,6 @@
 """The hints of `fix`. Its report must not recommend `fix` for what it has just declined to repair."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import Final
 
 from msgspec.structs import replace
@@ -9,10 +9,11 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.values import Action, Hint
+from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress
 from lockwarden.core.values.hints import suggests
 
 REVIEW_HINT: Final = Hint("run `lockwarden` to review this provider", Action.REVIEW_ENTRY)
+_UNMET_REQUIREMENT_CODES: Final = frozenset({ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_LOCKED})
 
 
 def suggest_key_review(entry: LockedProvider) -> str:
@@ -26,21 +27,30 @@ def suggest_key_review(entry: LockedProvider) -> str:
     )
 
 
-def remove_fix_hints(review: Review) -> Review:
-    providers = tuple(
-        replace(provider, rows=tuple(map(_clean_row, provider.rows)), problems=_clean_problems(provider.problems))
-        for provider in review.providers
-    )
-    context = replace(review.context, problems=_clean_problems(review.context.problems))
-    return replace(review, providers=providers, context=context)
+def remove_fix_hints(review: Review, upgraded: Collection[ProviderAddress]) -> Review:
+    """Remove the hints that would repeat the command, or a refusal's own hint. `upgraded` had an `--upgrade`."""
+    refused = {problem.subject for problem in review.context.problems if problem.code is ProblemCode.FIX_REFUSED}
+    providers = []
+    for provider in review.providers:
+        actions = [Action.FIX]
+        if provider.address in upgraded and str(provider.address) in refused:
+            actions.append(Action.UPGRADE)
+        rows = tuple(_clean_row(row, actions) for row in provider.rows)
+        providers.append(replace(provider, rows=rows, problems=_clean_problems(provider.problems, actions)))
+
+    problems = []
+    for problem in _clean_problems(review.context.problems, [Action.FIX]):
+        is_explained_by_refusal = problem.code in _UNMET_REQUIREMENT_CODES and problem.subject in refused
+        problems.append(replace(problem, hint="") if is_explained_by_refusal else problem)
+    return replace(review, providers=tuple(providers), context=replace(review.context, problems=tuple(problems)))
 
 
-def _clean_row(row: HashRow) -> HashRow:
-    return replace(row, reasons=tuple(reason for reason in row.reasons if not suggests_fix(reason.text)))
+def _clean_row(row: HashRow, actions: Collection[Action]) -> HashRow:
+    return replace(row, reasons=tuple(reason for reason in row.reasons if not suggests(reason.text, *actions)))
 
 
-def _clean_problems(problems: Iterable[Problem]) -> tuple[Problem, ...]:
-    return tuple(replace(problem, hint="") if suggests_fix(problem.hint) else problem for problem in problems)
+def _clean_problems(problems: Iterable[Problem], actions: Collection[Action]) -> tuple[Problem, ...]:
+    return tuple(replace(problem, hint="") if suggests(problem.hint, *actions) else problem for problem in problems)
 
 
 def suggests_fix(text: str) -> bool:

@@ -1,25 +1,132 @@
-"""Explain why no source has a version that may be locked, and name the way forward."""
+"""Explain why no version can be locked, and name the way forward."""
 
 import shlex
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from typing import Final
 
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.fix.model import FixRefusedError, Upgrade
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
+from lockwarden.core.review.checks.configuration_rules import list_unread_parts
+from lockwarden.core.review.checks.requirement_hints import (
+    find_intended_source,
+    lacks_source,
+    list_locations,
+    suggest_correction,
+    suggest_declaration,
+)
+from lockwarden.core.review.constraint_conflicts import (
+    explain_conflict,
+    is_contradictory,
+    select_allowed,
+    suggest_editing,
+)
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
-from lockwarden.core.values.hints import suggest_fill_mirror
+from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.hints import suggest_fill_mirror, suggest_unhiding, suggest_version
+
+_MODULES_HINT: Final = "run `terraform init` or `tofu init` in the root module to create the lock file"
+_UNIT_HINT: Final = "run `terragrunt init` in the unit to create the lock file"
 
 
 class NoMatchingVersionError(FixRefusedError):
-    """None of the available versions can be selected."""
+    """None of the available versions can be selected, but another source may have one."""
 
     def __init__(self, wanted: str, message: str, *, hint: str) -> None:
         """`wanted` completes "the mirror has no …"."""
         super().__init__(message, hint=hint)
         self.wanted = wanted
+
+
+def build_incomplete_error(target: FixTarget) -> FixIncompleteError:
+    """Explain why a missing lock file is not created: it might lack providers, or have forbidden versions."""
+    required = target.requirements
+    if required.invalid_requirements:  # `init` would fail too.
+        invalid = required.invalid_requirements[0]
+        return FixIncompleteError(invalid.message, hint=suggest_correction(invalid, target.format_path))
+    message = f"some provider requirements could not be read ({list_unread_parts(required)[0]})"
+    if required.is_unit:
+        return FixIncompleteError(message, hint=_UNIT_HINT)
+    return FixIncompleteError(message, hint=_MODULES_HINT)
+
+
+def build_no_match_error(address: ProviderAddress, target: FixTarget, available: Sequence[Version]) -> FixRefusedError:
+    """Explain why the configuration allows none of the available versions."""
+    constraints = target.locate_constraints(address)
+    combined = VersionConstraints.from_terms(term for located in constraints for term in located.constraints.terms)
+    wanted = "release of this provider"
+    if constraints:
+        wanted = f"version that matches `{combined}`"
+
+    if not available:
+        return _build_unknown_provider_error(address, target, wanted)
+    if not constraints:
+        locations = list_locations(target.list_requirements(address), target.format_path)
+        return NoMatchingVersionError(
+            wanted,
+            "only pre-releases are available, and they need an exact version constraint",
+            hint=f'to use the latest one, require `version = "{available[0]}"` at {locations}',
+        )
+
+    message, hint = f"no available version matches “{combined}”", explain_conflict(constraints, available)
+    if is_contradictory(constraints):  # No other source can help.
+        return FixRefusedError(message, hint=hint)
+    return NoMatchingVersionError(wanted, message, hint=hint)
+
+
+def _build_unknown_provider_error(address: ProviderAddress, target: FixTarget, wanted: str) -> FixRefusedError:
+    message = "no registry or mirror in use has this provider"
+    requirements = target.list_requirements(address)
+    locked = (entry.address for entry in target.lock_file.providers)
+
+    # Another module names the real source, so a mirror is not to blame.
+    if intended := find_intended_source(requirements, target.requirements, target.client, locked):
+        return FixRefusedError(message, hint=suggest_declaration(requirements, intended, target.format_path))
+
+    hint = "check the provider's `source` address in `required_providers`"
+    if lacks_source(requirements):
+        hint = suggest_declaration(requirements, "", target.format_path)
+    elif requirements:
+        hint += f" at {list_locations(requirements, target.format_path)}"
+    return NoMatchingVersionError(wanted, message, hint=hint)
+
+
+def build_forbidden_error(
+    address: ProviderAddress, target: FixTarget, version: Version, available: Sequence[Version]
+) -> FixRefusedError:
+    """Explain why the version that the user named is not allowed."""
+    constraints = target.locate_constraints(address)
+    if excluding := [located for located in constraints if not located.allows(version)]:
+        reason = f"the configuration requires `{excluding[0].constraints}`"
+        hint = suggest_editing([str(located) for located in excluding])
+    else:
+        reason = "a pre-release needs an exact version constraint"
+        hint = f'require `version = "{version}"` in `required_providers`'
+    if allowed := select_allowed(constraints, available):
+        hint += f". The newest allowed version is {allowed[0]}"
+    return FixRefusedError(f"version {version} is not allowed, because {reason}", hint=hint)
+
+
+def build_unavailable_error(version: Version, available: Sequence[Version]) -> NoMatchingVersionError:
+    hint = "check the version"
+    if available:
+        hint += f". The latest version is {available[0]}"
+    return NoMatchingVersionError(
+        f"version {version}", f"no registry or mirror in use has version {version}", hint=hint
+    )
+
+
+def build_downgrade_error(address: ProviderAddress, locked: Version, older: Version) -> NoMatchingVersionError:
+    """Explain that the best available version is older than the locked one."""
+    wanted = f"allowed version newer than {older}, although {locked} is locked"
+    return NoMatchingVersionError(
+        wanted,
+        f"{address.hostname} has no {wanted}",
+        hint="if you accept a downgrade, " + suggest_version(address, older),
+    )
 
 
 async def blame_lagging_mirror(
@@ -36,8 +143,13 @@ async def blame_lagging_mirror(
     sources = releases.list_installation_sources(address)
     if not sources or any(source.kind is SourceKind.DIRECT for source in sources):
         return error
-    mirror = sources[0]
+    hiding = releases.list_hiding_mirrors(address)
+    mirror = (hiding or sources)[0]
     message = f"the mirror {mirror.location} has no {error.wanted}"
+
+    # The user never configured this directory, and may not know that `init` prefers it to the registry.
+    if hiding:
+        return FixRefusedError(message, hint=suggest_unhiding(address, [source.location for source in hiding]))
     if is_placeholder_host(address.hostname.ascii):
         return FixRefusedError(message, hint="add the provider's package to the mirror, or change the constraint")
 

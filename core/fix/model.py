@@ -10,11 +10,13 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
+from lockwarden.core.review.constraint_conflicts import LocatedConstraint, locate_constraints
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.workspace.roots import format_path_from
 
 
 class FixTarget(Struct, frozen=True, kw_only=True):
@@ -43,6 +45,17 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     """Whether to remove the entries that are no longer required."""
     has_failed_download: bool = False
     """Whether a module should have been read but was not, so that it may have any constraints."""
+
+    def list_requirements(self, address: ProviderAddress) -> list[ProviderRequirement]:
+        """Return the places that are certain to require the provider."""
+        return self.requirements.group_by_provider(self.client).get(address, [])
+
+    def locate_constraints(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
+        return locate_constraints(self.list_requirements(address), self.format_path)
+
+    def format_path(self, path: str | Path) -> str:
+        """Format an absolute path the way the user named the lock file."""
+        return format_path_from(Path(self.lock_file.path).parent, path)
 
     @property
     def pruned(self) -> tuple[LockedProvider, ...]:
@@ -118,6 +131,10 @@ class EntryFix(Struct, frozen=True, kw_only=True):
     replaces: ProviderAddress | None = None
     """The entry for the other default registry that is removed in favour of this one."""
 
+    @property
+    def locks_new_release(self) -> bool:
+        return self.before is None or self.before.version != self.after.version
+
 
 class Hold(Struct, frozen=True, kw_only=True):
     """A constraint that kept `--upgrade` from selecting a newer version."""
@@ -142,6 +159,8 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     holds: tuple[Hold, ...] = ()
     too_new: Mapping[ProviderAddress, tuple[Version, ...]] = {}
     """The versions that were skipped because of `min_age_days`."""
+    outdated_roots: tuple[str, ...] = ()
+    """The initialised roots that have not installed a newly locked release."""
 
 
 class FixResult(Struct, frozen=True, kw_only=True):

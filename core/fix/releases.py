@@ -6,7 +6,8 @@ from typing import NamedTuple, Self
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import LockedRelease, index_by_release
-from lockwarden.core.audit.configured_sources import select_serving_sources
+from lockwarden.core.audit.configured_sources import select_hiding_mirrors, select_serving_sources
+from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.scheduler import OpenedOrigins, PlatformChoice, RegistryTrust, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
@@ -28,6 +29,8 @@ class AuditRequest(NamedTuple):
     trust: RegistryTrust | None = None
     """None if the request works with whatever the release's other requests decide."""
     needs_date: bool = False
+    installed_providers: str = ""
+    """A directory in which to look for a modified copy of the release."""
 
     @classmethod
     def for_metadata(cls, entry: LockedProvider) -> Self:
@@ -47,6 +50,7 @@ class _Scope(NamedTuple):
     choice: PlatformChoice = PlatformChoice(requested=frozenset(), cached_only=True)
     trust: RegistryTrust | None = None
     needs_date: bool = False
+    installed_providers: frozenset[str] = frozenset()
 
     def extend(self, request: AuditRequest) -> "_Scope":
         requested = self.choice.requested | request.choice.requested
@@ -59,7 +63,9 @@ class _Scope(NamedTuple):
         )
         # The files share one audit, so it must satisfy the strictest policy.
         trust = min((item for item in (self.trust, request.trust) if item is not None), default=None)
-        return _Scope(self.hashes | request.entry.hash_set, choice, trust, self.needs_date or request.needs_date)
+        needs_date = self.needs_date or request.needs_date
+        directories = self.installed_providers.union(filter(None, [request.installed_providers]))
+        return _Scope(self.hashes | request.entry.hash_set, choice, trust, needs_date, directories)
 
 
 class Releases:
@@ -87,6 +93,7 @@ class Releases:
                 platforms=scope.choice,
                 registry_trust=scope.trust or RegistryTrust.UNAVAILABLE,
                 needs_date=scope.needs_date,
+                installations=tuple(Installation(path, scope.hashes) for path in sorted(scope.installed_providers)),
             )
             for (address, version), scope in self._scopes.items()
             if before.get((address, version)) != scope
@@ -123,9 +130,15 @@ class Releases:
 
     def list_installation_sources(self, address: ProviderAddress) -> list[SourceSpec]:
         """Return the sources that `init` would install the provider from."""
+        return [spec for spec in self._select_sources(address).values() if not spec.added]
+
+    def list_hiding_mirrors(self, address: ProviderAddress) -> list[SourceSpec]:
+        """Return the implied mirrors whose copy of the provider keeps `init` from querying the registry."""
+        return list(select_hiding_mirrors(address, self._select_sources(address)).values())
+
+    def _select_sources(self, address: ProviderAddress) -> dict[str, SourceSpec]:
         by_id = {ref.id: spec for ref, spec in zip(name_sources(self._specs), self._specs, strict=True)}
-        serving = select_serving_sources(address, by_id, reader=self.settings.reader)
-        return [spec for spec in serving.values() if not spec.added]
+        return select_serving_sources(address, by_id, reader=self.settings.reader)
 
     async def list_origin_versions(self, address: ProviderAddress) -> list[Version] | None:
         """Return the versions at an origin registry that `--with-origin` added, or None if they are unknown."""

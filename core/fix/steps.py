@@ -19,6 +19,7 @@ from lockwarden.core.fix.entries import (
     propose_entry,
     request_missing_packages,
 )
+from lockwarden.core.fix.missing_versions import build_incomplete_error
 from lockwarden.core.fix.model import (
     EntryFix,
     EntryPlan,
@@ -29,7 +30,7 @@ from lockwarden.core.fix.model import (
 )
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.tampering import TamperingGuard
-from lockwarden.core.fix.versions import Selection, build_incomplete_error, find_hold, select_version
+from lockwarden.core.fix.versions import Selection, find_hold, select_version
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.outgoing_entries import has_only_origin, infer_h1_platforms
@@ -58,8 +59,9 @@ class FixJob(Struct, kw_only=True):
 
     def request(self, entry: LockedProvider, choice: PlatformChoice | None = None) -> AuditRequest:
         """Request an audit as `check` would run it, unless `choice` has other platforms."""
-        needs_date = self.target.context.needs_release_date(entry)
-        return AuditRequest(entry, choice or self.platforms, self.decide_trust(entry.address), needs_date)
+        context, trust = self.target.context, self.decide_trust(entry.address)
+        needs_date = context.needs_release_date(entry)
+        return AuditRequest(entry, choice or self.platforms, trust, needs_date, context.installed_providers)
 
     def is_outgoing(self, entry: LockedProvider) -> bool:
         """Return whether another version was selected for the entry's provider."""
@@ -114,7 +116,7 @@ async def fix_entries(
 async def _select_versions(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]) -> None:
     target = job.target
     if target.original is None and not target.requirements.is_complete:
-        job.problems.append(build_incomplete_error(target.requirements).to_problem("the missing lock file"))
+        job.problems.append(build_incomplete_error(target).to_problem("the missing lock file"))
         return
     for address in target.addresses:
         try:

@@ -1,24 +1,31 @@
-"""Select provider versions as `init` does, or from what is known if some requirements cannot be read."""
+"""Select provider versions as `init` does, or from what is known if some requirements cannot be read.
+
+Unlike `init -upgrade`, `fix` lowers a version only if the user names the older one or a constraint excludes the locked
+one. A source that lacks the locked version is no reason, because going back could undo a security fix, and the state
+may already need the locked version.
+"""
 
 from collections.abc import Iterable, Sequence
-from pathlib import Path
-from typing import Final, NamedTuple, NoReturn
+from typing import NamedTuple
 
-from lockwarden.core.fix.missing_versions import NoMatchingVersionError, blame_lagging_mirror
-from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Hold, Upgrade
+from lockwarden.core.fix.missing_versions import (
+    NoMatchingVersionError,
+    blame_lagging_mirror,
+    build_downgrade_error,
+    build_forbidden_error,
+    build_no_match_error,
+    build_unavailable_error,
+)
+from lockwarden.core.fix.model import FixIncompleteError, FixTarget, Hold, Upgrade
 from lockwarden.core.fix.release_age import select_old_enough
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.repair_rules import may_allow
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
+from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.constraints import Term, VersionConstraints
-from lockwarden.core.workspace.roots import format_path_from
-
-_MODULES_HINT: Final = "run `terraform init` or `tofu init` in the root module to create the lock file"
-_UNIT_HINT: Final = "run `terragrunt init` in the unit to create the lock file"
 
 
 class Selection(NamedTuple):
@@ -35,142 +42,162 @@ class Selection(NamedTuple):
 async def select_version(
     address: ProviderAddress, target: FixTarget, releases: Releases, upgrade: Upgrade | None
 ) -> Selection:
-    """Return the version and constraints to lock. Raises FixRefusedError.
-
-    Without an upgrade, a locked version is kept if the configuration allows it.
-    """
+    """Return the version and constraints to lock. Raises FixRefusedError."""
     entry = target.lock_file.entry(address)
-    required = target.requirements
-    known = required.group_by_provider(target.client).get(address, [])
-    is_unused = target.is_leftover or (required.is_complete and not known)
-    if entry is not None and is_unused:
+    selector = _Selector(address, target, upgrade)
+
+    # 1. No root selects a version of an unused provider, so its entry stays as it is.
+    if entry is not None and _is_unused(address, target):
         return Selection(entry.version, entry.constraints)
 
-    readable = VersionConstraints.from_terms(_collect_terms(known))
-    is_complete = required.get_constraints(address) is not None
-    if entry is not None and upgrade is None and may_allow(required, target.client, address, entry.version):
-        return _record(entry.version, entry, readable, is_complete=is_complete)
+    # 2. Without an upgrade, `init` keeps a locked version that the configuration allows.
+    if entry is not None and upgrade is None and selector.may_allow(entry.version):
+        return Selection(entry.version, selector.format_constraints(entry.version))
 
-    # Each registry has its own entry. A move between registries should not also change the version.
-    previous = entry or find_equivalent_entry(address, target)
-
-    def choose(available: Sequence[Version]) -> Version:
-        if upgrade is not None and upgrade.version is not None:
-            is_allowed = may_allow(required, target.client, address, upgrade.version)
-            _check_requested(upgrade.version, readable, available, is_allowed=is_allowed)
-            if previous is not None and target.has_failed_download:
-                _check_recorded_constraints(upgrade.version, previous, required)
-            return upgrade.version
-        allowed = [version for version in available if readable.allows(version)]
-        if entry is None and upgrade is None and previous is not None and previous.version in allowed:
-            return previous.version
-        if previous is not None and not is_complete:
-            selected = _select_from_partial(address, previous, readable, allowed, target, upgrade)
-            return selected or _refuse(readable, available)
-        return allowed[0] if allowed else _refuse(readable, available)
-
+    # 3. Otherwise choose from the versions that the sources have.
     try:
-        version, too_new = await select_old_enough(address, choose, previous, target, releases)
+        version, too_new = await select_old_enough(address, selector.choose, selector.previous, target, releases)
     except NoMatchingVersionError as error:
-        raise await blame_lagging_mirror(error, address, upgrade, choose, releases) from None
-    return _record(version, previous, readable, is_complete=is_complete)._replace(too_new=too_new)
+        raise await blame_lagging_mirror(error, address, upgrade, selector.choose, releases) from None
+    return Selection(version, selector.format_constraints(version), too_new)
+
+
+class _Selector:
+    """The rules for one provider of one lock file."""
+
+    def __init__(self, address: ProviderAddress, target: FixTarget, upgrade: Upgrade | None) -> None:
+        self._address = address
+        self._target = target
+        self._upgrade = upgrade
+        self._readable = VersionConstraints.from_terms(_collect_terms(target.list_requirements(address)))
+        self._knows_all_constraints = target.requirements.get_constraints(address) is not None
+        self.previous = target.lock_file.entry(address) or find_equivalent_entry(address, target)
+        """The entry that is replaced, which may be for the other default registry."""
+
+    def may_allow(self, version: Version) -> bool:
+        return may_allow(self._target.requirements, self._target.client, self._address, version)
+
+    def choose(self, available: Sequence[Version]) -> Version:
+        """Select from the versions, which are sorted newest first. Raises FixRefusedError."""
+        # The user may name any version that `init` would accept, including an older one.
+        if self._upgrade is not None and self._upgrade.version is not None:
+            self._check_requested(self._upgrade.version, available)
+            return self._upgrade.version
+
+        allowed = [version for version in available if self._readable.allows(version)]
+        if not allowed:
+            raise build_no_match_error(self._address, self._target, available)
+        if self.previous is None:
+            return allowed[0]
+
+        version = self._choose_replacement(self.previous, allowed)
+        is_unrequested_downgrade = version < self.previous.version and self.may_allow(self.previous.version)
+        if is_unrequested_downgrade:
+            raise build_downgrade_error(self._address, self.previous.version, version)
+        return version
+
+    def _choose_replacement(self, previous: LockedProvider, allowed: Sequence[Version]) -> Version:
+        # A move between registries should not also change the version.
+        is_plain_move = previous.address != self._address and self._upgrade is None
+        if is_plain_move and previous.version in allowed:
+            return previous.version
+        if self._knows_all_constraints:
+            return allowed[0]
+        return self._choose_despite_unread_modules(previous, allowed)
+
+    def _choose_despite_unread_modules(self, previous: LockedProvider, allowed: Sequence[Version]) -> Version:
+        probable = self._list_probable_terms(previous)
+        preferred = [version for version in allowed if _allow(probable, version)]
+        if self._upgrade is not None:
+            if preferred:
+                return preferred[0]
+            # Every available version probably violates an unread constraint, so the locked one is the best guess.
+            can_stay = previous.address == self._address and _allow(self._readable.terms, previous.version)
+            if can_stay:
+                return previous.version
+
+        # The smallest step is the least likely to violate a constraint that could not be read.
+        candidates = preferred or allowed
+        newer = [version for version in candidates if version >= previous.version]
+        if newer:
+            return newer[-1]
+        return candidates[0]
+
+    def _list_probable_terms(self, previous: LockedProvider) -> list[Term]:
+        """Return the terms that may still apply. One that excludes the locked version is outdated."""
+        # The recorded constraints are what `init` saw last time, including the parts that cannot be read now.
+        recorded = VersionConstraints.parse(previous.constraints).terms
+        # These include the requirements that an unread file may replace.
+        requirements = self._target.requirements.requirements
+        declared = _collect_terms(item for item in requirements if self._address in item.addresses)
+        return [term for term in (*recorded, *declared) if term.allows(previous.version)]
+
+    def _check_requested(self, version: Version, available: Sequence[Version]) -> None:
+        if not self.may_allow(version):
+            raise build_forbidden_error(self._address, self._target, version, available)
+        if version not in available:
+            raise build_unavailable_error(version, available)
+
+        # The recorded constraints may come from the module that could not be read. Ignoring them could break `init`.
+        if self.previous is None or not self._target.has_failed_download:
+            return
+        recorded = self.previous.constraints
+        if not _allow(VersionConstraints.parse(recorded).terms, version):
+            raise FixIncompleteError(
+                f"version {version} violates the recorded constraints `{recorded}`, which may come from a module "
+                f"that was not read ({list_unread_parts(self._target.requirements)[0]})",
+                hint="restore access to the module, then try again. If you know that the module allows this version, "
+                "add `--no-fetch-modules`",
+            )
+
+    def format_constraints(self, version: Version) -> str:
+        """Return the `constraints` to write for the selected version."""
+        if self._knows_all_constraints or self.previous is None:
+            return str(self._readable)
+
+        # The recorded terms stand in for the unread ones, unless the selected version shows that they are outdated.
+        recorded = VersionConstraints.parse(self.previous.constraints).terms
+        kept = [term for term in recorded if term.allows(version)]
+        is_unchanged = version == self.previous.version and len(kept) == len(recorded)
+        if is_unchanged:
+            return self.previous.constraints
+        return str(VersionConstraints.from_terms((*kept, *self._readable.terms)))
 
 
 async def find_hold(entry: LockedProvider, target: FixTarget, releases: Releases) -> Hold | None:
     """Return the constraint that kept an upgrade at the locked version, or None if there is no newer release."""
-    known = target.requirements.group_by_provider(target.client).get(entry.address, [])
-    if target.is_leftover or (target.requirements.is_complete and not known):
+    if _is_unused(entry.address, target):
         return None
     available = await releases.list_versions(entry.address)
     newer = [version for version in available if version > entry.version and not version.prerelease]
     if not newer:
         return None
-    # If no readable requirement excludes the next version, the lock file's record of the unread ones does.
-    constraint, location = entry.constraints, f"{target.lock_file.path}:{entry.line}"
-    for requirement in (*known, *target.requirements.requirements):
-        if entry.address in requirement.addresses and not _allow(_collect_terms([requirement]), newer[-1]):
-            constraint = str(requirement.parse_constraints())
-            path = format_path_from(Path(target.lock_file.path).parent, Path(requirement.path))
-            location = f"{path}:{requirement.line}"
-            break
+    constraint, location = _find_excluding_constraint(entry, target, newer[-1])
     return Hold(address=entry.address, version=entry.version, newest=newer[0], constraint=constraint, location=location)
+
+
+def _find_excluding_constraint(entry: LockedProvider, target: FixTarget, version: Version) -> tuple[str, str]:
+    """Return a constraint that excludes the version, and its location."""
+    # The certain requirements come first, because an unread file may replace the others.
+    for requirement in (*target.list_requirements(entry.address), *target.requirements.requirements):
+        excludes_version = not _allow(_collect_terms([requirement]), version)
+        if entry.address in requirement.addresses and excludes_version:
+            return str(requirement.parse_constraints()), f"{target.format_path(requirement.path)}:{requirement.line}"
+    # No readable requirement does, so it was the lock file's record of the unread ones.
+    return entry.constraints, f"{target.lock_file.path}:{entry.line}"
 
 
 def find_equivalent_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
     """Return the provider's entry for the other default registry, unless the configuration needs both."""
-    required = target.requirements.group_by_provider(target.client)
-    entries = (target.lock_file.provider(other) for other in iter_equivalent_addresses(address))
-    return next((entry for entry in entries if entry is not None and entry.address not in required), None)
+    for other in iter_equivalent_addresses(address):
+        if not target.list_requirements(other):
+            return target.lock_file.provider(other)
+    return None
 
 
-def _select_from_partial(
-    address: ProviderAddress,
-    entry: LockedProvider,
-    readable: VersionConstraints,
-    allowed: Sequence[Version],
-    target: FixTarget,
-    upgrade: Upgrade | None,
-) -> Version | None:
-    """Select from the `allowed` versions, newest first, when unread modules may have more constraints."""
-    # The recorded constraints are what `init` saw last time, including the parts that cannot be read now.
-    recorded = VersionConstraints.parse(entry.constraints).terms
-    # An unread file may replace some requirements. Like recorded terms, they are outdated if they exclude the entry.
-    uncertain = _collect_terms(item for item in target.requirements.requirements if address in item.addresses)
-    probable = [term for term in (*recorded, *uncertain) if term.allows(entry.version)]
-    preferred = [version for version in allowed if _allow(probable, version)]
-    is_locked_allowed = _allow(readable.terms, entry.version)
-    if upgrade is not None and is_locked_allowed and not preferred and entry.address == address:
-        return entry.version
-    if upgrade is not None and preferred:
-        return preferred[0]
-    candidates = preferred or allowed
-    # The smallest step is the least likely to violate a constraint that could not be read.
-    newer = [version for version in candidates if version >= entry.version]
-    return newer[-1] if newer else next(iter(candidates), None)
-
-
-def _check_requested(
-    version: Version, readable: VersionConstraints, available: Sequence[Version], *, is_allowed: bool
-) -> None:
-    if not is_allowed:
-        reason = "a pre-release needs an exact version constraint"
-        if not _allow(readable.terms, version):
-            reason = f"the configuration requires `{readable}`"
-        raise FixRefusedError(
-            f"version {version} is not allowed, because {reason}",
-            hint="change the `version` constraint in `required_providers`, or choose another version",
-        )
-    if version not in available:
-        latest = f". The latest version is {available[0]}" if available else ""
-        raise NoMatchingVersionError(
-            f"version {version}",
-            f"no registry or mirror in use has version {version}",
-            hint=f"check the version{latest}",
-        )
-
-
-def _check_recorded_constraints(version: Version, entry: LockedProvider, required: ConfigurationRequirements) -> None:
-    """The recorded constraints may come from the module that could not be read. Ignoring them could break `init`."""
-    if not _allow(VersionConstraints.parse(entry.constraints).terms, version):
-        raise FixIncompleteError(
-            f"version {version} violates the recorded constraints `{entry.constraints}`, which may come from a module "
-            f"that was not read ({list_unread_parts(required)[0]})",
-            hint="restore access to the module, then try again. If you know that the module allows this version, add "
-            "`--no-fetch-modules`",
-        )
-
-
-def _record(
-    version: Version, entry: LockedProvider | None, readable: VersionConstraints, *, is_complete: bool
-) -> Selection:
-    """Add the `constraints` to write. Recorded terms replace the unread ones, unless they are outdated."""
-    if is_complete or entry is None:
-        return Selection(version, str(readable))
-    recorded = VersionConstraints.parse(entry.constraints).terms
-    kept = [term for term in recorded if term.allows(version)]
-    if version == entry.version and len(kept) == len(recorded):
-        return Selection(version, entry.constraints)
-    return Selection(version, str(VersionConstraints.from_terms((*kept, *readable.terms))))
+def _is_unused(address: ProviderAddress, target: FixTarget) -> bool:
+    """Only a root that was read in full is known not to require a provider."""
+    return target.is_leftover or (target.requirements.is_complete and not target.list_requirements(address))
 
 
 def _collect_terms(requirements: Iterable[ProviderRequirement]) -> list[Term]:
@@ -180,27 +207,3 @@ def _collect_terms(requirements: Iterable[ProviderRequirement]) -> list[Term]:
 
 def _allow(terms: Iterable[Term], version: Version) -> bool:
     return all(term.allows(version) for term in terms)
-
-
-def _refuse(constraints: VersionConstraints, available: Sequence[Version]) -> NoReturn:
-    wanted = f"version that matches `{constraints}`" if constraints.terms else "release of this provider"
-    if not available:
-        raise NoMatchingVersionError(
-            wanted,
-            "no registry or mirror in use has this provider",
-            hint="check the provider's `source` address in `required_providers`",
-        )
-    message = "only pre-releases are available, and they need an exact version constraint"
-    if constraints.terms:
-        message = f"no available version matches “{constraints}”"
-    raise NoMatchingVersionError(
-        wanted, message, hint=f"check the version constraints of each module. The latest version is {available[0]}"
-    )
-
-
-def build_incomplete_error(requirements: ConfigurationRequirements) -> FixIncompleteError:
-    """Explain why a missing lock file is not created: it might lack providers, or have forbidden versions."""
-    return FixIncompleteError(
-        f"some provider requirements could not be read ({list_unread_parts(requirements)[0]})",
-        hint=_UNIT_HINT if requirements.is_unit else _MODULES_HINT,
-    )

@@ -240,6 +240,11 @@ class Policy(Struct, frozen=True, kw_only=True):
             for policy in self.layers
         )
 
+    def adds_origin(self, address: ProviderAddress) -> bool:
+        """Return whether a `sources` block has the provider checked at its origin registry in every run."""
+        rules = (rule for policy in self.layers for rule in policy.sources)
+        return any(rule.with_origin and _matches_any(rule.providers, address) for rule in rules)
+
     def requires_signed_hashes(self, address: ProviderAddress) -> bool:
         """Return whether a rule ties the provider's hashes to a signature. Only a download ties an `h1` to one."""
         requires_signature = any(rule.signed or rule.signatures for rule in self.requirements_for(address))

@@ -19,7 +19,7 @@ from lockwarden.core.review.checks.requirements import (
     is_signed_with,
     meets_signed_rule,
 )
-from lockwarden.core.review.lock_hints import correct_hint
+from lockwarden.core.review.lock_hints import correct_hint, explain_withheld
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -47,7 +47,8 @@ def restrict_rows(
             and approved(row.hash) is None
             and not any(is_signed_with(scheme, row.hash, evidence) for scheme in SignatureScheme)
         ):
-            reason = f"the package on {unmatched[row.hash]} matches no locked hash, and no trusted source confirms it"
+            mirror = evidence.audit.name_source(unmatched[row.hash])
+            reason = f"the package on {mirror} matches no locked hash, and no trusted source confirms it"
             yield _restrict(row, Restriction(RestrictionKind.UNMATCHED_MIRROR, reason))
         else:
             yield row
@@ -137,7 +138,9 @@ def report_withheld(
         return problems
     matching = _find_matching_packages(entry, evidence.audit.source_answers)
     platforms: dict[Restriction, set[str]] = {}
+    hints: dict[Restriction, str] = {}
     for row, restriction in withheld:
+        hints.setdefault(restriction, explain_withheld(row))
         if not any(row.hash in package.hashes for package in matching):
             platforms.setdefault(restriction, set()).update(map(str, row.platforms))
     warnings = (
@@ -146,7 +149,7 @@ def report_withheld(
             severity=Severity.WARNING,
             message=f"hashes for {', '.join(sorted(names))} will not be added to the lock file automatically: "
             f"{restriction.reason}",
-            hint=restriction.hint,
+            hint=hints[restriction],
         )
         for restriction, names in platforms.items()
         if restriction.kind is RestrictionKind.POLICY or not _lists_locked_hashes_elsewhere(entry, evidence)

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.evaluation import adapt_to_root, review_provider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import index_hash_lines
 from lockwarden.core.values import ClientSettings, Platform
@@ -24,10 +24,13 @@ class BatchEvaluator:
     def review(
         self, entry: LockedProvider, audit: Audit | None, *, platforms: frozenset[Platform], context: ReviewContext
     ) -> ProviderReview:
-        """Return the result of `review_provider`, cached where possible.
+        """Return the result of `review_provider`, cached where possible, and adapted to the context's root."""
+        return adapt_to_root(self._review_once(entry, audit, platforms, context), context)
 
-        Verdicts do not depend on line numbers or constraints, so the cache key omits them for an unchanged entry.
-        """
+    def _review_once(
+        self, entry: LockedProvider, audit: Audit | None, platforms: frozenset[Platform], context: ReviewContext
+    ) -> ProviderReview:
+        """Verdicts do not depend on line numbers or constraints, so the key omits them for an unchanged entry."""
         change: Hashable = None
         if context.has_base and not context.is_unchanged(entry):
             change = self._identify_change(entry, context)

@@ -33,6 +33,8 @@ from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.checks.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
+from lockwarden.core.review.installed_copies import report_installed_copy
+from lockwarden.core.review.own_builds import advise_on_own_builds
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import add_fix_hints
 from lockwarden.core.review.rows import (
@@ -45,6 +47,7 @@ from lockwarden.core.review.rows import (
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import list_source_problems
+from lockwarden.core.review.version_advice import advise_on_missing_platforms
 from lockwarden.core.values import Action, ClientSettings, Hash, Hint, Platform, ProblemCode, Severity
 
 _HOMOGLYPH_HINT: Final = (
@@ -75,6 +78,12 @@ def review_provider(
         return review
     proposed = review_provider(entry, audit, settings=settings, platforms=platforms, context=context.proposed)
     return replace(review, proposed=proposed)
+
+
+def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
+    """Add what depends on one root's directory and configuration. It changes no verdict, so roots share the rest."""
+    provider = report_installed_copy(provider, context.installed_providers)
+    return advise_on_missing_platforms(provider, context.constraints.get(provider.address, ()))
 
 
 def _evaluate_with_policy(
@@ -112,6 +121,7 @@ def _evaluate_with_policy(
             return context.find_approval(entry, hash_, evidence.get_platforms(hash_))
 
         rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval))
+        rows = tuple(advise_on_own_builds(rows, evidence, context.policy))
         violations = check_entry_requirements(entry, evidence, requirements, approved=find_approval)
         problems = (
             *applied_policy.problems,

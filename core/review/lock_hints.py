@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from lockwarden.core.coverage.chain import ChainVerdict
 from lockwarden.core.coverage.outcomes import Coverage
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.values import Action, Hint
 
 _Cell = TypeVar("_Cell", Coverage, ChainVerdict)
@@ -28,10 +29,18 @@ def correct_hint(hint: str, rows: Sequence[HashRow]) -> str:
     if not isinstance(hint, Hint) or hint.action not in _LOCK_ACTIONS:
         return hint
     platform = hint.arguments.get("platform")
-    for row in rows:
-        if row.withheld and row.computed and row.restriction and platform in {None, *map(str, row.platforms)}:
-            return row.restriction.hint
-    return hint
+    hints = (explain_withheld(row) for row in rows if platform in {None, *map(str, row.platforms)})
+    return next(filter(None, hints), hint)
+
+
+def explain_withheld(row: HashRow) -> str:
+    """Return the hint for a package that plain `lock` does not add, or an empty string for any other row."""
+    for reason in row.reasons:
+        if reason.kind is ReasonKind.OWN_BUILD:
+            return reason.text
+    if row.withheld and row.computed and row.restriction:
+        return row.restriction.hint
+    return ""
 
 
 def correct_cell_hints(cells: Iterable[_Cell], rows: Sequence[HashRow]) -> tuple[_Cell, ...]:

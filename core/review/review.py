@@ -17,13 +17,14 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.model import find_removed_entries
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey, get_default_decision
-from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.evaluation import adapt_to_root, review_provider
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_CONTEXT_CODES, INCOMPLETE_REMOVAL_CODES
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.review.version_advice import advise_on_forbidden_version, advise_on_missing_platforms
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity
 
 if TYPE_CHECKING:
@@ -82,7 +83,16 @@ class Review(Struct, frozen=True, kw_only=True):
         )
 
     def _evaluate(self, entry: LockedProvider, audit: Audit | None) -> ProviderReview:
-        return review_provider(entry, audit, settings=self.settings, platforms=self.platforms, context=self.context)
+        provider = review_provider(entry, audit, settings=self.settings, platforms=self.platforms, context=self.context)
+        return adapt_to_root(provider, self.context)
+
+    def with_configuration(self, context: ReviewContext) -> Review:
+        """Return a copy with a context that adds only the comparison with the configuration, so no verdict changes."""
+        providers = tuple(
+            advise_on_missing_platforms(provider, context.constraints.get(provider.address, ()))
+            for provider in self.providers
+        )
+        return replace(self, providers=providers, context=context)
 
     def with_decisions(self, decisions: Decisions) -> Review:
         return replace(self, decisions=decisions)
@@ -96,7 +106,17 @@ class Review(Struct, frozen=True, kw_only=True):
 
     def get_configuration_problems(self, provider: ProviderReview) -> tuple[Problem, ...]:
         """Return the file's problems that concern this entry, such as a version that its constraint excludes."""
-        return self.context.get_entry_problems(provider.address)
+        return tuple(map(self._add_advice, self.context.get_entry_problems(provider.address)))
+
+    def _add_advice(self, problem: Problem) -> Problem:
+        """The configuration is compared without the audit, which shows whether `fix` has a version to lock."""
+        if problem.code is not ProblemCode.VERSION_NOT_ALLOWED:
+            return problem
+        for provider in self.providers:
+            if provider.audit is not None and str(provider.address) == problem.subject:
+                constraints = self.context.constraints.get(provider.address, ())
+                return advise_on_forbidden_version(problem, provider.audit, constraints)
+        return problem
 
     def get_decision(self, provider: ProviderReview, row: HashRow) -> Decision:
         """Return the user's decision for a row, or the default."""
@@ -147,7 +167,8 @@ class Review(Struct, frozen=True, kw_only=True):
     def problems(self) -> tuple[Problem, ...]:
         """Problems with the policy, approvals and base."""
         proposed = self._proposed_note
-        return self.context.problems if proposed is None else (*self.context.problems, proposed)
+        problems = tuple(map(self._add_advice, self.context.problems))
+        return problems if proposed is None else (*problems, proposed)
 
     @property
     def _proposed_note(self) -> Problem | None:

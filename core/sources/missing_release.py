@@ -7,7 +7,15 @@ from types import MappingProxyType
 from typing import Final
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult, Unlisted
+from lockwarden.core.evidence.source_answers import (
+    ListedVersions,
+    Outcome,
+    PackageFacts,
+    Problem,
+    SourceRef,
+    SourceResult,
+    Unlisted,
+)
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import NotThereError, SourceError, Stage
 
@@ -37,6 +45,7 @@ class AbsentRelease:
         ended_at: Stage | None = None,
         unlisted: Unlisted | None = None,
         packages: tuple[PackageFacts, ...] = (),
+        versions: ListedVersions | None = None,
     ) -> None:
         self._result = SourceResult(
             source=source,
@@ -48,6 +57,7 @@ class AbsentRelease:
             ended_at=ended_at,
             unlisted=unlisted,
             packages=packages,
+            versions=versions,
         )
 
     @classmethod

@@ -57,7 +57,7 @@ MAX_STORED_LENGTH: Final = 4 * 1024 * 1024
 _MAX_ITEMS: Final = 100
 """Limit on the terms and operators of one expression outside brackets, because evaluating them is quadratic."""
 _MAX_DIGITS: Final = 18
-_UNKNOWN: Final = "run--time_value"
+UNKNOWN_TEXT: Final = "run--time_value"
 """Valid as an HCL identifier, but not in a provider address or a version constraint."""
 _CLOSING: Final = {"(": ")", "[": "]", "{": "}"}
 _NEWLINE: Final = ConfigToken(ConfigTokenKind.NEWLINE, "\n")
@@ -317,7 +317,7 @@ def render_template(template: str, resolve: Resolver, *, quoted: bool = False) -
             value = to_rendered(evaluate_expression(source, resolve)) if mark else Rendered(source)
             if value is not None and len(parts) == 1:
                 return value  # `"${file(…)}"` is still the contents of that file.
-            value = value or Rendered(_UNKNOWN, is_complete=False)
+            value = value or Rendered(UNKNOWN_TEXT, is_complete=False)
             text += value.text
             is_complete &= value.is_complete
             if len(text) > _MAX_LENGTH or (not value.is_complete and text.endswith(TRUNCATED)):

@@ -36,6 +36,7 @@ from lockwarden.core.tfconfig.requirements import (
     ChildModule,
     ConfigurationRequirements,
     InvalidFile,
+    InvalidRequirement,
     Module,
     ProviderRequirement,
     RemovedBlock,
@@ -167,13 +168,16 @@ class _ModuleWalker:
         pending = [_Visit(directory, root, "", frozenset({directory}), self._source_caller)]
         requirements: set[ProviderRequirement] = set()
         invalid_files: list[InvalidFile] = []
+        invalid_requirements: list[InvalidRequirement] = []
         removed_blocks: list[RemovedBlock] = []
         gaps: list[str] = []
         calls = 0
         while pending:
             visit = pending.pop()
             module = visit.instance.module
-            requirements.update(_locate_in_checkout(item, visit.caller) for item in module.requirements)
+            in_module = (replace(item, module_key=visit.prefix) for item in module.requirements)
+            requirements.update(_locate_in_checkout(item, visit.caller) for item in in_module)
+            invalid_requirements += (_locate_invalid(item, visit.caller) for item in module.invalid_requirements)
             invalid_files += module.invalid_files
             removed_blocks += (_locate_removed_block(block, visit.caller) for block in module.removed_blocks)
             available = self._locate_children(visit, gaps)
@@ -203,6 +207,7 @@ class _ModuleWalker:
             configures_providers=root_module.configures_providers,
             unread_calls=tuple(dict.fromkeys(self._unread_calls)),
             invalid_files=tuple(dict.fromkeys(invalid_files)),
+            invalid_requirements=tuple(dict.fromkeys(invalid_requirements)),
             removed_blocks=tuple(dict.fromkeys(removed_blocks)),
             floating_copies=tuple(dict.fromkeys(self._floating_copies)),
         )
@@ -415,6 +420,14 @@ def _locate_in_checkout(requirement: ProviderRequirement, caller: _Caller | None
     if caller is None or find_package(Path(requirement.path)) is None:
         return requirement
     return replace(requirement, path=caller.path, line=caller.line, module=str(caller.call))
+
+
+def _locate_invalid(invalid: InvalidRequirement, caller: _Caller | None) -> InvalidRequirement:
+    """Point a downloaded module's invalid value at the call, which is all that the user can edit."""
+    if caller is None or find_package(Path(invalid.path)) is None:
+        return invalid
+    message, hint = f"{invalid.message} in {caller.call}", "call another version of the module"
+    return replace(invalid, path=caller.path, line=caller.line, message=message, hint=hint)
 
 
 def _locate_removed_block(block: RemovedBlock, caller: _Caller | None) -> RemovedBlock:

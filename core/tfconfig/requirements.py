@@ -1,15 +1,19 @@
 """Determine the providers that a module requires and the modules that it calls."""
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+import re
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import lru_cache
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeGuard
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.tfconfig.constants import ConstantScope
 from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
+from lockwarden.core.tfconfig.expressions import UNKNOWN_TEXT
 from lockwarden.core.tfconfig.hosts import RemoteBackend, find_remote_backend
+from lockwarden.core.tfconfig.invalid_values import Rejection, check_constraint, check_source, reject_number
 from lockwarden.core.tfconfig.resource_addresses import parse_resource_address
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, Table, Text, Value
 from lockwarden.core.values import Client, ProviderAddress
@@ -24,6 +28,7 @@ _BUILTIN_NAME: Final = "terraform"
 _RESOURCE_BLOCKS: Final = ("resource", "data", "ephemeral", "action", "list")
 """Blocks whose first label starts with a provider's local name."""
 _LOCAL_PREFIXES: Final = ("./", "../", ".\\", "..\\")
+_NUMERIC_VERSION: Final = re.compile(r"\bversion\s*=\s*([0-9][0-9.]{0,30})\s*[,}\n#]")
 
 
 class ProviderRequirement(Struct, frozen=True, kw_only=True):
@@ -41,6 +46,27 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
     """False if a file that could not be read may replace this requirement."""
     module: str = ""
     """The downloaded module that has this requirement. `path` and `line` then locate the call in the checkout."""
+    module_key: str = ""
+    """The names of the calls that lead to the module, each followed by a dot. Empty for the root module."""
+    local_name: str = ""
+    lacks_source: bool = False
+    """Whether the module names no namespace, so that `hashicorp` is assumed."""
+    version_offset: int = 0
+    """The number of lines from `line` to the `version` argument."""
+
+    @property
+    def version_line(self) -> int:
+        if self.module:
+            return self.line
+        return self.line + self.version_offset
+
+    def format_location(self, format_path: Callable[[str], str], *, at_version: bool = False) -> str:
+        """Return text such as `network/versions.tf:3 (module.app.module.network)`."""
+        location = f"{format_path(self.path)}:{self.version_line if at_version else self.line}"
+        module_path = ".".join(f"module.{name}" for name in self.module_key.split(".") if name)
+        if details := ", ".join(filter(None, (module_path, self.module))):
+            return f"{location} ({details})"
+        return location
 
     def get_address(self, client: Client) -> ProviderAddress:
         return max(self.addresses, key=lambda address: address.hostname.ascii == client.default_registry)
@@ -94,6 +120,17 @@ class InvalidFile(Struct, frozen=True, kw_only=True):
     message: str
 
 
+class InvalidRequirement(Struct, frozen=True, kw_only=True):
+    """A provider's `version` or `source` that `init` rejects."""
+
+    path: str
+    line: int
+    message: str
+    hint: str
+    gap: str = ""
+    """How `gaps` mentions an invalid `source`."""
+
+
 class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     requirements: frozenset[ProviderRequirement] = frozenset()
     gaps: tuple[str, ...] = ()
@@ -111,6 +148,7 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     configures_providers: bool = False
     unread_calls: tuple[UnreadCall, ...] = ()
     invalid_files: tuple[InvalidFile, ...] = ()
+    invalid_requirements: tuple[InvalidRequirement, ...] = ()
     removed_blocks: tuple[RemovedBlock, ...] = ()
     floating_copies: tuple[RemoteCall, ...] = ()
     """The calls to a version range or a branch that were read from an installed copy, which may be outdated."""
@@ -186,7 +224,8 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
 
 def _rank_requirement(requirement: ProviderRequirement) -> tuple[object, ...]:
     path = requirement.path
-    return requirement.is_implied, path.count("/"), path, requirement.line, min(map(str, requirement.addresses))
+    place = path.count("/"), path, requirement.line
+    return requirement.is_implied, place, min(map(str, requirement.addresses)), requirement.module_key
 
 
 NOTHING_REQUIRED: Final = ConfigurationRequirements()
@@ -204,6 +243,7 @@ def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> Configurat
         backend_host=next((root.backend_host for root in roots if root.backend_host), ""),
         unread_calls=tuple(dict.fromkeys(call for root in roots for call in root.unread_calls)),
         invalid_files=tuple(dict.fromkeys(file for root in roots for file in root.invalid_files)),
+        invalid_requirements=tuple(dict.fromkeys(item for root in roots for item in root.invalid_requirements)),
         removed_blocks=tuple(block for root in roots for block in root.removed_blocks),
         floating_copies=tuple(call for root in roots for call in root.floating_copies),
     )
@@ -254,6 +294,7 @@ class Module(Struct, frozen=True, kw_only=True):
     remote_backend: RemoteBackend | None = None
     configures_providers: bool = False
     invalid_files: tuple[InvalidFile, ...] = ()
+    invalid_requirements: tuple[InvalidRequirement, ...] = ()
     removed_blocks: tuple[RemovedBlock, ...] = ()
 
     @property
@@ -282,6 +323,7 @@ class _Use(NamedTuple):
     versions: Sequence[Value]
     file: SourceFile
     line: int
+    version_offset: int = 0
 
 
 def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) -> Module:
@@ -290,6 +332,7 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
     gaps: list[str] = []
     declared: dict[str, set[str]] = {}
     uses: list[_Use] = []
+    invalid: list[InvalidRequirement] = []
     for file, entry in _merge_declarations(ordered):
         name, value = entry.name.lower(), entry.value
         sources = _read_sources(name, value)
@@ -297,13 +340,15 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
             gaps.append(f"the `source` of provider {name} is not a literal string")
         declared.setdefault(name, set()).update(sources or ())
         versions = [field for key, field in value.entries if key == "version"] if isinstance(value, Table) else [value]
-        uses.append(_Use(name, versions, file, entry.line))
+        uses.append(_Use(name, versions, file, entry.line, _find_argument_offset(entry, "version")))
+        invalid += _check_declaration(file, entry, client)
     blocks = _merge_blocks(ordered)
     names = set(declared)
     for use in _iter_uses(blocks, client):
         if use.versions or use.name not in names:
             names.add(use.name)
             uses.append(use)
+    invalid += (item for use in uses for item in _check_constraints(use))
     requirements = frozenset(
         requirement
         for use in uses
@@ -323,6 +368,7 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         configures_providers=any(
             block.type == "provider" and not file.test and not block.body.get_values("alias") for file, block in blocks
         ),
+        invalid_requirements=tuple(invalid),
         removed_blocks=tuple(_iter_removed_blocks(blocks)),
     )
 
@@ -390,6 +436,48 @@ def _read_sources(name: str, value: Value) -> set[str] | None:
     values = [source for key, source in value.entries if key == "source"]
     sources = {source.value for source in values if isinstance(source, Text)}
     return None if len(sources) < len(set(values)) else sources or {name}
+
+
+def _find_argument_offset(entry: Attribute, name: str) -> int:
+    """Count the lines from a `required_providers` entry to one of its arguments, for which the parser keeps no line."""
+    for offset, line in enumerate(entry.expression.split("\n")):
+        is_comment = line.lstrip().startswith(("#", "//"))
+        if not is_comment and re.search(rf'\b{name}"?\s*[=:]', line):
+            return offset
+    return 0
+
+
+def _check_declaration(file: SourceFile, entry: Attribute, client: Client) -> Iterator[InvalidRequirement]:
+    """Yield the faults of a `required_providers` entry, except those of its constraint strings."""
+    if not isinstance(entry.value, Table):
+        return
+    for key, value in entry.value.entries:
+        if key == "source" and _is_known(value) and (rejection := check_source(value.value, client)):
+            invalid = _locate(rejection, file, entry.line + _find_argument_offset(entry, key))
+            yield replace(invalid, gap=_describe_invalid_source(value.value))
+        if key == "version" and not isinstance(value, Text) and (number := _NUMERIC_VERSION.search(entry.expression)):
+            yield _locate(reject_number(number[1]), file, entry.line + _find_argument_offset(entry, key))
+
+
+def _check_constraints(use: _Use) -> Iterator[InvalidRequirement]:
+    for value in use.versions:
+        if _is_known(value) and (rejection := check_constraint(value.value)):
+            yield _locate(rejection, use.file, use.line + use.version_offset)
+
+
+def _locate(rejection: Rejection, file: SourceFile, line: int) -> InvalidRequirement:
+    return InvalidRequirement(
+        path=file.path, line=file.line_offset + line, message=rejection.message, hint=rejection.hint
+    )
+
+
+def _describe_invalid_source(source: str) -> str:
+    return f"invalid provider address “{source}”"
+
+
+def _is_known(value: Value) -> TypeGuard[Text]:
+    """A string that Terragrunt completes at run time may well be valid."""
+    return isinstance(value, Text) and UNKNOWN_TEXT not in value.value
 
 
 def _iter_uses(blocks: Sequence[tuple[SourceFile, Block]], client: Client) -> Iterator[_Use]:
@@ -496,7 +584,7 @@ def _build_requirement(source: str, use: _Use, gaps: list[str], *, is_implied: b
     try:
         addresses = _parse_addresses(source)
     except InvalidAddressError:
-        gaps.append(f"invalid provider address “{source}”")
+        gaps.append(_describe_invalid_source(source))
         return None
     builtin = {address.namespace for address in addresses} == {BUILTIN_NAMESPACE}
     if builtin and all(address.hostname.ascii in BUILTIN_HOSTS for address in addresses):
@@ -508,4 +596,7 @@ def _build_requirement(source: str, use: _Use, gaps: list[str], *, is_implied: b
         path=use.file.path,
         line=use.file.line_offset + use.line,
         is_implied=is_implied,
+        local_name=use.name,
+        lacks_source="/" not in source,
+        version_offset=use.version_offset,
     )

@@ -7,6 +7,10 @@ from collections.abc import Iterable
 from enum import Enum, auto
 from typing import Self
 
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.versions import Version
+
 
 class Action(Enum):
     """The action that a hint suggests. The TUI has one template for each member."""
@@ -24,6 +28,7 @@ class Action(Enum):
     CHECK_OTHER_CLIENT = auto()
     CHECK_PLATFORM = auto()
     CHOOSE_PLATFORMS = auto()
+    COMPARE_REGISTRIES = auto()
     DIFF_MODULE = auto()
     DROP_PLATFORM = auto()
     FETCH_MODULES = auto()
@@ -126,9 +131,26 @@ def add_fix_arguments(hint: str, arguments: str) -> str:
     return hint
 
 
-def suggest_fill_mirror(directory: str = "DIR") -> Hint:
+def suggest_fill_mirror(directory: str = "DIR", platform: Platform | None = None) -> Hint:
     """Recommend copying the locked packages to a mirror's directory."""
-    return Hint(f"run `lockwarden fill-mirror --output {shlex.quote(directory)}`")
+    if platform is None:
+        return Hint(f"run `lockwarden fill-mirror --output {shlex.quote(directory)}`")
+    return Hint(f"run `lockwarden fill-mirror --output {shlex.quote(directory)} --platform {platform}`")
+
+
+def suggest_version(address: ProviderAddress, version: Version) -> Hint:
+    """Recommend locking one version, which may be older than the locked one."""
+    name = f"{address.namespace}/{address.type}={version}"
+    return Hint(f"run `lockwarden fix --upgrade {name}`", Action.UPGRADE, name=name)
+
+
+def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
+    """Explain that directories such as `~/.terraform.d/plugins` replace the registry for the providers in them."""
+    directories = " and ".join(f"{mirror}/{address}" for mirror in mirrors)
+    return (
+        "`init` does not query the registry for a provider that has a local copy. To use the registry, delete "
+        f"{directories}. Otherwise add the missing package there"
+    )
 
 
 def suggests(text: str, *actions: Action) -> bool:

@@ -146,6 +146,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         # 2. Add the other inputs of the audit: the time, cached releases, required platforms and the backend's host.
         context = self._add_time_and_cached_releases(lock_file, context, now)
         context = _update_with_proposal(context, required_platforms=self.required_platforms)
+        context = replace(context, installed_providers=str(locate_installed_providers(path.parent, self.environ)))
         if self.model is not None:
             context = _update_with_proposal(context, backend_host=self.model.find_backend_host(lock_file))
 
@@ -387,6 +388,11 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     def save_new(self, path: Path, data: bytes) -> None:
         """Create a file. Raises FileChangedError if it already exists, or SaveError."""
         save_project_file(path, data, expected=None)
+
+
+def locate_installed_providers(root: Path, environ: Mapping[str, str]) -> Path:
+    """Return the directory in which `init` installs a root's providers."""
+    return root / (environ.get("TF_DATA_DIR") or ".terraform") / "providers"
 
 
 def _update_with_proposal(context: ReviewContext, **fields: object) -> ReviewContext:

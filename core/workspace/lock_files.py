@@ -20,9 +20,10 @@ from lockwarden.core.reports.model.result import FileProblem, SkippedPaths
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.system.lock_file_search import FoundLockFile, find_lookalike_lock_files, walk_lock_files
-from lockwarden.core.values import Client, ProblemCode, Severity
+from lockwarden.core.values import Action, Client, ProblemCode, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import GitError, InputError, LockFileError, LockFileInvalidError
+from lockwarden.core.values.hints import suggests
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.core.workspace.files.lock_file_reading import has_configuration_files, is_directory
@@ -314,11 +315,22 @@ def attach_context(loaded: LoadedLockFile, finder: ContextFinder, *, base: str =
     """Apply the client's rules to a loaded file and add its review context. Raises InputError or ToolError."""
     lock_file = loaded.lock_file
     if lock_file is None:
-        return loaded
+        return _name_obstacle(loaded, finder)
     result = capture_load_errors(lambda: finder.apply_client_rules(lock_file, base=base))
     if result.lock_file is None:
         return result
     return replace(result, context=finder.load_context(result.lock_file, base=base))
+
+
+def _name_obstacle(loaded: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:
+    """Advise `fix` for a missing lock file only if the configuration lets `fix` create it."""
+    advises_fix = any(suggests(problem.hint, Action.FIX) for problem in loaded.problems)
+    if finder.model is None or not advises_fix or os.path.lexists(loaded.path):
+        return loaded
+    from lockwarden.core.workspace.unlocked_roots import find_root_obstacle
+
+    obstacle = find_root_obstacle(Path(loaded.path).parent, finder.model)
+    return replace(loaded, problems=tuple(replace(item, hint=obstacle or item.hint) for item in loaded.problems))
 
 
 def capture_load_errors(read: Callable[[], LockFile]) -> LoadedLockFile:

@@ -14,6 +14,7 @@ from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.result import FileProblem, FileResult
+from lockwarden.core.review.checks.requirement_hints import find_obstacle
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
@@ -32,6 +33,8 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
     """Whether Git ignores the lock file, or would if it existed."""
     may_be_child: bool
     """Modules that Terragrunt fetches from another repository often have an empty `backend` block."""
+    obstacle: str = ""
+    """The edit that the configuration needs before a lock file can be created, if one is known."""
 
     @property
     def may_get_lock_file(self) -> bool:
@@ -94,7 +97,14 @@ def iter_unlocked_roots(
                 required=required,
                 is_ignored=lock_path in ignored,
                 may_be_child=is_library and not required.is_unit,
+                obstacle=find_root_obstacle(file.parent, model),
             )
+
+
+def find_root_obstacle(directory: Path, model: RepositoryModel) -> str:
+    """Return the edit that a root needs before `fix` or `init` can create its lock file, or an empty string."""
+    path = model.files.resolve(directory)
+    return find_obstacle(model.inspect(path), model.guess_client(path), partial(model.format_path, directory))
 
 
 def find_lock_files_used_from(top: Path, finder: ContextFinder, model: RepositoryModel) -> list[str]:
@@ -158,7 +168,8 @@ def report_unlocked_root(root: UnlockedRoot, policy: Policy) -> FileResult:
         code=ProblemCode.LOCK_FILE_MISSING,
         severity=Severity.WARNING if rule is None else Severity.ERROR,
         message=message,
-        hint=hint,
+        hint=root.obstacle or hint,
+        facts=(root.obstacle,) if root.obstacle else (),
     )
     return FileResult(path=str(root.file), problems=(problem,), checked="no lock file")
 

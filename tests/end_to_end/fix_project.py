@@ -1,10 +1,13 @@
 """A project that locks one provider, and the releases that its registry can publish."""
 
 import re
+import shlex
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from io import BytesIO
 from pathlib import Path
+from zipfile import ZipFile
 
 from builders.versioned_releases import (
     DARWIN,
@@ -53,6 +56,8 @@ def make_releases(key_maker: KeyMaker) -> dict[str, Release]:
         "new gadget": make_release(key_maker, key, "registry.terraform.io/acme/gadget", "1.1.0"),
         "old for tofu": make_release(key_maker, key, "registry.opentofu.org/acme/widget", "1.0.0"),
         "new for tofu": make_release(key_maker, key, "registry.opentofu.org/acme/widget", "1.1.0"),
+        "old, darwin only": make_release(key_maker, key, ADDRESS, "1.0.0", platforms=[DARWIN]),
+        "new, darwin only": make_release(key_maker, key, ADDRESS, "1.1.0", platforms=[DARWIN]),
         "linux only": make_release(key_maker, key, ADDRESS, "1.1.0", platforms=[LINUX]),
         "new, rebuilt": make_release(key_maker, key, ADDRESS, "1.1.0", rebuilt=PLATFORMS),
         "new, darwin replaced": make_release(key_maker, key, ADDRESS, "1.1.0", rebuilt=[DARWIN]),
@@ -100,6 +105,18 @@ class Project:
 
     def read_lock(self, root: str) -> str:
         return (self.directory / root / LOCK_FILE).read_text()
+
+    def copy_package(self, name: str, mirror: Path, platform: str = LINUX, *, is_unpacked: bool = False) -> Path:
+        """Put a release's package into a mirror or into `.terraform/providers`, and return its path."""
+        release = self.releases[name]
+        directory, archive = mirror / release.address, release.packages[platform].archive
+        directory.mkdir(parents=True, exist_ok=True)
+        if is_unpacked:
+            ZipFile(BytesIO(archive)).extractall(directory / release.version / platform)
+            return directory / release.version / platform
+        path = directory / f"terraform-provider-{release.name}_{release.version}_{platform}.zip"
+        path.write_bytes(archive)
+        return path
 
     def list_downloads(self) -> list[str]:
         return [request.path for request in self.server.journal.requests if request.path.endswith(".zip")]
@@ -173,3 +190,13 @@ def require_widget(constraint: str = "") -> str:
 def list_codes(output: str) -> list[str]:
     """Return the codes of the errors and warnings in a text report."""
     return sorted(re.findall(r"^(?:error|warning)\[([\w-]+)\]", output, re.MULTILINE))
+
+
+def list_hints(output: str) -> list[str]:
+    """Return the hints in a text report or an error message."""
+    return re.findall(r"^ *(?:= help|hint): (.*)", output, re.MULTILINE)
+
+
+def list_commands(output: str, names: str = "fix|lock|fill-mirror") -> list[list[str]]:
+    """Return the arguments of the suggested commands."""
+    return [shlex.split(command) for command in re.findall(rf"`lockwarden ((?:{names})\b[^`]*)`", output)]

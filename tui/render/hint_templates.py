@@ -39,6 +39,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
     Action.GO_ONLINE: "restart without `--offline`",
     Action.COMPARE_MIRROR: "press ⟨sources⟩, then ⟨compare mirror⟩ to compare and approve the mirror's packages",
+    Action.COMPARE_REGISTRIES: "quit and run `lockwarden compare-registries` to see how the packages differ",
     Action.REVIEW_MISMATCH: "press ⟨sources⟩, then ⟨compare mirror⟩ to see how the package differs",
     Action.INSPECT_MIRROR_PACKAGE: (
         "press ⟨sources⟩ and select {platform} to check its package, then ask the mirror's administrator "

@@ -10,7 +10,7 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.VERSION_NOT_ALLOWED: ProblemDescription(
         "locked version not allowed",
         "The locked version does not match a version constraint in the configuration, so `init` fails.",
-        "Run `lockwarden fix` to lock an allowed version, or change the version constraint.",
+        "Run `lockwarden fix` to lock an allowed version. If there is none, change a constraint that the report names.",
         severity=Severity.ERROR,
     ),
     ProblemCode.PROVIDER_NOT_LOCKED: ProblemDescription(
@@ -32,6 +32,12 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "The locked version does not satisfy the `constraints` recorded in the lock file. This suggests a manual edit "
         "or a bad merge.",
         "Run `lockwarden fix` to update the lock file's `constraints` from the configuration.",
+    ),
+    ProblemCode.REQUIREMENT_INVALID: ProblemDescription(
+        "invalid provider requirement",
+        "`init` rejects a provider's `version` or `source`, such as `^2.0` or a URL. The lock file was not compared "
+        "with this requirement.",
+        "Correct the value. The report shows the valid form.",
     ),
     ProblemCode.REQUIREMENTS_INCOMPLETE: ProblemDescription(
         "requirements partly checked",
@@ -86,5 +92,11 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "damaged plugin cache",
         "A package in the plugin cache differs from the package that the registry or mirror serves.",
         "Delete the package's directory from the plugin cache and run `init` again.",
+    ),
+    ProblemCode.INSTALLED_PROVIDER_MODIFIED: ProblemDescription(
+        "installed provider modified",
+        "A package in `.terraform/providers` differs from the published one, often because of a stray file. Commands "
+        "fail with “Required plugins are not installed”, and `init` adds the modified copy's hash to the lock file.",
+        "Delete the directory that the report names, then run `init`.",
     ),
 }

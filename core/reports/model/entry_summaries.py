@@ -181,6 +181,7 @@ class EntrySummarizer:
             review.platforms,
             context.view_only,
             review.get_configuration_problems(provider),
+            provider.problems,  # A few of them depend on the root.
             context.policy_files,
             context.approval_files,
         )

@@ -198,7 +198,7 @@ def rank_finding(finding: Finding) -> tuple[int, int]:
 def format_problem_message(problem: Problem | FileProblem, address: ProviderAddress | None = None) -> str:
     """Return the message, appending the source unless it is already named."""
     source = format_source(problem.source, address) if isinstance(problem, Problem) else ""
-    names_source = not source or re.search(rf"(?<![\w./-]){re.escape(source)}(?!\.?[\w/-])", problem.message)
+    names_source = not source or re.search(rf"(?<![\w.-]){re.escape(source)}(?!\.?[\w/-])", problem.message)
     return problem.message if names_source else f"{problem.message} ({source})"
 
 
@@ -216,7 +216,7 @@ def convert_to_finding(
         subject=problem.subject if isinstance(problem, Problem) and problem.line else "",
         source_line=problem.source_line if isinstance(problem, FileProblem) else "",
         cause=problem.cause if isinstance(problem, Problem) else None,
-        facts=problem.facts if isinstance(problem, Problem) else (),
+        facts=problem.facts,
     )
 
 

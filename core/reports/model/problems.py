@@ -102,7 +102,7 @@ def _locate_findings(file: FileResult) -> Iterator[tuple[ProblemKey, LocatedFind
 def identify_file_finding(finding: Finding) -> ProblemKey:
     """Return the key of a finding that belongs to a lock file or its configuration."""
     if finding.code in _ONCE_PER_RUN_CODES:
-        return ProblemKey(code=finding.code, severity=finding.severity)
+        return ProblemKey(code=finding.code, severity=finding.severity, details=finding.facts or None)
     return ProblemKey(code=finding.code, severity=finding.severity, details=_list_fields(finding))
 
 

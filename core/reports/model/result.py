@@ -38,6 +38,8 @@ class FileProblem(Struct, frozen=True, kw_only=True):
     """The 1-based line number, if there is one."""
     source_line: str = ""
     """The text of that line, if the file could not be parsed."""
+    facts: tuple[str, ...] = ()
+    """See `Problem.facts`."""
 
 
 class FileResult(Struct, frozen=True, kw_only=True):

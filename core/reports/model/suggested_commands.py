@@ -45,6 +45,8 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
         # `fill-mirror` reads from the origin registry. This run's source is usually the mirror to be filled.
         if match["name"] == "fill-mirror" or "--source" in arguments:
             added = _remove_source_selection(added)
+        if "--accept-unmatched-mirror" in arguments:  # The origin registry would overrule the mirror.
+            added = [word for word in added if word != "--with-origin"]
         if match["name"] == "compare-registries":  # It takes no client, policy or source.
             added = []
         names_platforms = "--platform" in arguments

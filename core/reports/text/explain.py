@@ -2,10 +2,13 @@
 
 from collections import Counter
 from collections.abc import Iterator
+from typing import Final
 
 from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.policy.require_settings import describe_settings
-from lockwarden.core.reports.model.findings import collect_provider_findings, format_problem_message
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.entry_summaries import summarize_entry
+from lockwarden.core.reports.model.findings import collect_provider_findings, convert_to_finding, format_problem_message
 from lockwarden.core.reports.model.reason_lines import format_hash_row, format_reasons
 from lockwarden.core.reports.text.changes import describe_base, describe_unreadable_base, format_changes
 from lockwarden.core.reports.text.coverage import format_coverage
@@ -19,11 +22,18 @@ from lockwarden.core.review.signers.trusted_keys import get_key_standing
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count
 
+_EXIT_CODES: Final = {
+    Attention.FAILED: ExitCode.FINDINGS,
+    Attention.INCOMPLETE: ExitCode.INCOMPLETE,
+    Attention.PENDING: ExitCode.INCOMPLETE,
+}
+
 
 def explain_provider(review: Review, address: ProviderAddress) -> Iterator[str]:
     """Yield unescaped lines. Raises KeyError if the provider is not in the current lock file."""
     provider = review.get_provider(address)
-    yield f"{provider.address} {provider.entry.version}: {describe_exit_code(provider.exit_code)}"
+    code = _EXIT_CODES.get(summarize_entry(review, provider).attention, ExitCode.OK)
+    yield f"{provider.address} {provider.entry.version}: {describe_exit_code(code)}"
     parts = {
         "Entry": _describe_entry(provider),
         f"Changes from {describe_base(review.context.sides)}": _describe_changes(review, provider),
@@ -31,9 +41,9 @@ def explain_provider(review: Review, address: ProviderAddress) -> Iterator[str]:
         "Sources": _describe_sources(provider),
         "Keys": _describe_keys(review, provider),
         "Hashes": _describe_hashes(review, provider),
-        "Problems": _describe_problems(provider),
+        "Problems": _describe_problems(review, provider),
         "Installation": format_coverage(review, provider),
-        "Exit code": _explain_exit_code(review, provider),
+        "Exit code": _explain_exit_code(review, provider, code),
     }
     for title, lines in parts.items():
         body = list(lines)
@@ -122,21 +132,23 @@ def _describe_hashes(review: Review, provider: ProviderReview) -> Iterator[str]:
         yield from (f"  {line}" for line in format_reasons(row.reasons))
 
 
-def _describe_problems(provider: ProviderReview) -> Iterator[str]:
+def _describe_problems(review: Review, provider: ProviderReview) -> Iterator[str]:
     changes = {change.problem for change in provider.changes}
-    for problem in provider.problems:
+    for problem in (*review.get_configuration_problems(provider), *provider.problems):
         if problem in changes:
             continue
         yield f"{problem.severity}: {format_problem_message(problem, provider.address)}"
+        if problem.path:
+            yield f"  at {problem.path}:{problem.line}"
         if problem.hint:
             yield f"  → {problem.hint}"
 
 
-def _explain_exit_code(review: Review, provider: ProviderReview) -> Iterator[str]:
+def _explain_exit_code(review: Review, provider: ProviderReview, code: ExitCode) -> Iterator[str]:
     """Yield the provider's exit code with its causes, then the lock file's exit code."""
-    code = provider.exit_code
     yield f"{int(code)} for this provider: {describe_exit_code(code)}"
-    for finding in collect_provider_findings(provider):
+    in_configuration = map(convert_to_finding, review.get_configuration_problems(provider))
+    for finding in (*in_configuration, *collect_provider_findings(provider)):
         if finding.severity is Severity.ERROR:
             yield f"  ✗ {finding.name}: {finding.message}"
         elif finding.is_incomplete and code is ExitCode.INCOMPLETE:

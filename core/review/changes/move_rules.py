@@ -16,12 +16,12 @@ from lockwarden.core.review.changes.signer_rules import (
     find_new_signers,
     format_fingerprints,
     is_unsigned,
+    list_signers,
 )
-from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.review.verdicts.pending_checks import suggest_origin_check
-from lockwarden.core.values import Hash, Platform, Severity
+from lockwarden.core.values import Action, Hash, Hint, Platform, Severity
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.official_keys import find_official_key
 
@@ -59,7 +59,7 @@ def check_lapsed_pins(
 
 def _is_official_build(audit: Audit) -> bool:
     official = find_official_key(audit.address)
-    if official is None or not list_signer_fingerprints(audit):
+    if official is None or not list_signers(audit):
         return False
     return not find_new_signers(frozenset({official.fingerprint}), audit)
 
@@ -105,7 +105,8 @@ def _suggest_comparison(evidence: Evidence) -> str:
             f"{official.publisher} builds this provider itself, but a mirror cannot show its signature. To see it, "
         )
         return reason + suggest_origin_check(evidence.audit)
-    return "run `lockwarden compare-registries` to see how the packages differ, and ask the publisher why"
+    compare = Hint("run `lockwarden compare-registries` to see how the packages differ", Action.COMPARE_REGISTRIES)
+    return compare + ", and ask the publisher why"
 
 
 def _find_other_packages(
@@ -131,8 +132,9 @@ def _list_package_hashes(hash_: Hash, evidence: Evidence) -> Iterator[Hash]:
     """Yield the hash, and the `zh` of each archive that it belongs to."""
     yield hash_
     for observation in evidence.get_observations(hash_):
-        names_archive = isinstance(observation, ComputedLocally | ReportedByRegistry)
-        if names_archive and observation.package_zh is not None and evidence.is_sufficient(hash_, observation):
+        if not isinstance(observation, ComputedLocally | ReportedByRegistry):
+            continue
+        if observation.package_zh is not None and evidence.is_sufficient(hash_, observation):
             yield observation.package_zh
 
 
@@ -158,7 +160,7 @@ def _check_signers(
         expected, severity = context.pinned_before, Severity.ERROR
         expectation = f"the policy pins {format_fingerprints(expected)} for {before.address}"
     else:
-        expected, severity = list_signer_fingerprints(earlier), Severity.WARNING
+        expected, severity = list_signers(earlier), Severity.WARNING
         expectation = f"{before.address} {before.version} is signed by {format_fingerprints(expected)}"
 
     # `_check_packages` decides on a release without a signature.

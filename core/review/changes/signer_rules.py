@@ -9,7 +9,6 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
-from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import Severity
 
 COMPARE_KEYS_HINT: Final = "compare the new fingerprint with the one that the publisher documents"
@@ -62,7 +61,7 @@ def compare_signers(earlier: Audit, later: Audit) -> SignerChange | None:
 
     Considers only accepted signatures that the origin registry currently serves.
     """
-    return compare_with_keys(list_signer_fingerprints(earlier), later)
+    return compare_with_keys(list_signers(earlier), later)
 
 
 def compare_with_keys(expected: frozenset[str], later: Audit) -> SignerChange | None:
@@ -78,7 +77,7 @@ def compare_with_keys(expected: frozenset[str], later: Audit) -> SignerChange | 
 
 def is_unsigned(audit: Audit) -> bool:
     """Return whether the origin registry's checksums were read, and have no accepted signature."""
-    return audit.origin is not None and has_checksum_documents(audit.origin) and not list_signer_fingerprints(audit)
+    return audit.origin is not None and has_checksum_documents(audit.origin) and not list_signers(audit)
 
 
 def find_new_signers(expected: frozenset[str], audit: Audit) -> frozenset[str]:
@@ -87,5 +86,9 @@ def find_new_signers(expected: frozenset[str], audit: Audit) -> frozenset[str]:
     return frozenset(signer for signers in documents if expected.isdisjoint(signers) for signer in signers)
 
 
-def _get_origin_signers(audit: Audit) -> dict[str, frozenset[str]]:
-    return {} if audit.origin is None else signers_by_document(audit.origin)
+def list_signers(audit: Audit | None) -> frozenset[str]:
+    return frozenset[str]().union(*_get_origin_signers(audit).values())
+
+
+def _get_origin_signers(audit: Audit | None) -> dict[str, frozenset[str]]:
+    return {} if audit is None or audit.origin is None else signers_by_document(audit.origin)

@@ -9,7 +9,9 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
+from lockwarden.core.review.checks.requirement_hints import find_intended_source, lacks_source, suggest_declaration
 from lockwarden.core.review.checks.unread_modules import FETCH_HINT, INSTALL_HINT
+from lockwarden.core.review.constraint_conflicts import LocatedConstraint, explain_conflict, locate_constraints
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement, UnreadCall
@@ -24,6 +26,7 @@ CONFIGURATION_CODES: Final = frozenset(
         ProblemCode.PROVIDER_NOT_LOCKED,
         ProblemCode.PROVIDER_NOT_REQUIRED,
         ProblemCode.CONSTRAINTS_STALE,
+        ProblemCode.REQUIREMENT_INVALID,
         ProblemCode.REQUIREMENTS_INCOMPLETE,
         ProblemCode.LOCK_FILE_UNUSED,
         ProblemCode.MODULE_CHANGE_UNCHECKED,
@@ -66,7 +69,8 @@ def check_configuration(
             continue
         if entry is None:
             cause, code = requirements[0], ProblemCode.PROVIDER_NOT_LOCKED
-            message, hint = _describe_missing_entry(address, cause, lock_file, client)
+            message = _describe_missing_entry(address, cause, lock_file, client)
+            hint = _suggest_adding(requirements, required, lock_file, client, format_path)
             reported.update(iter_equivalent_addresses(address))
         elif violation := _find_violation(entry, requirements, is_complete=is_complete):
             (cause, reason), code = violation, ProblemCode.VERSION_NOT_ALLOWED
@@ -75,7 +79,9 @@ def check_configuration(
             reported.add(address)
         else:
             continue
-        facts = (message,)
+        # `fix` cannot help with constraints that contradict each other.
+        hint = explain_conflict(locate_constraints(requirements, format_path)) or hint
+        facts = (message, hint)  # A hint can name the files of one root.
         path = format_path(cause.path)
         if Path(path).parent != Path(lock_file.path).parent:
             message += f" ({lock_file.path})"
@@ -97,9 +103,35 @@ def check_configuration(
             yield _report_unused_entry(entry, required, format_path)
         else:
             yield from _check_recorded_constraints(entry)
-    if not is_complete:
+    for invalid in required.invalid_requirements:
+        yield Problem(
+            code=ProblemCode.REQUIREMENT_INVALID,
+            severity=Severity.WARNING,
+            message=invalid.message,
+            hint=invalid.hint,
+            path=format_path(invalid.path),
+            line=invalid.line,
+        )
+    if not is_complete and not _has_only_invalid_parts(required):
         others = tuple(unread for unread in required.unread_calls if unread not in reported_calls)
         yield _report_incomplete(replace(required, unread_calls=others), format_path, can_fetch=can_fetch)
+
+
+def _has_only_invalid_parts(required: ConfigurationRequirements) -> bool:
+    """An invalid value is also an unread part, but it has a finding of its own."""
+    invalid = required.invalid_requirements
+    reported_gaps = tuple(item.gap for item in invalid if item.gap)
+    reported_lines = {(item.path, item.line) for item in invalid}
+    unreadable = (item for item in required.requirements if item.parse_constraints() is None)
+    has_other_gap = not all(gap.endswith(reported_gaps) for gap in required.gaps)
+    return not has_other_gap and all((item.path, item.version_line) in reported_lines for item in unreadable)
+
+
+def index_constraints(
+    required: ConfigurationRequirements, client: Client, format_path: Callable[[str], str]
+) -> dict[ProviderAddress, tuple[LocatedConstraint, ...]]:
+    groups = required.group_by_provider(client)
+    return {address: locate_constraints(requirements, format_path) for address, requirements in groups.items()}
 
 
 def report_leftover(caller: str) -> Problem:
@@ -137,21 +169,33 @@ def report_generic_hostname(host: str, hosts_at_base: Iterable[str]) -> Problem:
 
 def _describe_missing_entry(
     address: ProviderAddress, cause: ProviderRequirement, lock_file: LockFile, client: Client
-) -> tuple[str, str]:
+) -> str:
     # An empty file does not show which client, and so which default registry, is in use.
     name = f"{address.namespace}/{address.type}" if cause.has_implicit_host and not lock_file.providers else address
     message = f"{name} is required but has no entry in the lock file"
-    hint: str = suggest_fix("add the provider to the lock file")
     if cause.has_implicit_host and any(map(lock_file.entry, iter_equivalent_addresses(address))):
         message += (
             f". The provider is locked only for {client.other.default_registry}, which is not "
             f"{CLIENT_NAMES[client]}'s default registry"
         )
-    elif cause.is_implied and (
-        namesake := next((entry for entry in lock_file.providers if entry.address.type == address.type), None)
-    ):
-        hint = f"if you meant {namesake.address}, add it to this module's `required_providers`"
-    return message, hint
+    return message
+
+
+def _suggest_adding(
+    requirements: Sequence[ProviderRequirement],
+    required: ConfigurationRequirements,
+    lock_file: LockFile,
+    client: Client,
+    format_path: Callable[[str], str],
+) -> str:
+    locked = (entry.address for entry in lock_file.providers)
+    if intended := find_intended_source(requirements, required, client, locked):
+        return suggest_declaration(requirements, intended, format_path)
+    hint = suggest_fix("add the provider to the lock file")
+    # Only a registry can say whether the `hashicorp` namespace has this provider.
+    if lacks_source(requirements):
+        return hint + ". If it is not HashiCorp's, first declare its `source` in this module's `required_providers`"
+    return hint
 
 
 def _find_violation(

@@ -26,7 +26,7 @@ def check_mirror_only(
         for observation in evidence.get_observations(hash_)
         if evidence.is_sufficient(hash_, observation)
     ]
-    mirrors = " and ".join(sorted({source for _, source in matches}))
+    mirrors = " and ".join(sorted({evidence.audit.name_source(source) for _, source in matches}))
     rule = next((requirement.rule for requirement in requirements if requirement.origin), None)
     if matches and rule is not None:
         yield Problem(

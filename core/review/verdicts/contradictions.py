@@ -65,11 +65,15 @@ def _check_package_mismatch(evidence: Evidence, approved: Callable[[Hash], Appro
                 trust = f". This is only a warning because the policy trusts this mirror ({rule})" if rule else ""
                 if approval := approved(observation.package_zh or hash_):
                     trust = f". Approved by {approval.by}: {approval.reason} ({approval})"
+                mirror = evidence.audit.name_source(observation.source)
+                difference = f"differs from the one on {evidence.origin_name}"
+                if evidence.audit.is_unpublished(observation.platform):
+                    difference = f"is not one that {evidence.origin_name} publishes"
                 yield Problem(
                     code=ProblemCode.OTHER_BYTES,
                     severity=Severity.WARNING if rule or approval else Severity.ERROR,
-                    message=f"package mismatch: {evidence.release} ({observation.platform}) on {observation.source} "
-                    f"differs from the one on {evidence.origin_name}{trust}",
+                    message=f"package mismatch: {evidence.release} ({observation.platform}) on {mirror} "
+                    f"{difference}{trust}",
                     hint="" if approval else suggest_reinstall(evidence, [observation.source]) or _MISMATCH_HINT,
                     source=observation.source,
                 )
@@ -124,19 +128,17 @@ def _check_release_exists(evidence: Evidence) -> Iterator[Problem]:
 
 
 def _check_missing_platforms(evidence: Evidence) -> Iterator[Problem]:
-    origin = evidence.origin
-    if origin is None or not evidence.origin_has_release:
+    if evidence.origin is None:
         return
     # The source itself reports platforms that it lists but does not serve.
-    for platform in sorted(evidence.platforms - (origin.platforms or frozenset())):
-        package = origin.package(platform)
-        if package is not None and package.outcome is Outcome.NOT_THERE:
-            suggestion = suggest_platform(platform, evidence.audit)
-            prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
-            yield Problem(
-                code=ProblemCode.PLATFORM_MISSING,
-                severity=Severity.WARNING,
-                message=f"{evidence.origin_name} has no {platform} package for {evidence.release}",
-                hint=f"{prefix}check only other platforms, or use a provider version that supports this one",
-                source=origin.source.id,
-            )
+    for platform in sorted(filter(evidence.audit.is_unpublished, evidence.platforms)):
+        suggestion = suggest_platform(platform, evidence.audit)
+        prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
+        yield Problem(
+            code=ProblemCode.PLATFORM_MISSING,
+            severity=Severity.WARNING,
+            message=f"{evidence.origin_name} has no {platform} package for {evidence.release}",
+            hint=f"{prefix}check only other platforms, or use a provider version that supports this one",
+            source=evidence.origin.source.id,
+            subject=str(platform),
+        )

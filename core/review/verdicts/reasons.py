@@ -70,6 +70,7 @@ class ReasonKind(Enum):
     TRUSTED_SIGNER = auto()
     NOT_SELECTED = auto()
     RESTRICTED = auto()
+    OWN_BUILD = auto()
 
     # Approvals
     APPROVED = auto()

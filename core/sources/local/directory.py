@@ -51,10 +51,10 @@ class PackageDirectory:
             )
         problems = find_layout_problems(provider, version, self._reader.base, self._source)
         packages = provider.select_version(version)
+        versions = tuple(provider.index_platforms().items())
         if not packages:
-            return AbsentRelease(
-                self._source, Outcome.NOT_THERE, self._describe_missing(address, version, provider), problems
-            )
+            detail = self._describe_missing(address, version, provider)
+            return AbsentRelease(self._source, Outcome.NOT_THERE, detail, problems, versions=versions)
         return LocalRelease(
             source=self._source,
             address=address,
@@ -62,6 +62,7 @@ class PackageDirectory:
             packages=select_first_per_platform(packages),
             examine=examine,
             report=report,
+            versions=versions,
             problems=problems,
         )
 
@@ -83,5 +84,5 @@ class PackageDirectory:
 
     def _describe_missing(self, address: ProviderAddress, version: Version, provider: LocalProvider) -> str:
         if not provider.packages:
-            return f"{self._source.id} has no packages for {address}"
-        return f"{self._source.id} has {address}, but not version {version}"
+            return f"{self._source.name} has no packages for {address}"
+        return f"{self._source.name} has {address}, but not version {version}"

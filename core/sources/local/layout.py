@@ -78,6 +78,12 @@ class LocalProvider(Struct, frozen=True, kw_only=True):
         """Return the packages of an exact version, including build metadata, in search order."""
         return tuple(package for package in self.packages if package.version == version)
 
+    def index_platforms(self) -> dict[Version, frozenset[Platform]]:
+        platforms: dict[Version, frozenset[Platform]] = {}
+        for package in self.packages:
+            platforms[package.version] = platforms.get(package.version, frozenset()) | {package.platform}
+        return platforms
+
 
 def find_provider(
     base: Path, address: ProviderAddress, *, packed: bool = True, limit: int = MAX_ENTRIES

@@ -79,6 +79,7 @@ def _build_archive_result(
             zh=stored.zh,
             h1_archive=None if metadata is None else metadata.h1_archive,
             h1_directory=None if metadata is None else metadata.h1_directory,
+            unpacked=None if metadata is None else metadata.unpacked,
             client_refusal=find_package_rejection(stored, provider_type),
             detail=explain_missing_h1(stored),
         ),

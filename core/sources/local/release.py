@@ -15,7 +15,14 @@ from msgspec import Struct
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.observations import Basis, ComputedLocally, Observation
-from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult
+from lockwarden.core.evidence.source_answers import (
+    ListedVersions,
+    Outcome,
+    PackageFacts,
+    Problem,
+    SourceRef,
+    SourceResult,
+)
 from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, format_relative_path
 from lockwarden.core.sources.local.reading import DirectoryReader
@@ -48,6 +55,7 @@ class LocalRelease:
     examine: Callable[[LocalPackage], Awaitable[LocalPackageCheck]]
     """Inspects one package, returning failures in the result."""
     report: EventCallback
+    versions: ListedVersions | None = None
     problems: tuple[Problem, ...] = ()
 
     @property
@@ -83,6 +91,7 @@ class LocalRelease:
             observations=tuple(observation for examined in results for observation in examined.observations),
             packages=tuple(examined.package for examined in results),
             platforms=self.platforms,
+            versions=self.versions,
             problems=(*self.problems, *(problem for examined in results for problem in examined.problems)),
         )
 
@@ -107,6 +116,7 @@ async def check_unpacked_package(
             location=location,
             basis=Basis.DIRECTORY,
             h1_directory=metadata.h1,
+            unpacked=(metadata.files, metadata.size),
             client_refusal="" if problem is None else describe_missing_executable(provider_type),
         ),
         observations=((metadata.h1, computed),),

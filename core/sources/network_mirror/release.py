@@ -130,6 +130,7 @@ class MirrorRelease:
             zh=stored.zh,
             h1_archive=served.h1_archive,
             h1_directory=served.h1_directory,
+            unpacked=None if stored.facts is None else stored.facts.unpacked,
             promised=expected.find_matches(served),
             client_refusal=rejection or find_package_rejection(stored, self.address.type),
             detail=served.unhashable,

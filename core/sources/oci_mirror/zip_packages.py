@@ -197,6 +197,7 @@ class ZipPackages:
             zh=stored.zh,
             h1_archive=None if stored.facts is None else stored.facts.h1_archive,
             h1_directory=None if stored.facts is None else stored.facts.h1_directory,
+            unpacked=None if stored.facts is None else stored.facts.unpacked,
             promised=frozenset() if mismatch else frozenset({stored.zh}),
             client_refusal=self._get_client_rejection(
                 target, mismatch or find_package_rejection(stored, self.provider_type)

@@ -12,6 +12,7 @@ from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import Observation
 from lockwarden.core.evidence.source_answers import (
     DocumentSignature,
+    ListedVersions,
     Outcome,
     PackageFacts,
     Problem,
@@ -69,6 +70,7 @@ class FetchedRelease(Struct, kw_only=True, dict=True):
     """Why Terraform rejects the whole provider before it considers any package."""
     announced: frozenset[Platform] | None = None
     """The platforms in the version list, if any. Terraform ignores them."""
+    versions: ListedVersions | None = None
     responses: dict[Platform, PackageResponse | SourceError] = msgspec.field(default_factory=dict)
     checksums: dict[Platform, SignedSums | SourceError] = msgspec.field(default_factory=dict)
     downloads: dict[Platform, PackageEvidence | SourceError] = msgspec.field(default_factory=dict)
@@ -315,6 +317,7 @@ class FetchedRelease(Struct, kw_only=True, dict=True):
             signatures=self._list_signatures(),
             keys=self._list_keys(),
             sizes=self._list_sizes(),
+            versions=self.versions,
             problems=self._deduplicate((*self.problems, *self._iter_problems(received))),
         )
 

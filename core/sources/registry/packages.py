@@ -99,6 +99,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
             zh=self.zh,
             h1_archive=None if self.facts is None else self.facts.h1_archive,
             h1_directory=None if self.facts is None else self.facts.h1_directory,
+            unpacked=None if self.facts is None else self.facts.unpacked,
             promised=frozenset({self.zh}) if matches else frozenset(),
             client_refusal=self._client_rejection,
             detail=self.rejection

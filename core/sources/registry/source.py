@@ -44,6 +44,7 @@ from lockwarden.core.values import (
 )
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.hints import suggest_version
 from lockwarden.core.values.platforms import POPULARITY, by_popularity
 
 MAX_EXTRA_PLATFORMS: Final = 64
@@ -205,6 +206,7 @@ class RegistrySource:
         except SourceError as error:
             return AbsentRelease.from_error(self.ref, error, address=address, version=version)
         problems = tuple(self._iter_problems(versions, address))
+        listed = tuple((other, versions.platforms.get(other, frozenset())) for other in versions.versions)
         if version not in versions.versions:
             if rejection := _describe_invalid_versions(versions):
                 return AbsentRelease(
@@ -217,7 +219,12 @@ class RegistrySource:
                 )
             withdrawn = _report_missing_version(versions, address, version, source=self.ref.id)
             return AbsentRelease(
-                self.ref, Outcome.NOT_THERE, withdrawn.message, (*problems, withdrawn), hint=withdrawn.hint
+                self.ref,
+                Outcome.NOT_THERE,
+                withdrawn.message,
+                (*problems, withdrawn),
+                hint=withdrawn.hint,
+                versions=listed,
             )
         fetched = FetchedRelease(
             ref=self.ref,
@@ -226,6 +233,7 @@ class RegistrySource:
             settings=self._settings,
             rejection=_describe_invalid_versions(versions),
             announced=versions.platforms.get(version),
+            versions=listed,
             problems=list(problems),
         )
         reader = ChecksumsReader(
@@ -280,7 +288,11 @@ def _report_missing_version(
     newest = ", ".join(str(candidate) for candidate in sorted(set(versions.versions), reverse=True)[:_MAX_EXAMPLES])
     available = f"Latest versions: {newest}" if newest else "No versions are available"
     hint = "check whether the release was withdrawn or comes from another registry"
-    if newest:
+    latest = max((candidate for candidate in versions.versions if not candidate.prerelease), default=None)
+    if latest is not None and latest < version:
+        # `--upgrade` lowers a version only if it is given one.
+        hint += ". If it was withdrawn and you accept a downgrade, " + suggest_version(address, latest)
+    elif latest is not None:
         name = f"{address.namespace}/{address.type}"
         upgrade = Hint(f"run `lockwarden fix --upgrade {name}` to lock an available version", Action.UPGRADE, name=name)
         hint += ". If it was withdrawn, " + upgrade

@@ -58,11 +58,7 @@ def test_entry_that_is_still_required_does_not_choose_the_version_of_its_namesak
 def test_move_to_opentofu_keeps_an_old_entry_that_may_still_matter(project: Project, obstacle: str) -> None:
     project.publish("old", "old for tofu")
     if obstacle == "planted hash":
-        project.lock_file.write_text(
-            project.render("old", PLANTED_ZH, "zh:" + "e" * 64).replace(
-                project.releases["old"].packages[WINDOWS].zh, "zh:" + "d" * 64
-            )
-        )
+        project.lock_file.write_text(project.render("old", PLANTED_ZH))
     else:
         project.require("", REMOTE_MODULE)
     project.lockwarden.run("fix", TOFU, "--no-fetch-modules", folder=project.directory)

@@ -79,7 +79,7 @@ CLI_ONLY_TERMS: Final = {
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
     "core/fix/gate.py": "--drop-platform",  # interpolated into a `Hint`
-    "core/audit/requested_platforms.py": "lockwarden lock",  # reported only by `lock`
+    "core/review/own_builds.py": "--source",  # interpolated into a `Hint`
     "core/review/changes/protection_rules.py": "--platform",  # interpolated into a `Hint`
 }
 OTHER_COMMAND: Final = re.compile(r"`(?:gpg|git) [^`]*")

@@ -1,0 +1,125 @@
+"""Find the version constraints that leave no version to select, and say where to edit them."""
+
+from collections.abc import Callable, Collection, Iterable, Sequence
+from itertools import combinations
+from typing import Final
+
+from msgspec import Struct
+
+from lockwarden.core.tfconfig.requirements import ProviderRequirement
+from lockwarden.core.values import Version
+from lockwarden.core.values.constraints import Operator, VersionConstraints
+
+_MAX_COMPARED: Final = 100
+"""The number of distinct constraints that are searched for a conflict."""
+_MAX_LISTED: Final = 10
+
+
+class LocatedConstraint(Struct, frozen=True):
+    constraints: VersionConstraints
+    location: str
+    """Such as `network/versions.tf:3 (module.network)`."""
+
+    def allows(self, version: Version) -> bool:
+        """Ignore the pre-release rule, which applies to all of a provider's constraints together."""
+        return all(term.allows(version) for term in self.constraints.terms)
+
+    def __str__(self) -> str:
+        return f"`{self.constraints}` at {self.location}"
+
+
+def locate_constraints(
+    requirements: Iterable[ProviderRequirement], format_path: Callable[[str], str]
+) -> tuple[LocatedConstraint, ...]:
+    """Return the readable constraints. A module that is called several times is listed for its first call."""
+    located: dict[object, LocatedConstraint] = {}
+    for requirement in requirements:
+        constraints = requirement.parse_constraints()
+        key = requirement.path, requirement.line, requirement.module, constraints
+        if constraints is not None and constraints.terms and key not in located:
+            location = requirement.format_location(format_path, at_version=True)
+            located[key] = LocatedConstraint(constraints, location)
+    return tuple(located.values())
+
+
+def select_allowed(constraints: Iterable[LocatedConstraint], versions: Iterable[Version]) -> list[Version]:
+    """Return the versions that `init` could select, newest first."""
+    combined = VersionConstraints.from_terms(term for located in constraints for term in located.constraints.terms)
+    return sorted(filter(combined.allows, versions), reverse=True)
+
+
+def is_contradictory(constraints: Sequence[LocatedConstraint]) -> bool:
+    """Return whether no version could satisfy the constraints, whatever is published."""
+    return not select_allowed(constraints, _list_boundary_versions(constraints))
+
+
+def explain_conflict(constraints: Sequence[LocatedConstraint], available: Collection[Version] | None = None) -> str:
+    """Return a hint that names the constraints to edit, or an empty string if a version satisfies them all.
+
+    If the `available` versions are unknown, only a contradiction between the constraints is found.
+    """
+    versions = _list_boundary_versions(constraints) if available is None else available
+    if not constraints or select_allowed(constraints, versions):
+        return ""
+    candidates = _select_candidates(constraints, versions)
+    conflict = _find_conflict(constraints, candidates)
+    if available is None:
+        return suggest_editing([str(located) for located in conflict])
+    hint = suggest_editing([f"{located} allows {_describe_newest(located, candidates)}" for located in conflict])
+    if not candidates:
+        return hint
+    return f"{hint}. The latest version is {max(candidates)}"
+
+
+def suggest_editing(descriptions: Sequence[str]) -> str:
+    """Return a hint to edit one of the described constraints."""
+    if len(descriptions) == 1:
+        return f"change this constraint: {descriptions[0]}"
+    listed = list(descriptions[:_MAX_LISTED])
+    if omitted := len(descriptions) - len(listed):
+        listed.append(f"and {omitted} more")
+    return f"change one of these constraints: {'; '.join(listed)}"
+
+
+def _list_boundary_versions(constraints: Iterable[LocatedConstraint]) -> set[Version]:
+    """The lowest version that satisfies some terms is always at or just above one of their boundaries."""
+    versions = {Version(0, 0, 1)}
+    for located in constraints:
+        for term in located.constraints.terms:
+            major, minor, patch = term.boundary.major, term.boundary.minor, term.boundary.patch
+            versions |= {term.boundary, Version(major, minor, patch), Version(major, minor, patch + 1)}
+    return versions
+
+
+def _select_candidates(constraints: Iterable[LocatedConstraint], versions: Iterable[Version]) -> list[Version]:
+    """Leave out the pre-releases that no constraint names exactly, because `init` never selects them."""
+    terms = (term for located in constraints for term in located.constraints.terms)
+    exact = {term.boundary for term in terms if term.operator is Operator.EQUAL}
+    return [version for version in versions if not version.prerelease or version in exact]
+
+
+def _find_conflict(constraints: Sequence[LocatedConstraint], candidates: Sequence[Version]) -> list[LocatedConstraint]:
+    """Return the constraints at fault. Most modules only set a low minimum, and listing those would hide the cause."""
+    distinct = list({located.constraints: located for located in constraints}.values())[:_MAX_COMPARED]
+    allowed = {located.constraints: frozenset(filter(located.allows, candidates)) for located in distinct}
+
+    # 1. A constraint that no version satisfies is wrong by itself.
+    at_fault = {constraint for constraint, versions in allowed.items() if not versions}
+
+    # 2. Usually two constraints exclude each other.
+    if not at_fault:
+        for first, second in combinations(allowed, 2):
+            if allowed[first].isdisjoint(allowed[second]):
+                at_fault |= {first, second}
+
+    # 3. Otherwise it takes several, such as two bounds and an exclusion.
+    if not at_fault:
+        at_fault = {located.constraints for located in constraints if not all(map(located.allows, candidates))}
+    return [located for located in constraints if located.constraints in at_fault] or list(constraints)
+
+
+def _describe_newest(located: LocatedConstraint, candidates: Iterable[Version]) -> str:
+    newest = max(filter(located.allows, candidates), default=None)
+    if newest is None:
+        return "no available version"
+    return f"up to {newest}"
