@@ -1,11 +1,13 @@
 """Audit a batch of lock files, querying each provider version only once."""
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import product
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.registry_trust import decide_registry_trust
@@ -204,27 +206,33 @@ async def audit_previous_versions(
     specs: Sequence[SourceSpec],
     settings: ClientSettings,
 ) -> tuple[Audit, ...]:
-    """Audit the previously locked version of each `current` release whose version changed.
-
-    Packages are downloaded only to name the platforms of an entry that now has fewer `h1` hashes.
-    """
+    """Audit the previously locked release of each `current` one whose version or registry changed."""
     releases = {(plan.address, plan.version) for plan in current}
     to_explain: dict[LockedRelease, frozenset[Hash]] = {}
     for lock_file, context in pairs:
         for side, entry in product(context.sides, lock_file.providers):
-            before = side.get_entry(entry.address)
-            if before is None or before.version == entry.version or (entry.address, entry.version) not in releases:
+            before = side.find_replaced_entry(entry)
+            if before is None or (entry.address, entry.version) not in releases:
                 continue
             release = before.address, before.version
             to_explain.setdefault(release, frozenset())
             # An evidence bundle has no packages of earlier versions.
-            if _count_h1(entry) < _count_h1(before) and not runner.is_replayable:
+            if _needs_old_packages(before, entry) and not runner.is_replayable:
                 to_explain[release] |= before.hash_set
     if not to_explain:
         return ()
     plans = [ReleasePlan(address=address, version=old, locked=hashes) for (address, old), hashes in to_explain.items()]
     platforms = PlatformChoice(requested=frozenset(), explain=any(to_explain.values()))
     return await runner.audit(plans, specs=specs, platforms=platforms, settings=settings, report=ignore_event)
+
+
+def _needs_old_packages(before: LockedProvider, entry: LockedProvider) -> bool:
+    # The packages name the platforms that have lost their `h1`.
+    if _count_h1(entry) < _count_h1(before):
+        return True
+    # After a move between registries, they show whether a removed `h1` belongs to the same release.
+    has_only_h1 = _count_h1(before) == len(before.hash_set)
+    return before.version == entry.version and has_only_h1 and not before.hash_set <= entry.hash_set
 
 
 def _count_h1(entry: LockedProvider) -> int:
@@ -242,6 +250,7 @@ def plan_releases(
     are not trusted.
     """
     plans: dict[LockedRelease, ReleasePlan] = {}
+    installations: defaultdict[LockedRelease, list[Installation]] = defaultdict(list)
     for lock_file, context in pairs:
         for entry in lock_file.entries:
             if skipped and entry.address in skipped[lock_file.path]:
@@ -252,6 +261,8 @@ def plan_releases(
                 trust = decide_registry_trust(entry.address, choice, context)
             needs_date = context.needs_release_date(entry)
             release = entry.address, entry.version
+            if context.installed_providers:
+                installations[release].append(Installation(context.installed_providers, entry.hash_set))
             if other := plans.get(release):
                 # The files share one audit, so it must satisfy the strictest policy.
                 locked, trust = locked | other.locked, min(trust, other.registry_trust)
@@ -259,7 +270,7 @@ def plan_releases(
             plans[release] = ReleasePlan(
                 address=entry.address, version=entry.version, locked=locked, registry_trust=trust, needs_date=needs_date
             )
-    return tuple(plans.values())
+    return tuple(replace(plan, installations=tuple(installations[release])) for release, plan in plans.items())
 
 
 def build_review(

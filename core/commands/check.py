@@ -162,4 +162,4 @@ def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile)
     if file.review is None:
         return file
     context = loaded.context.with_audits_from(file.review.context)
-    return replace(file, review=replace(file.review, context=context))
+    return replace(file, review=file.review.with_configuration(context))

@@ -10,7 +10,7 @@ from html import escape
 from typing import Final
 
 from lockwarden.core.reports.html_text import compute_csp_hash
-from lockwarden.core.reports.model.report import SEVERITY_MARKS, Mark, ReportDiagnostic, Section
+from lockwarden.core.reports.model.report import OLD_PROBLEMS_TITLE, SEVERITY_MARKS, Mark, ReportDiagnostic, Section
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.values import Severity
@@ -59,6 +59,7 @@ def render_review_page(result: RunResult, *, version: str) -> str:
         *_render_diagnostics(report.select_diagnostics(Severity.ERROR)),
         *_render_sections(report.overview),
         *_render_diagnostics(report.select_diagnostics(Severity.WARNING, Severity.NOTE)),
+        *_render_old_problems(report),
         *_render_sections(report.details),
         *(f"<p>{_escape(line)}</p>" for line in report.context),
         f"<p>{_highlight(conclusion.label, conclusion.mark)}: {_render_message(conclusion.text)}</p>",
@@ -92,6 +93,12 @@ def _render_table(table: Iterable[Iterable[str]], limit: int) -> Iterator[str]:
     yield "</table>"
     if len(rows) > limit:
         yield f"<p>{format_count(len(rows) - limit, 'more row')} omitted.</p>"
+
+
+def _render_old_problems(report: Report) -> Iterator[str]:
+    if report.old_diagnostics:
+        yield f"<h2>{OLD_PROBLEMS_TITLE}</h2>"
+        yield from _render_diagnostics(report.old_diagnostics)
 
 
 def _render_diagnostics(diagnostics: Iterable[ReportDiagnostic]) -> Iterator[str]:

@@ -13,6 +13,7 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
+from lockwarden.core.review.changes.client_changes import reject_unsigned_additions
 from lockwarden.core.review.changes.other_versions import (
     VersionHashes,
     report_other_version_hashes,
@@ -32,6 +33,8 @@ from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.checks.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
+from lockwarden.core.review.installed_copies import report_installed_copy
+from lockwarden.core.review.own_builds import advise_on_own_builds
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import add_fix_hints
 from lockwarden.core.review.rows import (
@@ -44,6 +47,7 @@ from lockwarden.core.review.rows import (
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import list_source_problems
+from lockwarden.core.review.version_advice import advise_on_missing_platforms
 from lockwarden.core.values import Action, ClientSettings, Hash, Hint, Platform, ProblemCode, Severity
 
 _HOMOGLYPH_HINT: Final = (
@@ -74,6 +78,12 @@ def review_provider(
         return review
     proposed = review_provider(entry, audit, settings=settings, platforms=platforms, context=context.proposed)
     return replace(review, proposed=proposed)
+
+
+def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
+    """Add what depends on one root's directory and configuration. It changes no verdict, so roots share the rest."""
+    provider = report_installed_copy(provider, context.installed_providers)
+    return advise_on_missing_platforms(provider, context.constraints.get(provider.address, ()))
 
 
 def _evaluate_with_policy(
@@ -111,6 +121,7 @@ def _evaluate_with_policy(
             return context.find_approval(entry, hash_, evidence.get_platforms(hash_))
 
         rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval))
+        rows = tuple(advise_on_own_builds(rows, evidence, context.policy))
         violations = check_entry_requirements(entry, evidence, requirements, approved=find_approval)
         problems = (
             *applied_policy.problems,
@@ -128,6 +139,8 @@ def _evaluate_with_policy(
             *check_mirror_only(entry, evidence, requirements),
             *check_registry_proxy(evidence, requirements),
         )
+        if settings.is_moving_to_opentofu:
+            problems = tuple(reject_unsigned_additions(problems, entry, context.sides, evidence))
         problems = report_withheld(problems, rows, entry, evidence)
         required = _select_required_platforms(audit, context, problems)
         problems = (*problems, *check_required_platforms(entry, audit, rows, settings, required))

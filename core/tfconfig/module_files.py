@@ -8,7 +8,7 @@ from typing import Final, TypeAlias
 from msgspec.structs import replace
 
 from lockwarden.core.tfconfig.downloads import find_package
-from lockwarden.core.tfconfig.expressions import TRUNCATED, UNKNOWN
+from lockwarden.core.tfconfig.expressions import TRUNCATED, UNKNOWN_TEXT
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits, parse_configuration
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.names import (
@@ -174,11 +174,11 @@ class ModuleReader:
 
     def _has_unknown_value(self, entry: GeneratedFile, file: SourceFile) -> bool:
         """An unknown value, such as a region, matters only if it is part of a requirement or a module call."""
-        if UNKNOWN not in (entry.contents or ""):
+        if UNKNOWN_TEXT not in (entry.contents or ""):
             return False
         module = build_module([file], self.client)
         has_unknown_constraint = any(requirement.parse_constraints() is None for requirement in module.requirements)
-        has_unknown_call = any(UNKNOWN in f"{call.source} {call.version}" for call in module.children)
+        has_unknown_call = any(UNKNOWN_TEXT in f"{call.source} {call.version}" for call in module.children)
         return bool(module.own_gaps) or has_unknown_constraint or has_unknown_call
 
     def parse_in_full(self, directory: ModuleDirectory) -> list[SourceFile]:

@@ -30,6 +30,7 @@ from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import (
     ConfigurationRequirements,
     InvalidFile,
+    InvalidRequirement,
     ProviderRequirement,
     RemovedBlock,
     UnreadCall,
@@ -126,6 +127,7 @@ class _RequirementCollector:
         self._unread_calls: list[UnreadCall] = []
         self._unread_parts: list[UnreadPart] = []
         self._invalid_files: list[InvalidFile] = []
+        self._invalid_requirements: list[InvalidRequirement] = []
         self._removed_blocks: list[RemovedBlock] = []
         self._floating_copies: list[RemoteCall] = []
 
@@ -163,6 +165,7 @@ class _RequirementCollector:
             unread_calls=tuple(dict.fromkeys(self._unread_calls)),
             unread_parts=tuple(dict.fromkeys(parts)),
             invalid_files=tuple(dict.fromkeys(self._invalid_files)),
+            invalid_requirements=tuple(dict.fromkeys(self._invalid_requirements)),
             removed_blocks=tuple(dict.fromkeys(self._removed_blocks)),
             floating_copies=tuple(dict.fromkeys(self._floating_copies)),
         )
@@ -196,7 +199,9 @@ class _RequirementCollector:
 
     def finish(self, visit: _Visit, located: set[ChildModule]) -> None:
         module, caller = replace(visit.instance.module, children=visit.calls), visit.tag
-        self._requirements.update(_locate_in_checkout(item, caller) for item in module.requirements)
+        in_module = (replace(item, module_key=visit.prefix) for item in module.requirements)
+        self._requirements.update(_locate_in_checkout(item, caller) for item in in_module)
+        self._invalid_requirements += (_locate_invalid(item, caller) for item in module.invalid_requirements)
         self._invalid_files += module.invalid_files
         self._removed_blocks += (_locate_removed_block(block, caller) for block in module.removed_blocks)
         self._add_module_gaps(visit, list(module.own_gaps))
@@ -292,6 +297,14 @@ def _locate_in_checkout(requirement: ProviderRequirement, caller: _Caller | None
     if caller is None or find_package(Path(requirement.path)) is None:
         return requirement
     return replace(requirement, path=caller.path, line=caller.line, module=str(caller.call))
+
+
+def _locate_invalid(invalid: InvalidRequirement, caller: _Caller | None) -> InvalidRequirement:
+    """Point a downloaded module's invalid value at the call, which is all that the user can edit."""
+    if caller is None or find_package(Path(invalid.path)) is None:
+        return invalid
+    message, hint = f"{invalid.message} in {caller.call}", "call another version of the module"
+    return replace(invalid, path=caller.path, line=caller.line, message=message, hint=hint)
 
 
 def _locate_removed_block(block: RemovedBlock, caller: _Caller | None) -> RemovedBlock:

@@ -25,6 +25,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
 from lockwarden.core.review.changes.other_versions import VersionHashes
@@ -156,6 +157,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         # 2. Add the other inputs of the audit: the time, cached releases, required platforms and the backend's host.
         context = self._add_time_and_cached_releases(lock_file, context, now)
         context = _update_with_proposal(context, required_platforms=self.required_platforms)
+        context = replace(context, installed_providers=str(locate_installed_providers(path.parent, self.environ)))
         if self.model is not None:
             context = _update_with_proposal(context, backend_host=self.model.find_backend_host(lock_file))
 
@@ -208,6 +210,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         if client is None and base:
             baseline = self.resolve_baselines(path, self.require_repository(path), base)[-1]
             client = self._caches.base_lock_files.detect_client(baseline, lock_file)
+            if client is Client.TERRAFORM and client_named_in(lock_file.data) is Client.OPENTOFU:
+                for_terraform = reinterpret_for_client(lock_file, self.second_reader, client=client)
+                return replace(for_terraform, is_moving_to_opentofu=True)
 
         # 3. Next are the settings of Terragrunt or of a stack.
         if client is None and self.model is not None:
@@ -394,6 +399,11 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     def save_new(self, path: Path, data: bytes) -> None:
         """Create a file. Raises FileChangedError if it already exists, or SaveError."""
         save_project_file(path, data, expected=None)
+
+
+def locate_installed_providers(root: Path, environ: Mapping[str, str]) -> Path:
+    """Return the directory in which `init` installs a root's providers."""
+    return root / (environ.get("TF_DATA_DIR") or ".terraform") / "providers"
 
 
 def _update_with_proposal(context: ReviewContext, **fields: object) -> ReviewContext:
