@@ -10,7 +10,14 @@ from html import escape
 from typing import Final
 
 from lockwarden.core.reports.html_text import compute_csp_hash
-from lockwarden.core.reports.model.report import OLD_PROBLEMS_TITLE, SEVERITY_MARKS, Mark, ReportDiagnostic, Section
+from lockwarden.core.reports.model.report import (
+    OLD_PROBLEMS_TITLE,
+    SEVERITY_MARKS,
+    Mark,
+    Report,
+    ReportDiagnostic,
+    Section,
+)
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.values import Severity

@@ -1,6 +1,5 @@
 """`check --affected-only` judges a change by the roots that read what it touches."""
 
-import os
 import shutil
 
 import pytest
@@ -12,6 +11,7 @@ from fakes.git_commands import git
 from lockwarden import api
 
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
+AUTHOR = ("-c", "user.name=Test", "-c", "user.email=test@example.test")
 COMMENT = "# Edited.\n"
 ROOTS = {"plain", "caller", "linked", "computed", "live/unit", "teams/a"}
 UNIT = """
@@ -74,7 +74,7 @@ def check(project: Project, *options: str, expected: int | None = 0):
 
 def list_checked(project: Project, *options: str) -> set[str]:
     report = check(project, "--affected-only", "--format", "json", *options, expected=None).report
-    return {os.path.dirname(file["path"]) for file in report["lock_files"]}
+    return {file["path"].rpartition("/")[0] for file in report["lock_files"]}
 
 
 def append(project: Project, name: str, text: str = COMMENT) -> None:
@@ -153,7 +153,7 @@ def test_problems_of_the_change_come_before_those_of_the_base(repository: Projec
     repository.write({"plain/main.tf": BACKEND})
 
     report = check(repository, "--format", "json", expected=1).report
-    assert {os.path.dirname(file["path"]) for file in report["lock_files"] if "unaffected" not in file} == {"plain"}
+    assert {file["path"].rpartition("/")[0] for file in report["lock_files"] if "unaffected" not in file} == {"plain"}
     for output_format in ("text", "markdown"):
         output = check(repository, "--format", output_format, expected=1).out
         positions = [output.index(text) for text in ("[provider-not-required]", "Already present", "[version-not-al")]
@@ -212,7 +212,7 @@ def test_root_without_lock_file_is_affected_by_the_files_that_choose_its_client(
 def test_entries_are_verified_if_the_change_selects_another_client(repository: Project) -> None:
     def list_verified() -> list[str]:
         report = check(repository, "--changed-only", "--format", "json", expected=None).report
-        return [os.path.dirname(file["path"]) for file in report["lock_files"] if file["providers"]]
+        return [file["path"].rpartition("/")[0] for file in report["lock_files"] if file["providers"]]
 
     append(repository, "root.hcl")
     assert list_verified() == []
@@ -246,7 +246,7 @@ def test_submodule_is_compared_by_its_pointer_and_its_files(repository: Project,
     (library / "main.tf").write_text(require_widget())
     git(library, "init")
     git(library, "add", ".")
-    git(library, "commit", "-m", "First")
+    git(library, *AUTHOR, "commit", "-m", "First")
     git(repository.directory, "-c", "protocol.file.allow=always", "submodule", "add", str(library), "vendor/net")
     append(repository, "plain/main.tf", render_call("../vendor/net"))
     repository.commit()
@@ -254,7 +254,7 @@ def test_submodule_is_compared_by_its_pointer_and_its_files(repository: Project,
 
     append(repository, "vendor/net/main.tf")
     assert list_checked(repository) == {"plain"}
-    git(repository.directory / "vendor/net", "commit", "-am", "Second")
+    git(repository.directory / "vendor/net", *AUTHOR, "commit", "-am", "Second")
     git(repository.directory, "add", "vendor/net")
     git(repository.directory, "submodule", "deinit", "--all", "--force")
     assert list_codes(check(repository, "--affected-only").out) == ["module-change-unchecked"]
