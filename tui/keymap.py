@@ -50,6 +50,7 @@ _YIELDING_DEFAULTS: Final = (
     "review.files",
     "review.drift",
     "review.compare_branch",
+    "review.builds",
     "review.tab_hashes",
     "review.tab_diff",
     "review.tab_key",

@@ -4,6 +4,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import msgspec.structs
 
@@ -24,12 +25,14 @@ from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.conflicts.files import ConflictFilesOnDisk
-from lockwarden.core.evidence.events import AuditEvent, ignore_event
+from lockwarden.core.evidence.events import AuditEvent, EventCallback, ignore_event
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
+from lockwarden.core.review.review import Review
 from lockwarden.core.system.environment import get_environ
 from lockwarden.core.system.launchers import (
     build_browser_command,
@@ -45,6 +48,10 @@ from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, MirrorAccess, ReviewSetup
+
+if TYPE_CHECKING:
+    from lockwarden.core.commands.compare_builds import UpgradeBuilds
+    from lockwarden.core.review.verified_packages import UnavailablePackage
 
 RuntimeFactory = Callable[[AuditOptions], Runtime]
 """Builds a runtime for new options. May block or raise LockwardenError."""
@@ -107,6 +114,7 @@ class ReviewRun:
             conflicts=ConflictFilesOnDisk(options, runtime, finder),
             programs=LocalPrograms(runtime.untrusted, editor=self.settings.editor),
             find_rereleases=self._find_rereleases,
+            compare_builds=self._compare_builds if runtime.evidence is None else None,
             mirrors=self._create_mirror_comparer if is_online else None,
             appearance=self.appearance,
             save_theme=partial(remember_theme, settings=self.settings),
@@ -135,6 +143,19 @@ class ReviewRun:
         from lockwarden.core.compare.rerelease_search import find_provider_rereleases
 
         return await find_provider_rereleases((provider,), self.options, self.runtime, self.journal)
+
+    async def _compare_builds(
+        self,
+        old: LockedProvider,
+        new: LockedProvider,
+        review: Review,
+        sources: tuple[SourceSpec, ...],
+        report: EventCallback,
+    ) -> "UpgradeBuilds | UnavailablePackage":
+        from lockwarden.core.commands.compare_builds import compare_upgrade_builds
+
+        options = apply_session_choice(self.options, self.runtime, sources, self.options.platforms)
+        return await compare_upgrade_builds(old, new, options, self.runtime, report, review=review)
 
     def _create_mirror_comparer(self) -> MirrorAccess:
         from lockwarden.core.commands.compare_mirror import MirrorComparer

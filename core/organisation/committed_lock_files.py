@@ -31,11 +31,11 @@ from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
 from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
+from lockwarden.core.tfconfig.names import may_define_root
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError
 from lockwarden.core.workspace.baseline.committed_configuration import read_committed_requirements
-from lockwarden.core.workspace.configuration_index import may_define_root
 from lockwarden.core.workspace.files.client_lock_files import reinterpret_for_client
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
 from lockwarden.core.workspace.lock_files import LoadedLockFile, capture_load_errors

@@ -84,8 +84,8 @@ def _render_sections(sections: Iterable[Section]) -> Iterator[str]:
             name = (
                 _render_message(item.name) if item.mark is None else _highlight(f"{item.mark} {item.name}", item.mark)
             )
-            yield f"<p>{name} {_escape(', '.join(item.columns))}</p>"
-            yield _render_list(item.details)
+            yield f"<p>{name} {_escape(', '.join(filter(None, item.columns)))}</p>"
+            yield _render_list(tuple(filter(None, (item.link, *item.details))))
             if item.table:
                 yield from _render_table(item.table, max(remaining, 0))
                 remaining -= len(item.table) - 1

@@ -18,6 +18,7 @@ _EXTENSIONS: Final = (
 )
 UNIT_FILE: Final = "terragrunt.hcl"
 STACK_FILE: Final = "terragrunt.stack.hcl"
+TERRAGRUNT_FILES: Final = frozenset({UNIT_FILE, f"{UNIT_FILE}.json", STACK_FILE})
 TESTS: Final = "tests"
 """The test directory. Tests may also be in the root module itself."""
 DEFAULT_DATA_DIRECTORY: Final = ".terraform"
@@ -40,6 +41,14 @@ def is_configuration(name: str) -> bool:
     """Return whether Terraform or OpenTofu reads a file with this name."""
     ignored = name.startswith(".") or name.endswith("~") or (name.startswith("#") and name.endswith("#"))
     return not ignored and _get_extension(name) != ""
+
+
+@lru_cache(maxsize=4096)  # Roots mostly have the same file names.
+def may_define_root(name: str) -> bool:
+    """Return whether a file with this name can make its directory a root. Test files cannot."""
+    if name in TERRAGRUNT_FILES or name.endswith(STACK_SUFFIXES):
+        return True
+    return name.endswith((".tf", ".tofu", ".tf.json", ".tofu.json")) and is_configuration(name)
 
 
 def _get_tofu_name(name: str) -> str:

@@ -16,13 +16,12 @@ from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.trees import find_tree_file
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import SkippedPaths
-from lockwarden.core.tfconfig.names import TESTS
+from lockwarden.core.tfconfig.names import TESTS, may_define_root
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots, find_on_disk
-from lockwarden.core.workspace.configuration_index import may_define_root
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.governing_files import GoverningFiles
 

@@ -1,21 +1,24 @@
 """Find the directories that hold a configuration, and index how they refer to each other."""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
-from functools import cached_property, lru_cache
+from functools import cached_property
 from itertools import islice
 from pathlib import Path
-from typing import Final
 
 from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.watching import TOOL_DIRECTORIES
-from lockwarden.core.tfconfig.names import STACK_FILE, STACK_SUFFIXES, UNIT_FILE, is_configuration
+from lockwarden.core.tfconfig.names import (
+    STACK_FILE,
+    STACK_SUFFIXES,
+    TERRAGRUNT_FILES,
+    UNIT_FILE,
+    may_define_root,
+)
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.workspace.file_trees import FileTree
-
-_TERRAGRUNT_FILES: Final = frozenset({UNIT_FILE, f"{UNIT_FILE}.json", STACK_FILE})
 
 
 class Directory(Struct, frozen=True, kw_only=True):
@@ -44,17 +47,9 @@ def find_configurations(files: FileTree, top: Path, limit: int | None = None) ->
             file=path / _select_main_file(candidates),
             lock_file=lock_file,
             may_declare_client=any(name == UNIT_FILE or name.endswith(STACK_SUFFIXES) for name in candidates),
-            uses_terragrunt=not _TERRAGRUNT_FILES.isdisjoint(candidates),
+            uses_terragrunt=not TERRAGRUNT_FILES.isdisjoint(candidates),
         )
     return found
-
-
-@lru_cache(maxsize=4096)  # Roots mostly have the same file names.
-def may_define_root(name: str) -> bool:
-    """Return whether a file with this name can make its directory a root. Test files cannot."""
-    if name in _TERRAGRUNT_FILES or name.endswith(STACK_SUFFIXES):
-        return True
-    return name.endswith((".tf", ".tofu", ".tf.json", ".tofu.json")) and is_configuration(name)
 
 
 def _may_contain_roots(files: FileTree, parent: Path, name: str) -> bool:

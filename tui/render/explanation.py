@@ -10,6 +10,7 @@ from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
 from lockwarden.core.reports.model.entry_concerns import KEY_CODES
 from lockwarden.core.reports.model.entry_summaries import EntrySummary
+from lockwarden.core.reports.model.upgrades import Upgrade
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.decisions import Decision
@@ -25,10 +26,11 @@ from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION, SEVERITIES, STYLES, ColorRole, Indicator
 from lockwarden.tui.render.text import join_spaced, render_plain
+from lockwarden.tui.render.upgrade import render_next_steps, render_step
 
 _STEP_STYLE: Final = f"bold {STYLES[ColorRole.ACCENT]}"
 _KEY_ID_DIGITS: Final = 16
-_SAME_SIGNER: Final = {SignerChange.SAME: "the same key as", SignerChange.DIFFERENT: "a different key from"}
+_SAME_SIGNER: Final = {SignerChange.SAME: "same key as", SignerChange.DIFFERENT: "a different key from"}
 
 
 class Situation(Struct, frozen=True, kw_only=True):
@@ -40,10 +42,11 @@ class Situation(Struct, frozen=True, kw_only=True):
     """Why an earlier preview of `fix` left this entry alone."""
     is_in_key_tab: bool = False
     has_unsaved: bool = False
+    can_compare_builds: bool = False
 
 
 def render_explanation(
-    concerns: Sequence[Concern], steps: Sequence[str], facts: Sequence[str], width: int, max_lines: int
+    concerns: Sequence[Concern], steps: Sequence[str], facts: Sequence[str | Content], width: int, max_lines: int
 ) -> list[Content]:
     """Render the first problem in full. Add the other problems, and then the facts, for as long as they fit."""
     lines: list[Content] = []
@@ -54,7 +57,10 @@ def render_explanation(
             return [*lines, *_render_omitted(concerns[index:], width)]
         lines += block
     for fact in facts:
-        block = list(wrap_hanging(Content("  "), render_plain(fact, QUIET), width))
+        text = fact
+        if isinstance(text, str):
+            text = render_plain(text, QUIET)
+        block = list(wrap_hanging(Content("  "), text, width))
         if len(lines) + len(block) > max_lines:
             break
         lines += block
@@ -133,8 +139,12 @@ def _is_known_to(row: HashRow, source: str) -> bool:
     return any(observation.source == source for observation in row.observations)
 
 
-def list_facts(review: Review, provider: ProviderReview, summary: EntrySummary) -> Iterator[str]:
+def list_facts(
+    review: Review, provider: ProviderReview, summary: EntrySummary, upgrade: Upgrade | None, *, can_compare: bool
+) -> Iterator[str | Content]:
     """Yield the sentences that help to judge an entry, most useful first."""
+    if upgrade is not None:
+        yield render_step(upgrade)
     if provider.is_pending:
         return
     if new := len(review.list_suggestions([provider])):
@@ -144,6 +154,9 @@ def list_facts(review: Review, provider: ProviderReview, summary: EntrySummary) 
         yield format_sentence(_describe_signature(review, provider))
 
     shown_by_row = {ChangeKind.UPGRADE.code, ProblemCode.REQUIREMENTS_INCOMPLETE}
+    if upgrade is not None:
+        yield from render_next_steps(upgrade, can_compare=can_compare)
+        shown_by_row.update((ChangeKind.CONSTRAINTS_CHANGED.code, ChangeKind.PLATFORMS_ADDED.code))
     for problem in (*provider.problems, *review.problems):
         if problem.severity is Severity.NOTE and problem.code not in shown_by_row:
             texts = (render_hint_text(problem.message), render_hint_text(problem.hint))
@@ -163,10 +176,10 @@ def _describe_signature(review: Review, provider: ProviderReview) -> str:
         keys.append(f"{fingerprint[-_KEY_ID_DIGITS:]} ({note})")
     if not keys:
         return "no GPG signature was verified for this release"
-    text = f"the release is signed by key {' and '.join(keys)}"
+    signers = " and ".join(keys)
     for bump in find_bumps(provider, review.context):
         if comparison := _SAME_SIGNER.get(bump.signer_change):
-            text += f", {comparison} {bump.old.entry.version}"
+            return ", ".join(filter(None, (f"{comparison} {bump.old.entry.version}: {signers}", bump.age)))
         if bump.age:
-            return f"{text}. It was {bump.age}"
-    return text
+            return f"the release is signed by key {signers}. It was {bump.age}"
+    return f"the release is signed by key {signers}"

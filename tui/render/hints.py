@@ -31,6 +31,8 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "rerun": ("review.ask_again", "r"),
         "base": ("review.base", "b"),
         "compare branch": ("review.compare_branch", "B"),
+        "browse": ("review.browse", "o"),
+        "builds": ("review.builds", "p"),
         "open": ("review.detail", "enter"),
         "about": ("review.about", "i"),
         "undo": ("review.undo", "z"),

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 from lockwarden.core.reports.model.concerns import Attention, list_phrases
 from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup
 from lockwarden.core.reports.model.summary import OLD_PROBLEM
+from lockwarden.core.reports.model.upgrades import MAJOR
 from lockwarden.core.review.bumps import SignerChange
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
@@ -139,10 +140,9 @@ class RowLayout:
         return on_same_line if on_same_line == on_own_line else on_own_line
 
     def _name_release(self, group: ReleaseGroup, available: int) -> str:
-        old_versions = {old for variant in group.variants for old in variant.summary.old_versions}
-        versions = f"→ {group.key.version}" if len(old_versions) > 1 else group.versions
+        versions = group.versions
         provider = self._overview.name_provider(group.key.address)
-        if len(provider) + len(versions) >= available and old_versions:
+        if len(provider) + len(versions) >= available and group.old_versions:
             versions = f"→ {group.key.version}"
         versions = shorten(versions, available // 2)
         return f"{shorten_middle(provider, available - measure_width(versions) - 1)} {versions}"
@@ -159,6 +159,8 @@ class RowLayout:
         notes: list[str] = []
         if row.kind is RowKind.RELEASE and row.group is not None:
             scope = self._describe_scope(row)
+            if row.group.is_major:
+                notes.append(MAJOR)
             change = row.group.signer_change
             is_explained = any(concern.code in _EXPLAINS_SIGNER for concern in row.concerns)
             if change is not None and not is_explained:

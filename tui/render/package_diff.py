@@ -2,7 +2,9 @@
 
 from collections.abc import Iterator
 
+from lockwarden.core.reports.build_summary import BUILD_HEADING, list_module_changes, summarize_builds
 from lockwarden.core.reports.model.diffs import DiffLine, Sign
+from lockwarden.core.review.build_comparison import BuildComparison
 from lockwarden.core.review.package_diff import FileDiff, PackageDiff
 from lockwarden.core.values.amounts import format_count
 
@@ -11,7 +13,16 @@ _SIGNS = {sign.value: sign for sign in (Sign.SAME, Sign.ADDED, Sign.REMOVED)}
 
 def build_package_diff(diff: PackageDiff) -> tuple[DiffLine, ...]:
     """Return the diff lines of every changed file, or its digests if its content cannot be shown."""
-    return tuple(line for file in diff.files for line in _build_file_diff(file))
+    lines = [line for file in diff.files for line in _build_file_diff(file)]
+    if diff.builds is not None:
+        lines[:0] = _build_declared_changes(diff.builds)
+    return tuple(lines)
+
+
+def _build_declared_changes(comparison: BuildComparison) -> Iterator[DiffLine]:
+    yield DiffLine(Sign.FILE, BUILD_HEADING)
+    for line in (*summarize_builds(comparison), *list_module_changes(comparison)):
+        yield DiffLine(Sign.HUNK, line)
 
 
 def _build_file_diff(file: FileDiff) -> Iterator[DiffLine]:

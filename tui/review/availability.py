@@ -53,6 +53,8 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
             return "the audit is still running; press ⟨back⟩ to cancel" if is_running else ""
         case "base":
             return "" if any(iter_reviews(view.files)) else _NO_REVIEW
+        case "builds":
+            return _explain_builds_disabled(view, setup)
         case "compare_branch":
             return "" if view.unreviewed_branch else "press ⟨base⟩ to choose a revision to compare with"
         case "accept":
@@ -98,6 +100,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
         "decide": is_enabled("decide"),
         "finding(1)": is_enabled("finding"),
         "accept": is_enabled("accept"),
+        "builds": is_enabled("builds"),
         "record": state.is_hash_focused and is_enabled("record"),
         "detail": state.is_hash_focused,
         "screen.detail": is_in_tab and state.tab is Tab.DIFF,
@@ -121,7 +124,7 @@ def _explain_review_action(action: str, view: View, review: Review) -> str:
         case "redo":
             return "" if review.decisions.future else "nothing to redo"
         case "browse":
-            return "" if collect_selection_links(state, review) else "the selected hash or provider has no URL to open"
+            return "" if collect_selection_links(view) else "the selected hash or provider has no URL to open"
         case _:
             return ""
 
@@ -138,6 +141,16 @@ def _explain_hash_not_selected(action: str, view: View, review: Review) -> str:
     if state.tab is not Tab.HASHES:
         return "select a hash first (press ⟨back⟩ to go back to the hashes)"
     return _HASH_NOT_FOCUSED if is_decision and not state.is_hash_focused else ""
+
+
+def _explain_builds_disabled(view: View, setup: ReviewSetup) -> str:
+    if view.upgrade is None or view.provider is None:
+        return "select a provider whose version has changed"
+    if setup.compare_builds is None:
+        return "an evidence bundle has no packages to compare"
+    if view.provider.is_pending:
+        return "this provider has not been audited yet"
+    return ""
 
 
 def _explain_undo_disabled(session: Session) -> str:

@@ -126,7 +126,12 @@ def _count_explanation_lines(view: View, pane_height: int) -> int:
     """Leave most of the pane to the tab. The first problem is shown in full in any case."""
     if view.provider is None:
         return pane_height // 2
-    return max(3, pane_height // 3) if view.state.tab is Tab.HASHES else 1
+    if view.state.tab is not Tab.HASHES:
+        return 1
+    # An upgrade is judged by its summary, so the table gives way until it has the focus.
+    if view.upgrade is not None and view.state.pane is Pane.LIST:
+        return max(3, pane_height - _MIN_TAB_LINES - 1)
+    return max(3, pane_height // 3)
 
 
 def _cut(lines: Iterable[Content], limit: int) -> tuple[Content, ...]:
@@ -166,12 +171,15 @@ def _render_explanation(view: View, situation: Situation, width: int, max_lines:
     if view.state.tab is Tab.KEY:
         concerns = tuple(sorted(concerns, key=lambda concern: concern.code not in KEY_CODES))
 
-    steps, facts = [], list(_describe_members(view))
+    steps = []
+    facts: list[str | Content] = list(_describe_members(view))
     for concern in concerns:
         is_dropped = review is not None and provider is not None and explanation.is_dropped(concern, review, provider)
         steps.append(explanation.choose_step(concern, situation, is_dropped=is_dropped))
     if review is not None and provider is not None and entry is not None:
-        facts[:0] = explanation.list_facts(review, provider, entry.summary)
+        facts[:0] = explanation.list_facts(
+            review, provider, entry.summary, view.upgrade, can_compare=situation.can_compare_builds
+        )
 
     status = list(_render_status(view, width))
     yield from status

@@ -10,6 +10,7 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.render.checked_sources import is_proxy_only
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state.files import iter_reviews
+from lockwarden.tui.state.view import View
 
 
 def open_modules(screen: BaseScreen) -> None:
@@ -18,6 +19,20 @@ def open_modules(screen: BaseScreen) -> None:
 
     screen.lockwarden.modules_controller.open()
     screen.app.push_screen(ModulesScreen())
+
+
+def open_builds(screen: BaseScreen, view: View) -> None:
+    """Compare the packages of the selected root's old and new version."""
+    from lockwarden.tui.review.builds_screen import BuildsScreen
+
+    compare, review, provider = screen.lockwarden.setup.compare_builds, view.review, view.provider
+    if compare is None or review is None or provider is None:
+        return
+    for side in review.context.sides:
+        old = side.get_previous_entry(provider.address)
+        if old is not None and old.version != provider.entry.version:
+            screen.app.push_screen(BuildsScreen(compare, review, old, provider.entry))
+            return
 
 
 def open_conflict(screen: BaseScreen) -> None:

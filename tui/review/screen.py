@@ -131,7 +131,8 @@ class ReviewScreen(BaseScreen):
     def _draw(self) -> None:
         if not self.is_on_top:
             return
-        self._renderer.draw(self.view, self.fixer.describe_situation(self.view))
+        situation = self.fixer.describe_situation(self.view)
+        self._renderer.draw(self.view, replace(situation, can_compare_builds=not self.explain_disabled("builds")))
         if not isinstance(self.focused, Input):
             self.focus_pane()
         self.refresh_bindings()
@@ -387,7 +388,10 @@ class ReviewScreen(BaseScreen):
 
     def action_browse(self) -> None:
         """Open the selection's URL, prompting if there are several."""
-        browse(self, collect_selection_links(self.state, self.review))
+        browse(self, collect_selection_links(self.view))
+
+    def action_builds(self) -> None:
+        navigation.open_builds(self, self.view)
 
     def action_edit(self) -> None:
         """Open the lock file in the user's editor at the selected line."""

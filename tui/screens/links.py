@@ -10,14 +10,14 @@ from textual.content import Content
 from textual.widgets import OptionList, Static
 from textual.widgets.option_list import Option
 
-from lockwarden.core.review.review import Review
 from lockwarden.tui.render.links import collect_links
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.text import render_plain, shorten_middle
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedDialog
-from lockwarden.tui.state.review_state import ReviewState, get_selected_provider, get_selected_row
+from lockwarden.tui.state.review_state import get_selected_row
+from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.picker import VimList
 
 
@@ -64,11 +64,16 @@ class LinksScreen(GuardedDialog[str]):
         self.dismiss("")
 
 
-def collect_selection_links(state: ReviewState, review: Review) -> tuple[tuple[str, str], ...]:
-    """Return the (label, URL) pairs for the selected hash or provider."""
-    provider = get_selected_provider(state, review)
-    row = get_selected_row(state, review) if state.is_hash_focused else None
-    return () if provider is None else collect_links(provider, row)
+def collect_selection_links(view: View) -> tuple[tuple[str, str], ...]:
+    """Return the (label, URL) pairs for the selected hash or provider. An upgrade has only its release notes."""
+    review, provider, upgrade = view.review, view.provider, view.upgrade
+    if review is None or provider is None:
+        return ()
+    if view.state.is_hash_focused:
+        return collect_links(provider, get_selected_row(view.state, review))
+    if upgrade is not None and upgrade.release_notes:
+        return (("release notes", upgrade.release_notes),)
+    return collect_links(provider, None)
 
 
 def browse(screen: BaseScreen, links: tuple[tuple[str, str], ...]) -> None:

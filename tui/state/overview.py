@@ -5,6 +5,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import NamedTuple
 
+import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
@@ -14,6 +15,7 @@ from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, Entry
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
 from lockwarden.core.reports.model.problems import ProblemKey
 from lockwarden.core.reports.model.release_groups import (
+    Edit,
     ReleaseGroup,
     ReleaseKey,
     RootEntry,
@@ -22,6 +24,7 @@ from lockwarden.core.reports.model.release_groups import (
 )
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.reports.model.summary import RootProblems, Summary, is_old_problem, list_root_problems, summarize
+from lockwarden.core.reports.model.upgrades import Upgrade, index_locked_versions, summarize_upgrade
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hints import Action, suggests
@@ -80,6 +83,18 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     has_several_roots: bool
     edited_kinds: tuple[FileKind, ...]
     """The kinds of the other files that the change edits, such as the policy."""
+    _upgrades: dict[ReleaseKey, Upgrade] = msgspec.field(default_factory=dict)
+
+    def get_upgrade(self, key: ReleaseKey) -> Upgrade | None:
+        """Return the summary of a change of version, over all its roots."""
+        if key.edit is not Edit.VERSION:
+            return None
+        if key not in self._upgrades:
+            groups = {group.key: group for group in self.groups if group.key.address == key.address}
+            entries = (entry for group in groups.values() for entry in group.entries if entry.provider is not None)
+            locked = index_locked_versions(entry.review.lock_file for entry in entries)
+            self._upgrades[key] = summarize_upgrade(groups[key], locked)
+        return self._upgrades[key]
 
     def is_old_problem(self, attention: Attention, paths: Iterable[Path]) -> bool:
         """Return whether only roots that the change does not affect have a problem."""

@@ -30,10 +30,12 @@ from lockwarden.core.values.terminals import GlyphSet
 
 if TYPE_CHECKING:
     from lockwarden.core.approvals.model import Approvals
+    from lockwarden.core.commands.compare_builds import UpgradeBuilds
     from lockwarden.core.conflicts.merge import MergeChoices
     from lockwarden.core.conflicts.resolution import ResolvedFile
     from lockwarden.core.git.model import PastRevision, Suggestion
     from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
+    from lockwarden.core.lockfile.model import LockedProvider
     from lockwarden.core.module_audit.accept import Acceptance
     from lockwarden.core.module_audit.files import RootModuleState
     from lockwarden.core.module_audit.pin import PinPlan
@@ -44,6 +46,7 @@ if TYPE_CHECKING:
     from lockwarden.core.review.mirrors.comparison import MirrorPackage
     from lockwarden.core.review.package_diff import PackageDiff
     from lockwarden.core.review.rereleases.model import Rerelease
+    from lockwarden.core.review.verified_packages import UnavailablePackage
 
 REACTION_SECONDS: Final = 0.3
 """The typical delay between seeing a change and pressing a key in response."""
@@ -148,6 +151,19 @@ class ContextWriter(Protocol):
 
 class ContextStore(ContextReader, ContextWriter, Protocol):
     """Reads and writes a review context. All methods block and may raise LockwardenError."""
+
+
+class CompareBuilds(Protocol):
+    async def __call__(
+        self,
+        old: LockedProvider,
+        new: LockedProvider,
+        review: Review,
+        sources: tuple[SourceSpec, ...],
+        report: EventCallback,
+        /,
+    ) -> UpgradeBuilds | UnavailablePackage:
+        """Fetch and compare one verified package of each entry. May raise LockwardenError."""
 
 
 class RereleaseLookup(Protocol):
@@ -339,6 +355,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """None if external programs are unavailable."""
     find_rereleases: RereleaseLookup | None = None
     """None if there is no package cache."""
+    compare_builds: CompareBuilds | None = None
+    """None if packages cannot be downloaded."""
     mirrors: Callable[[], MirrorAccess] | None = None
     """None if the origin registries cannot be queried."""
     modules: ModuleAccess | None = None

@@ -8,6 +8,7 @@ from msgspec import Struct
 
 from lockwarden.core.reports.model.concerns import Concern
 from lockwarden.core.reports.model.release_groups import RootEntry
+from lockwarden.core.reports.model.upgrades import Upgrade
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress
@@ -46,6 +47,14 @@ class View(Struct, frozen=True, kw_only=True, eq=False):
     @property
     def provider(self) -> ProviderReview | None:
         return None if self.review is None else transitions.get_selected_provider(self.state, self.review)
+
+    @property
+    def upgrade(self) -> Upgrade | None:
+        """The summary of the selected entry's change of version, if it has one."""
+        entry = self.entry
+        if entry is None:
+            return None
+        return self.overview.get_upgrade(entry.key)
 
     @property
     def concerns(self) -> tuple[Concern, ...]:

@@ -16,7 +16,6 @@ from lockwarden.core.modules.model.installed import MANIFEST, InstalledModule, I
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
 from lockwarden.core.modules.model.sources import LocalSource, ModuleSource
 from lockwarden.core.modules.model.terragrunt_calls import (
-    TERRAGRUNT_FILES,
     UNSUPPORTED_FILES,
     build_unchecked_call,
     build_unit_call,
@@ -26,7 +25,7 @@ from lockwarden.core.tfconfig.calls import ChildModule
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
 from lockwarden.core.tfconfig.instances import ModuleInstance
 from lockwarden.core.tfconfig.module_files import Entries, ModuleDirectory, ModuleReader
-from lockwarden.core.tfconfig.names import DEFAULT_DATA_DIRECTORY, UNIT_FILE
+from lockwarden.core.tfconfig.names import DEFAULT_DATA_DIRECTORY, TERRAGRUNT_FILES, UNIT_FILE
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import Module
 from lockwarden.core.tfconfig.root_inputs import RootInputs

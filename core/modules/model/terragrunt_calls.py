@@ -15,7 +15,6 @@ from lockwarden.core.tfconfig.terragrunt import TerragruntUnit
 from lockwarden.core.values.errors import ModuleSourceError
 
 UNSUPPORTED_FILES: Final = ("terragrunt.hcl.json", "terragrunt.stack.hcl")
-TERRAGRUNT_FILES: Final = (UNIT_FILE, *UNSUPPORTED_FILES)
 _MODULE_BLOCK: Final = re.compile(r'^[ \t]*module[ \t]+["\w]', re.MULTILINE)
 
 

@@ -12,6 +12,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.json.context import BaseJson, LoudestJson, StandardsJson
 from lockwarden.core.reports.json.provider import CoverageCache, ProviderJson
 from lockwarden.core.reports.json.rereleases import RereleaseJson
+from lockwarden.core.reports.json.upgrades import UpgradeJson, iter_upgrades
 from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.model.evidence_lines import EvidenceJson
 from lockwarden.core.reports.model.headline import (
@@ -177,6 +178,8 @@ class ReportJson(Struct, frozen=True, kw_only=True):
 
     Absent if there are none or without --verbose.
     """
+    upgrades: list[UpgradeJson] | UnsetType = UNSET
+    """A summary of each change of version since --base. Absent if there is none."""
     skipped_entries: int | UnsetType = UNSET
     """The number of unchanged `provider` blocks that --changed-only skipped without verifying them. Absent if zero."""
     skipped_roots: int | UnsetType = UNSET
@@ -220,6 +223,7 @@ def _render(
         "unlocked_roots",
         (ProblemJson.from_problem(problem, root.path) for root in result.unlocked_roots for problem in root.problems),
     )
+    upgrades = remaining.take("upgrades", iter_upgrades(result))
     omitted = shares.omitted + sum(remaining.omitted.values())
     document = ReportJson(
         answer=get_run_status(result),
@@ -236,6 +240,7 @@ def _render(
         modules=modules,
         unlocked_roots=unlocked_roots or UNSET,
         rereleases=included_rereleases or UNSET,
+        upgrades=upgrades or UNSET,
         skipped_entries=result.skipped_entries or UNSET,
         skipped_roots=result.skipped_roots or UNSET,
         omitted=omitted or UNSET,

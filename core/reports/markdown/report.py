@@ -16,6 +16,7 @@ from lockwarden.core.reports.model.report import (
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.values import Severity
+from lockwarden.core.values.web_links import web_link
 
 LIMIT: Final = 60_000
 """Bytes. GitHub accepts 65,536 characters per comment, and a bot may add its own text."""
@@ -82,8 +83,13 @@ def _render_row(item: Item) -> list[str]:
 
 
 def _render_item(item: Item) -> list[str]:
-    name = escape_markdown(item.name) if item.mark is None else f"{item.mark} {format_code_span(item.name)}"
-    lines = [f"- {name} {', '.join(map(escape_markdown, item.columns))}".rstrip()]
+    name = escape_markdown(item.name)
+    if item.mark is not None and not item.is_sentence:
+        name = format_code_span(item.name)
+    columns = [escape_markdown(column) for column in item.columns if column]
+    if web_link(item.link):
+        columns.append(f"[release notes](<{item.link}>)")
+    lines = [" ".join(filter(None, ("-", item.mark, name, ", ".join(columns))))]
     lines += (f"  - {escape_markdown(detail)}" for detail in truncate_lines(item.details, _MAX_DETAILS))
     if item.table:
         header, *rows = (f"  {format_table_row(map(escape_markdown, row))}" for row in item.table)

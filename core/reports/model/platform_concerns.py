@@ -87,7 +87,7 @@ def describe_lost_platforms(
             attention=Attention.WARNING,
             code=code,
             keys=frozenset(keys),
-            phrase=f"{phrase} {_name_platforms(platforms)}",
+            phrase=f"{phrase} {name_platforms(platforms)}",
             sentence=f"{sentence} {list_platforms(platforms)}",
             consequence=consequence,
             hint=hint,
@@ -129,7 +129,7 @@ def list_platforms(platforms: Collection[Platform]) -> str:
     return ", ".join(map(str, sorted(platforms, key=by_popularity)))
 
 
-def _name_platforms(platforms: Collection[Platform]) -> str:
+def name_platforms(platforms: Collection[Platform]) -> str:
     if len(platforms) > _MAX_NAMED_PLATFORMS:
         return format_count(len(platforms), "platform")
     return " and ".join(map(str, sorted(platforms, key=by_popularity)))

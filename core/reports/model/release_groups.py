@@ -81,14 +81,27 @@ class ReleaseGroup(Struct, frozen=True, dict=True):
         return self.variants[0].summary.attention
 
     @cached_property
+    def entries(self) -> tuple[RootEntry, ...]:
+        return tuple(entry for variant in self.variants for entry in variant.entries)
+
+    @cached_property
+    def old_versions(self) -> tuple[Version, ...]:
+        """The versions that the change replaces, oldest first."""
+        return tuple(sorted({old for variant in self.variants for old in variant.summary.old_versions}))
+
+    @property
+    def is_major(self) -> bool:
+        """Whether any root crosses a major version. That is a label, not a warning."""
+        return any(old.major != self.key.version.major for old in self.old_versions)
+
+    @cached_property
     def versions(self) -> str:
         """Text such as "5.80.0 → 5.81.0"."""
-        version = self.key.version
-        old = {old for variant in self.variants for old in variant.summary.old_versions}
+        version, old = self.key.version, self.old_versions
         if len(old) > _MAX_VERSIONS:
-            return f"{len(old)} versions → {version}"
+            return f"{old[0]} … {old[-1]} → {version}"
         if old:
-            return f"{', '.join(map(str, sorted(old)))} → {version}"
+            return f"{', '.join(map(str, old))} → {version}"
         return f"{version}{_SUFFIXES.get(self.key.edit, '')}"
 
     @cached_property

@@ -64,6 +64,10 @@ class Item(Struct, frozen=True):
     details: tuple[str, ...] = ()
     table: tuple[tuple[str, ...], ...] = ()
     """The first row is the header."""
+    link: str = ""
+    """The URL of the release notes."""
+    is_sentence: bool = False
+    """Whether `name` is text, and not an identifier."""
 
 
 class Section(Struct, frozen=True):

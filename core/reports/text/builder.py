@@ -27,7 +27,7 @@ from lockwarden.core.review.checks.drift import DriftKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.repair_rules import find_replaced_platforms
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Severity
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 
 if TYPE_CHECKING:
@@ -56,9 +56,13 @@ def build_report(
     if quiet:
         important = (diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
         return Report(headline=headline, diagnostics=tuple(important), conclusion=conclusion)
+    new_hashes: tuple[Item, ...] = ()
+    is_already_advised = any(diagnostic.code is ProblemCode.H1_MISSING for diagnostic in diagnostics)
+    if verbose or not (is_already_advised and _is_comparison(result)):
+        new_hashes = tuple(_summarize_new_hashes(result, names, verbose=verbose))
     details = (
         Section("Unsaved decisions", tuple(_list_decisions(result, names))),
-        Section("New hashes", tuple(_summarize_new_hashes(result, names, verbose=verbose))),
+        Section("New hashes", new_hashes),
         _build_drift_section(result, names, verbose=verbose),
         *(_iter_verbose_sections(result, rereleases) if verbose else ()),
     )
@@ -71,6 +75,10 @@ def build_report(
         context=tuple(_describe_inputs(result, verbose=verbose)),
         conclusion=conclusion,
     )
+
+
+def _is_comparison(result: RunResult) -> bool:
+    return any(review.context.can_compare for review in result.reviews)
 
 
 def _list_decisions(result: RunResult, names: ProviderNames) -> Iterator[Item]:
@@ -104,12 +112,17 @@ def _build_drift_section(result: RunResult, names: ProviderNames, *, verbose: bo
     drifts = [drift for drift in result.drift if drift.kinds != (DriftKind.PLATFORMS,)]
     if not verbose:
         both_registries = result.both_registries
-        if result.skipped_entries:
-            # With `--changed-only`, drift among the skipped providers is not the change's concern.
+        if _is_comparison(result):
+            # The row of an upgrade names the roots that stay behind. Other old drift is not the change's concern.
             checked = {provider.address for review in result.reviews for provider in review.providers}
-            drifts = [drift for drift in drifts if drift.address in checked]
+            added = _list_added_providers(result)
+            drifts = [
+                drift
+                for drift in drifts
+                if drift.address in added or (drift.address in checked and DriftKind.CHECKSUMS in drift.kinds)
+            ]
             both_registries = tuple(
-                both for both in both_registries if any(address in checked for address, _ in both.locations)
+                both for both in both_registries if any(address in added for address, _ in both.locations)
             )
         summary = summarize_drift(drifts, len(both_registries), names)
         return Section("", (Item(summary),) if summary else ())
@@ -119,6 +132,15 @@ def _build_drift_section(result: RunResult, names: ProviderNames, *, verbose: bo
         for both in result.both_registries
     )
     return Section("Drift between lock files", tuple(items))
+
+
+def _list_added_providers(result: RunResult) -> set[ProviderAddress]:
+    added = set()
+    for review in result.reviews:
+        for provider in review.providers:
+            if provider.changes and all(side.get_entry(provider.address) is None for side in review.context.sides):
+                added.add(provider.address)
+    return added
 
 
 def _iter_verbose_sections(result: RunResult, rereleases: Sequence[Rerelease]) -> Iterator[Section]:
@@ -153,7 +175,15 @@ def _describe_inputs(result: RunResult, *, verbose: bool) -> Iterator[str]:
         from lockwarden.core.reports.model.evidence_lines import describe_evidence
 
         yield f"Evidence: {describe_evidence(result.evidence)}"
-    if result.configuration is not None and (verbose or result.configuration != UsedConfiguration()):
+    if result.configuration is not None and (verbose or _is_worth_naming(result.configuration, result)):
         yield f"Configuration: {describe_configuration(result.configuration, short=not verbose)}"
     if verbose:
         yield from (f"Source {source.id}: {source.location}" for source in result.sources if not source.is_origin)
+
+
+def _is_worth_naming(configuration: UsedConfiguration, result: RunResult) -> bool:
+    """The review of a change names the CLI configuration only if the result line does not show its effect."""
+    if not _is_comparison(result):
+        return configuration != UsedConfiguration()
+    is_from_base = any(file.revision for file in configuration.files)
+    return is_from_base or bool(configuration.replaced_hosts) or configuration.settings is not None

@@ -1,62 +1,63 @@
-"""Describe one change to a provider, however many roots make it. Each fact appears once."""
+"""Describe one change to a provider in full, however many roots make it. Each fact appears once."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterator
 from typing import Final
 
 from lockwarden.core.reports.model.entry_summaries import HashCounts
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
+from lockwarden.core.reports.model.platform_changes import find_confirmed_platforms, list_old_hashes
+from lockwarden.core.reports.model.platform_concerns import list_platforms
 from lockwarden.core.reports.model.release_groups import ReleaseGroup, summarize_roots
 from lockwarden.core.reports.model.summary import summarize_release
 from lockwarden.core.reports.text.signers import Entries, describe_signer_change
-from lockwarden.core.review.bumps import find_bumps
 from lockwarden.core.review.changes.kinds import ChangeKind
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
+from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.hashes import H1
-from lockwarden.core.values.platforms import by_popularity
 
 _SUMMARIZED_CHANGES: Final = frozenset(
     {ChangeKind.UPGRADE, ChangeKind.HASHES_ADDED, ChangeKind.HASHES_REMOVED, ChangeKind.PLATFORMS_ADDED}
 )
 """Changes that the versions, hash counts and platforms already show."""
 _MAX_ROOTS: Final = 5
-_MAX_SIMILAR_NOTES: Final = 3
 
 _Facts = dict[str, Collection[str]]
 """Lines of text, each with the lock files that it is true for."""
 
 
-def describe_change(group: ReleaseGroup, *, name_roots: bool, verbose: bool) -> Iterator[str]:
+def describe_change(group: ReleaseGroup, *, name_roots: bool) -> Iterator[str]:
     """Yield the problems first, then the signers, hashes, platforms and other edits, and last the roots."""
-    max_roots = None if verbose else _MAX_ROOTS
-    members = [entry for variant in group.variants for entry in variant.entries]
-    entries = [(entry.review, entry.provider) for entry in members if entry.provider is not None]
+    entries = [(entry.review, entry.provider) for entry in group.entries if entry.provider is not None]
 
     def name_scope(paths: Collection[str]) -> str:
-        return "" if len(paths) == len(members) else f" (in {summarize_roots(paths, max_roots)})"
+        if len(paths) == group.root_count:
+            return ""
+        return f" (in {summarize_roots(paths, None)})"
 
     if entries:
         for problem in summarize_release(group).problems:
             concern = problem.concern
+            text = concern.phrase
             # The short phrase only counts the platforms if many were lost, and no diagnostic may name them.
-            is_about_platforms = concern.code is ProblemCode.CHANGE_PROTECTION_REMOVED and bool(concern.consequence)
-            text = concern.sentence if is_about_platforms else concern.phrase
+            if concern.code is ProblemCode.CHANGE_PROTECTION_REMOVED and concern.consequence:
+                text = concern.sentence
             yield f"{concern.attention.mark} {text}{name_scope(problem.paths)}"
         yield describe_signer_change(entries)
         yield from _count_hashes(entries)
-        for facts in (_collect_platforms(entries, verbose=verbose), _collect_notes(entries, verbose=verbose)):
+        for facts in (_collect_platforms(entries), _collect_notes(entries)):
             yield from (f"{text}{name_scope(paths)}" for text, paths in facts.items())
     if name_roots:
-        yield f"in {summarize_roots((entry.path for entry in members), max_roots)}"
+        yield f"in {summarize_roots((entry.path for entry in group.entries), None)}"
 
 
-def _list_old_hashes(review: Review, provider: ProviderReview) -> set[Hash]:
-    previous = (side.get_previous_entry(provider.address) for side in review.context.sides)
-    return {hash_ for old in previous if old is not None for hash_ in old.hash_set}
+def list_notes(group: ReleaseGroup, *, skipped_kinds: Collection[ChangeKind]) -> Iterator[str]:
+    """Yield the harmless edits that a short row does not show, such as a move to another registry."""
+    entries = [(entry.review, entry.provider) for entry in group.entries if entry.provider is not None]
+    for text, paths in _collect_notes(entries, skipped_kinds).items():
+        if len(paths) == group.root_count:
+            yield text
+        else:
+            yield f"{text} (in {summarize_roots(paths, _MAX_ROOTS)})"
 
 
 def _count_hashes(entries: Entries) -> Iterator[str]:
@@ -64,7 +65,7 @@ def _count_hashes(entries: Entries) -> Iterator[str]:
     added: defaultdict[Hash, set[HashResult]] = defaultdict(set)
     removed: set[Hash] = set()
     for review, provider in entries:
-        old_hashes = _list_old_hashes(review, provider)
+        old_hashes = list_old_hashes(review, provider)
         removed |= old_hashes - provider.entry.hash_set
         for row in provider.rows:
             if row.locked and row.hash not in old_hashes:
@@ -85,74 +86,28 @@ def _count_hashes(entries: Entries) -> Iterator[str]:
         yield f"{format_count(len(removed), 'hash', 'hashes')} removed"
 
 
-def _collect_platforms(entries: Entries, *, verbose: bool) -> _Facts:
-    """List the platforms that were gained, or all of them if `verbose`. Lost platforms are problems."""
+def _collect_platforms(entries: Entries) -> _Facts:
     facts: defaultdict[str, list[str]] = defaultdict(list)
     for review, provider in entries:
-        with_hash, with_h1 = _find_confirmed_platforms(provider, provider.entry.hash_set)
-        if verbose:
-            text = f"platforms: {_describe_platforms(with_h1, with_hash - with_h1) or 'none confirmed'}"
-            facts[text].append(review.lock_file.path)
-            continue
-        had_hash, had_h1 = _find_old_platforms(review, provider)
-        gained_h1 = set() if had_h1 is None else with_h1 - had_h1
-        gained_zh = set() if had_hash is None else with_hash - with_h1 - had_hash
-        if gained := _describe_platforms(gained_h1, gained_zh):
-            facts[f"platforms added: {gained}"].append(review.lock_file.path)
+        platforms = find_confirmed_platforms(provider, provider.entry.hash_set)
+        # `init` would still have to add the `h1` on some platforms.
+        parts = []
+        if platforms.with_h1:
+            parts.append(list_platforms(platforms.with_h1))
+        if platforms.zh_only:
+            parts.append(f"zh but no confirmed h1 for {list_platforms(platforms.zh_only)}")
+        facts[f"platforms: {'; '.join(parts) or 'none confirmed'}"].append(review.lock_file.path)
     return dict(facts)
 
 
-def _find_confirmed_platforms(
-    provider: ProviderReview, hashes: Collection[Hash]
-) -> tuple[set[Platform], set[Platform]]:
-    """Return the platforms for which one of the hashes is confirmed, and those for which an `h1` is."""
-    rows = [row for row in provider.rows if row.verdict is Verdict.CONFIRMED and row.hash in hashes]
-    with_hash = {platform for row in rows for platform in row.platforms}
-    with_h1 = {platform for row in rows if row.hash.scheme == H1 for platform in row.platforms}
-    return with_hash, with_h1
-
-
-def _find_old_platforms(review: Review, provider: ProviderReview) -> tuple[set[Platform] | None, set[Platform] | None]:
-    """Like `_find_confirmed_platforms`, for the base. Either is None if the old version's platforms are unknown."""
-    bumps = find_bumps(provider, review.context)
-    if not bumps:
-        return _find_confirmed_platforms(provider, _list_old_hashes(review, provider))
-    return _unite([bump.old.platforms for bump in bumps]), _unite([bump.old.h1_platforms for bump in bumps])
-
-
-def _unite(sides: Iterable[frozenset[Platform] | None]) -> set[Platform] | None:
-    united: set[Platform] = set()
-    for platforms in sides:
-        if platforms is None:
-            return None
-        united |= platforms
-    return united
-
-
-def _describe_platforms(with_h1: Collection[Platform], zh_only: Collection[Platform]) -> str:
-    """Separate the platforms whose `h1` hash `init` would still have to add."""
-    parts = [
-        prefix + ", ".join(map(str, sorted(platforms, key=by_popularity)))
-        for prefix, platforms in (("", with_h1), ("zh but no confirmed h1 for ", zh_only))
-        if platforms
-    ]
-    return "; ".join(parts)
-
-
-def _collect_notes(entries: Entries, *, verbose: bool) -> _Facts:
-    """List the harmless edits. Many messages of one kind, such as one per old constraint, become one line."""
-    by_kind: defaultdict[ChangeKind, defaultdict[str, set[str]]] = defaultdict(lambda: defaultdict(set))
+def _collect_notes(entries: Entries, skipped_kinds: Collection[ChangeKind] = ()) -> _Facts:
+    facts: defaultdict[str, set[str]] = defaultdict(set)
     for review, provider in entries:
         for change in provider.changes:
-            if change.severity is Severity.NOTE and change.kind not in _SUMMARIZED_CHANGES:
-                by_kind[change.kind][change.message].add(review.lock_file.path)
-                if change.hint:
-                    by_kind[change.kind][f"help: {change.hint}"].add(review.lock_file.path)
-
-    facts: _Facts = {}
-    for kind, messages in by_kind.items():
-        if verbose or len(messages) <= _MAX_SIMILAR_NOTES:
-            facts.update({message: sorted(paths) for message, paths in messages.items()})
-        else:
-            facts[f"{kind.label}, see `-v` for details"] = sorted(set().union(*messages.values()))
-    return facts
+            is_shown_elsewhere = change.kind in _SUMMARIZED_CHANGES or change.kind in skipped_kinds
+            if change.severity is not Severity.NOTE or is_shown_elsewhere:
+                continue
+            facts[change.message].add(review.lock_file.path)
+            if change.hint:
+                facts[f"help: {change.hint}"].add(review.lock_file.path)
+    return {text: sorted(paths) for text, paths in facts.items()}

@@ -11,11 +11,17 @@ _COMMIT_DIGITS: Final = 12
 
 def describe_base(sides: Sequence[BaseSide]) -> str:
     """Name the base revision, or both sides of a merge, with the full ref and short commit ID."""
-    return " and ".join(f"{side.name} ({_format_ref(side)}{side.commit[:_COMMIT_DIGITS]})" for side in sides)
+    return " and ".join(map(_describe_side, sides))
 
 
-def _format_ref(side: BaseSide) -> str:
-    return f"{side.ref}, " if side.ref not in {"", side.name} else ""
+def _describe_side(side: BaseSide) -> str:
+    commit = side.commit[:_COMMIT_DIGITS]
+    if side.name == side.commit:
+        return commit
+    # A tag can have the name of a branch, so show which ref was meant.
+    if side.ref not in {"", side.name}:
+        return f"{side.name} ({side.ref}, {commit})"
+    return f"{side.name} ({commit})"
 
 
 def describe_unreadable_base(side: BaseSide) -> str:

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
 from lockwarden.core.reports.model.coverage_findings import iter_coverage_findings
 from lockwarden.core.reports.model.headline import describe_skipped_entries
@@ -17,6 +17,7 @@ from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.hints import Action, suggests
 
 
 def conclude(attention: Attention, text: str) -> Conclusion:
@@ -72,8 +73,8 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         yield f"Skipped {format_count(result.skipped_roots, 'root')} that the change does not affect"
     touched = [file.review for file in result.files if file.review is not None and not file.untouched]
     problems = (problem for review in touched for problem in review.context.problems)
-    if partly_read := sum(problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE for problem in problems):
-        yield f"{format_count(partly_read, 'root was', 'roots were')} only partly read"
+    if partly_read := [problem for problem in problems if problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE]:
+        yield _describe_partly_read(partly_read, is_comparison=any(review.context.can_compare for review in touched))
     if result.files and result.files[0].checked:  # A metadata audit puts its totals first.
         yield f"Checked {result.files[0].checked}"
     if result.modules is not None:
@@ -82,6 +83,16 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         live = " and ".join(result.evidence.live_sources)
         queries = f" and live queries to {live}" if live else ", without querying any source"
         yield f"Based on an evidence bundle{queries}"
+
+
+def _describe_partly_read(problems: Sequence[Problem], *, is_comparison: bool) -> str:
+    """The short report of a change has no note for these roots, so this sentence gives the advice."""
+    text = f"{format_count(len(problems), 'root was', 'roots were')} only partly read"
+    if not is_comparison:
+        return text
+    if all(suggests(problem.hint, Action.FETCH_MODULES) for problem in problems):
+        return f"{text} (add `--fetch-modules` to read remote modules)"
+    return f"{text} (`-v` says why)"
 
 
 def _describe_failing_platforms(result: RunResult) -> str:

@@ -20,6 +20,7 @@ from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.suggested_commands import complete_commands
+from lockwarden.core.reports.text.advice import identify_remedy, merge_hints
 from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProblemCode, Severity
@@ -27,6 +28,9 @@ from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_EXAMPLES: Final = 3
 _MAX_ROOTS: Final = 10
+_MAX_ERROR_BLOCKS: Final = 6
+_Group = list[LocatedFinding]
+"""The findings of one diagnostic."""
 _ROOT_MESSAGES: Final = {
     ProblemCode.REQUIREMENTS_INCOMPLETE: "some provider requirements were not checked in {} root modules",
     ProblemCode.LOCK_FILE_MISSING: "{} root modules have no committed lock file",
@@ -48,8 +52,11 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
             if _is_listed(located, verbose=verbose):
                 groups[_choose_diagnostic(problem, located.finding, verbose=verbose)].append(located)
     builder = _DiagnosticBuilder(result, names, verbose=verbose)
-    merged = groups.values() if verbose else _merge_similar(groups.values())
-    diagnostics = [*map(builder.build, merged), *_iter_module_diagnostics(result)]
+    if verbose:
+        diagnostics = list(map(builder.build, groups.values()))
+    else:
+        diagnostics = [item for similar in _group_by_remedy(groups.values()) for item in builder.build_shared(similar)]
+    diagnostics += _iter_module_diagnostics(result)
     diagnostics += [
         ReportDiagnostic(severity=Severity.NOTE, code=None, message=skipped.message, from_loading=True)
         for skipped in result.left_out
@@ -70,6 +77,9 @@ def _is_listed(located: LocatedFinding, *, verbose: bool) -> bool:
 
     # Leave out the notes on what the change does not touch, unless they decide the exit code.
     if provider is None:
+        # In the review of a change, the result line says how many roots were only partly read.
+        if finding.code is ProblemCode.REQUIREMENTS_INCOMPLETE and review.context.can_compare:
+            return False
         return not located.file.untouched or finding.is_incomplete
     return bool(provider.changes) or not review.context.can_compare
 
@@ -103,22 +113,18 @@ def _get_lock_path(located: LocatedFinding) -> str:
     return located.file.path
 
 
-def _merge_similar(groups: Iterable[list[LocatedFinding]]) -> Iterator[list[LocatedFinding]]:
-    """Merge the file-level diagnostics of one kind and subject if there are many, such as one for each old version."""
-    similar: defaultdict[Hashable, list[list[LocatedFinding]]] = defaultdict(list)
+def _group_by_remedy(groups: Iterable[_Group]) -> Iterable[list[_Group]]:
+    """Collect the problems that have the same code and the same advice."""
+    similar: defaultdict[Hashable, list[_Group]] = defaultdict(list)
     for index, group in enumerate(groups):
-        first, finding = group[0], group[0].finding
-        is_about_root = first.provider is None and first.file.review is not None
-        key: Hashable = index
-        if is_about_root:
-            key = (finding.code, finding.severity, finding.subject, finding.hint, all(map(_is_old, group)))
-        similar[key].append(group)
-    for members in similar.values():
-        roots = {located.file.path for group in members for located in group}
-        if len(members) > _MAX_EXAMPLES and len(roots) > _MAX_EXAMPLES:
-            yield [located for group in members for located in group]
+        first = group[0]
+        # Each bad hash, failed source and unreadable file needs its own explanation.
+        stands_alone = first.file.unreadable or any(item.finding.all_reasons or item.finding.cause for item in group)
+        if stands_alone:
+            similar[index].append(group)
         else:
-            yield from members
+            similar[identify_remedy(first.finding), first.provider is None, all(map(_is_old, group))].append(group)
+    return similar.values()
 
 
 def _iter_module_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:
@@ -146,10 +152,51 @@ class _DiagnosticBuilder:
         self._options = result.options
         self._lines = {file.path: file.review.lock_file.data.split(b"\n") for file in result.files if file.review}
 
+    def build_shared(self, groups: Sequence[_Group]) -> list[ReportDiagnostic]:
+        """Report problems that have the same remedy, with one piece of advice for all."""
+        diagnostics = list(map(self.build, groups))
+        if len(groups) == 1:
+            return diagnostics
+        findings = [located for group in groups for located in group]
+        hint = merge_hints(group[0].finding.hint for group in groups)
+        hints = tuple(filter(None, [complete_commands(hint, map(_get_lock_path, findings), self._options)]))
+
+        # A few errors keep their own blocks, because each must be found in its file.
+        is_error = diagnostics[0].severity is Severity.ERROR
+        if is_error and len(groups) <= _MAX_ERROR_BLOCKS:
+            *others, last = diagnostics
+            return [*(replace(diagnostic, hints=()) for diagnostic in others), replace(last, hints=hints)]
+        return [replace(self._merge(diagnostics, findings), hints=hints)]
+
+    def _merge(self, diagnostics: Sequence[ReportDiagnostic], findings: Sequence[LocatedFinding]) -> ReportDiagnostic:
+        first = findings[0]
+        paths = list(dict.fromkeys(located.file.path for located in findings))
+        releases = self._name_releases(findings)
+        messages = list(dict.fromkeys(map(_get_shared_message, findings)))
+        locations = list(dict.fromkeys(Location(located.path, located.finding.line) for located in findings))
+
+        notes = []
+        if len(messages) == 1:
+            message = messages[0]
+        else:
+            message = first.finding.name
+            notes = _list_examples(diagnostics)
+        if len(releases) > 1 and len(notes) < len(diagnostics):  # Otherwise the notes name them all.
+            notes.append(f"affects {len(releases)} providers: {summarize_names(releases, _limit_names(first))}")
+        elif len(releases) == 1:
+            message = f"{releases[0]}: {message}"
+        if len(paths) > 1:
+            notes.append(_name_roots(paths, _limit_names(first)))
+        return replace(diagnostics[0], message=message, locations=tuple(locations[:_MAX_EXAMPLES]), notes=tuple(notes))
+
+    def _name_releases(self, findings: Iterable[LocatedFinding]) -> list[str]:
+        providers = (located.provider for located in findings if located.provider is not None)
+        return [*dict.fromkeys(f"{self._names[provider.address]} {provider.entry.version}" for provider in providers)]
+
     def build(self, group: Sequence[LocatedFinding]) -> ReportDiagnostic:
         """Merge a group of problems, of hashes, or of one failure and the hashes that it left unchecked."""
-        paths = (located.path for located in sorted(group, key=lambda located: located.file.is_unaffected))
-        file_order = {path: index for index, path in enumerate(dict.fromkeys(paths))}
+        affected_first = sorted(group, key=lambda located: located.file.is_unaffected)
+        file_order = {path: index for index, path in enumerate(dict.fromkeys(item.path for item in affected_first))}
         ordered = sorted(group, key=lambda located: (file_order[located.path], located.finding.line or 0))
         hashes = [located for located in ordered if located.finding.all_reasons]
         problems = [located for located in ordered if not located.finding.all_reasons]
@@ -169,10 +216,7 @@ class _DiagnosticBuilder:
             message = f"{hash_count} {_HASH_MESSAGES[ProblemCode.APPROVED if finding.approval else finding.code]}"
             notes = [*self._name_ambiguous_hashes(hashes[:limit]), *self._explain_verdict(finding, len(hashes))]
 
-        providers = (located.provider for located in group if located.provider is not None)
-        releases = [
-            *dict.fromkeys(f"{self._names[provider.address]} {provider.entry.version}" for provider in providers)
-        ]
+        releases = self._name_releases(group)
         if len(releases) > 1:
             notes.append(f"affects {len(releases)} providers: {summarize_names(releases, limit)}")
         elif releases and first.release not in message:
@@ -182,6 +226,12 @@ class _DiagnosticBuilder:
         if omitted := len(locations) - len(locations[:limit]):
             files = format_count(len({location.path for location in locations}), "file")
             notes.append(f"occurs at {len(locations)} locations in {files} (`-v` shows {omitted} more)")
+        # Every root with an error must be named.
+        paths = list(dict.fromkeys(located.file.path for located in members))
+        has_hidden_roots = omitted > 0 or any(_get_shared_message(item) != item.finding.message for item in members)
+        is_error = finding.severity is Severity.ERROR
+        if len(paths) > 1 and has_hidden_roots and (is_error or not omitted):
+            notes.append(_name_roots(paths, limit and _limit_names(first)))
         hints = (finding.hint,) if finding.hint else self._iter_hash_hints(hashes[0]) if hashes else ()
         return ReportDiagnostic(
             severity=finding.severity,
@@ -215,15 +265,9 @@ class _DiagnosticBuilder:
             return _ROOT_MESSAGES[finding.code].format(len(group)), reasons[:limit]
         if len(paths) == 1:
             return finding.message, []
-        notes = []
-        if any(located.finding.message not in messages for located in group):
-            notes.append(
-                f"affects {format_count(len(paths), 'root')}: {summarize_roots(paths, limit and _MAX_EXAMPLES)}"
-            )
         if len(messages) == 1:
-            return messages[0], notes
-        examples = messages[: limit and _MAX_EXAMPLES]
-        return f"{finding.name} in {format_count(len(paths), 'root')}", [*examples, *notes]
+            return messages[0], []
+        return f"{finding.name} in {format_count(len(paths), 'root')}", messages[: limit and _limit_names(group[0])]
 
     def _locate(self, located: LocatedFinding) -> Location:
         line, source = located.finding.line, located.finding.source_line
@@ -254,6 +298,25 @@ class _DiagnosticBuilder:
         if located.finding.severity is Severity.ERROR and located.provider is not None:
             name = shlex.quote(self._names[located.provider.address])
             yield f"for the evidence, run `lockwarden check --explain {name}`"
+
+
+def _limit_names(located: LocatedFinding) -> int | None:
+    """A short report names a few examples of a warning, but never leaves out an error."""
+    if located.finding.severity is Severity.ERROR:
+        return None
+    return _MAX_EXAMPLES
+
+
+def _name_roots(paths: Sequence[str], limit: int | None) -> str:
+    return f"affects {format_count(len(paths), 'root')}: {summarize_roots(paths, limit)}"
+
+
+def _list_examples(diagnostics: Sequence[ReportDiagnostic]) -> list[str]:
+    messages = list(dict.fromkeys(diagnostic.message for diagnostic in diagnostics))
+    omitted = len(messages) - _MAX_EXAMPLES
+    if diagnostics[0].severity is Severity.ERROR or omitted <= 1:
+        return messages
+    return [*messages[:_MAX_EXAMPLES], f"and {omitted} more (`-v` lists them)"]
 
 
 def _drop_repeated_source(locations: Sequence[Location], severity: Severity) -> Iterator[Location]:

@@ -4,6 +4,8 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
 from lockwarden.core.reports.model.findings import sort_providers
@@ -19,7 +21,9 @@ from lockwarden.core.reports.model.release_groups import (
 from lockwarden.core.reports.model.report import Item, Mark, Section
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.summary import summarize_release, summarize_root
+from lockwarden.core.reports.model.upgrades import MAJOR, LockedVersions, index_locked_versions, summarize_upgrade
 from lockwarden.core.reports.text.change_details import describe_change
+from lockwarden.core.reports.text.change_rows import ChangeRows, describe_problems
 from lockwarden.core.reports.text.changes import describe_base
 from lockwarden.core.reports.text.signers import describe_signers
 from lockwarden.core.review.provider_review import ProviderReview
@@ -29,7 +33,6 @@ from lockwarden.core.values.amounts import format_count
 _MAX_EXPANDED_ITEMS: Final = 10
 _MAX_RELEASES: Final = 12
 _MAX_PASSED_RELEASES: Final = 6
-_MAX_ROOTS: Final = 2
 
 
 def build_overview(
@@ -51,9 +54,7 @@ def build_overview(
             items += [_summarize_file(file, summarizer)] if verbose else []
 
     for base, reviews in by_base.items():
-        subject = reviews[0].lock_file.path if len(reviews) == 1 else format_count(len(reviews), "lock file")
-        changes = _list_changes(_group(reviews, summarizer), names, name_roots=len(reviews) > 1, verbose=verbose)
-        yield Section(f"{subject} compared with {base}", (*changes, *_count_unchanged(reviews)))
+        yield _build_changes(result, base, reviews, names, summarizer, verbose=verbose)
     yield Section("", tuple(_list_releases(_group(without_base, summarizer), names, verbose=verbose)))
     items += _list_module_listings(result)
     yield Section("", tuple(items), collapsed=len(items) > _MAX_EXPANDED_ITEMS)
@@ -118,16 +119,7 @@ def _describe_release(group: ReleaseGroup) -> str:
         firsts = (variant.entries[0] for variant in group.variants)
         entries = [(entry.review, entry.provider) for entry in firsts if entry.provider is not None]
         return ", ".join([describe_signers(entries), *summary.caveats])
-
-    # Roots with different bad hashes have different problems, which read the same in a list.
-    paths_by_phrase: defaultdict[str, dict[str, None]] = defaultdict(dict)
-    for problem in summary.problems:
-        paths_by_phrase[problem.concern.phrase].update(dict.fromkeys(problem.paths))
-    phrases = []
-    for phrase, paths in paths_by_phrase.items():
-        is_everywhere = len(paths) == group.root_count
-        phrases.append(phrase if is_everywhere else f"{phrase} (in {summarize_roots(paths, _MAX_ROOTS)})")
-    return ", ".join(phrases)
+    return describe_problems(summary, group.root_count, name_roots=True)
 
 
 def _describe_variant(variant: Variant) -> str:
@@ -136,24 +128,48 @@ def _describe_variant(variant: Variant) -> str:
     return f"{', '.join((hashes, *variant.summary.findings))}: {summarize_roots(variant.paths, None)}"
 
 
-def _list_changes(
-    groups: Iterable[ReleaseGroup], names: ProviderNames, *, name_roots: bool, verbose: bool
-) -> Iterator[Item]:
-    for group in groups:
-        key = group.key
-        if key.edit is Edit.NONE:
-            continue
-        roots = (format_count(group.root_count, "root"),) if name_roots else ()
-        mark = Mark.NOTE if key.edit is Edit.REMOVED else group.attention.mark
-        details = tuple(describe_change(group, name_roots=name_roots, verbose=verbose))
-        yield Item(names[key.address], (group.versions, *roots), mark, details)
+def _build_changes(
+    result: RunResult,
+    base: str,
+    reviews: Sequence[Review],
+    names: ProviderNames,
+    summarizer: EntrySummarizer,
+    *,
+    verbose: bool,
+) -> Section:
+    changed = [review for review in reviews if review.changed]
+    total = len(reviews) + result.skipped_roots
+    if not changed:
+        subject = format_count(total, "lock file")
+        if total == 1:
+            subject = reviews[0].lock_file.path
+        return Section("", (Item(f"{subject} unchanged since {base}"),))
 
-
-def _count_unchanged(reviews: Sequence[Review]) -> Iterator[Item]:
-    if len(reviews) > 1:
-        unchanged, noun = sum(not review.changed for review in reviews), "lock file"
+    groups = [group for group in _group(changed, summarizer) if group.key.edit is not Edit.NONE]
+    locked = index_locked_versions(review.lock_file for review in result.reviews)
+    name_roots = total > 1
+    if verbose:
+        items = [_build_full_change(group, names, locked, name_roots=name_roots) for group in groups]
     else:
-        (review,) = reviews
-        unchanged, noun = len(review.skipped) + sum(not provider.changes for provider in review.providers), "provider"
-    if unchanged:
-        yield Item(f"{format_count(unchanged, noun)} unchanged")
+        items = list(ChangeRows(names, locked, name_roots=name_roots).build(groups))
+    if name_roots:
+        return Section(f"{len(changed):,} of {total:,} lock files changed since {base}", tuple(items))
+    return Section(f"{reviews[0].lock_file.path} changed since {base}", tuple(items))
+
+
+def _build_full_change(group: ReleaseGroup, names: ProviderNames, locked: LockedVersions, *, name_roots: bool) -> Item:
+    columns = [group.versions, "", ""]
+    if group.is_major:
+        columns[1] = MAJOR
+    if name_roots:
+        columns[2] = format_count(group.root_count, "root")
+    mark = group.attention.mark
+    if group.key.edit is Edit.REMOVED:
+        mark = Mark.NOTE
+    item = Item(names[group.key.address], tuple(columns), mark, tuple(describe_change(group, name_roots=name_roots)))
+    if group.key.edit is not Edit.VERSION:
+        return item
+    upgrade = summarize_upgrade(group, locked)
+    # The full description already has each constraint and platform.
+    facts = replace(upgrade, constraint_changes=(), gained_platforms=frozenset()).list_facts()
+    return replace(item, details=(*item.details, *facts), link=upgrade.release_notes)

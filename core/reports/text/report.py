@@ -106,11 +106,15 @@ def _render_section(section: Section) -> Iterator[Line | Table]:
     padded = ((item.name, *item.columns)[:-1] for item in section.items)
     widths = [min(max(map(len, column)), _MAX_COLUMN_WIDTH) for column in zip_longest(*padded, fillvalue="")]
     for item in section.items:
-        text = "  ".join(map(str.ljust, (item.name, *item.columns), (*widths, 0))).rstrip(" ")
+        # A column that is empty in every row takes no space.
+        cells = map(str.ljust, (item.name, *item.columns), (*widths, 0))
+        text = "  ".join(filter(None, cells)).rstrip(" ")
         if item.mark is None:
             yield Line.from_plain(text, 2 if section.title else 0)
         else:
             yield Line(text, item.mark, SYMBOL_STYLES[item.mark])
+        if item.link:
+            yield Line(item.link, indent=4, wrap=False)
         yield from (Line.from_plain(detail, 4) for detail in item.details)
         if item.table:
             yield Table(item.table, 4)

@@ -23,7 +23,7 @@ def check_client_change(
     """
     existing = [side for side in sides if side.lock_file is not None or side.client is not None]
     current = client_named_in(lock_file.data)
-    if not existing or any(side.client is current for side in existing):
+    if not existing or any(_has_same_client(side, lock_file, current) for side in existing):
         return
     side = next((base_side for base_side in existing if base_side.client is not None), existing[0])
     rules = f"{CLIENT_NAMES[lock_file.client]}'s rules"
@@ -45,6 +45,26 @@ def check_client_change(
             client=other,
         ),
     )
+
+
+def _has_same_client(side: BaseSide, lock_file: LockFile, named: Client | None) -> bool:
+    """Tools and merges can drop the header. The addresses then still show the client."""
+    if side.client is named:
+        return True
+    before = side.client or _infer_client(side.lock_file)
+    after = named or _infer_client(lock_file)
+    has_one_header = side.client is None or named is None
+    return has_one_header and (before is after or before is None or after is None)
+
+
+def _infer_client(lock_file: LockFile | None) -> Client | None:
+    if lock_file is None:
+        return None
+    hosts = {entry.address.hostname.ascii for entry in lock_file.providers}
+    clients = [client for client in Client if client.default_registry in hosts]
+    if len(clients) != 1:
+        return None
+    return clients[0]
 
 
 def reject_unsigned_additions(

@@ -16,9 +16,13 @@ from msgspec import Struct
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, SIGNATURE_FILES, Approval, Approvals
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.git.model import Commit
+from lockwarden.core.git.paths import resolve_parent
+from lockwarden.core.git.repository import Repository
+from lockwarden.core.git.trees import list_tree_directory
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.review.context import ContextFile
+from lockwarden.core.tfconfig.names import may_define_root
 from lockwarden.core.values.errors import ApprovalsError, GitError, InputError
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.workspace.baseline.baselines import Baseline
@@ -128,11 +132,25 @@ def _list_candidate_paths(baseline: Baseline, revision: Commit, lock_file: LockF
     else:
         if base_file is not None:
             paths += [os.fsencode(old_path) for old_path in (base_file.renamed_from, base_file.linked_to) if old_path]
-        if base_file is None or (
-            base_file.renamed_from and convert_crlf_to_lf(base_file.data) != convert_crlf_to_lf(lock_file.data)
-        ):
+        is_new = base_file is None and not _is_old_root_without_lock_file(repository, revision, lock_file)
+        is_edited_move = (
+            base_file is not None
+            and bool(base_file.renamed_from)
+            and convert_crlf_to_lf(base_file.data) != convert_crlf_to_lf(lock_file.data)
+        )
+        if is_new or is_edited_move:
             paths += repository.list_deleted_files(revision, path.name)
     return tuple(dict.fromkeys(paths))
+
+
+def _is_old_root_without_lock_file(repository: Repository, revision: Commit, lock_file: LockFile) -> bool:
+    """No deleted lock file can have moved to a root that has none, and that was already there."""
+    if lock_file.data:
+        return False
+    directory = repository.to_git_path(resolve_parent(Path(lock_file.path)).parent) or b""
+    return any(
+        may_define_root(os.fsdecode(name)) for name in list_tree_directory(repository.git, revision.id, directory)
+    )
 
 
 def read_explicit_base_policy(baselines: Sequence[Baseline], path: Path) -> tuple[BaseFile, ...]:

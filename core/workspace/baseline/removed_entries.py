@@ -62,8 +62,11 @@ def check_removed_entries(
         merge_requirements([model.read(root, reader) for root in roots]) for reader in (client, client.other)
     )
     base_path = git_path if git_path is not None else _get_base_path(Path(lock_file.path), sides, repository)
+    # A lock file without any configuration is a stray one, and may be deleted. Editing it suggests that it is in use.
+    is_deleted = not lock_file.data
     had_configuration = (
         moved
+        or is_deleted
         or required.has_configuration
         or any(_had_configuration(repository, side.commit, base_path) for side in sides)
     )

@@ -1,0 +1,24 @@
+"""Give the same advice once, however many providers and roots need it."""
+
+import re
+from collections.abc import Hashable, Iterable
+from typing import Final
+
+from lockwarden.core.reports.model.findings import Finding
+
+_PLATFORM_OPTIONS: Final = re.compile(r"(?: --platform [a-z0-9_]+)+")
+
+
+def identify_remedy(finding: Finding) -> Hashable:
+    """Return a key that is equal if one command solves both findings. It can name the platforms of both."""
+    return finding.code, finding.severity, _PLATFORM_OPTIONS.sub(" --platform", finding.hint)
+
+
+def merge_hints(hints: Iterable[str]) -> str:
+    """Combine the hints of findings with the same remedy."""
+    first, *others = dict.fromkeys(hints)
+    if not others:
+        return first
+    options = (match[0] for hint in (first, *others) for match in _PLATFORM_OPTIONS.finditer(hint))
+    platforms = dict.fromkeys(platform for text in options for platform in text.split()[1::2])
+    return _PLATFORM_OPTIONS.sub("".join(f" --platform {platform}" for platform in platforms), first)
