@@ -81,12 +81,11 @@ def explain_missing_package(case: InstallCase) -> CoverageReason:
 
 def _can_fill_mirror(case: InstallCase) -> bool:
     """Return whether the source is a directory that may get the package from the origin registry."""
-    has_registry = not is_placeholder_host(case.entry.address.hostname.ascii)
-    return (
-        case.kind is SourceKind.FILESYSTEM_MIRROR
-        and has_registry
-        and not case.evidence.audit.is_unpublished(case.platform)
-    )
+    audit = case.evidence.audit
+    # With the origin among the sources, `init` can use it, or another problem says that it lacks the package too.
+    is_only_mirrored = audit.origin is None and audit.recorded is None
+    has_registry = not is_placeholder_host(audit.address.hostname.ascii)
+    return case.kind is SourceKind.FILESYSTEM_MIRROR and is_only_mirrored and has_registry
 
 
 def explain_mismatch(case: InstallCase) -> CoverageReason:

@@ -109,3 +109,10 @@ def snapshot_directory(directory: Path) -> dict[str, tuple[int, int, bytes]]:
         content = path.read_bytes() if path.is_file() else b""
         snapshot[str(path)] = (status.st_mode, status.st_mtime_ns, content)
     return snapshot
+
+
+def measure_unpacked(platform: Platform) -> tuple[int, int]:
+    """Return the number and total size of the files in the recorded package."""
+    directory = WORLD / "fs-unpacked/example.test/acme/plain/1.2.3" / str(platform)
+    sizes = [path.stat().st_size for path in directory.rglob("*") if path.is_file()]
+    return len(sizes), sum(sizes)

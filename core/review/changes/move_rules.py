@@ -117,10 +117,9 @@ def _find_other_packages(
     known = set(before.hash_set)
 
     # The old registry can vouch for the added hashes, unless its release has changed since it was locked.
-    if earlier is not None:
-        old_evidence = Evidence(earlier)
-        if all(map(old_evidence.confirms, _find_lost_hashes(before, after, evidence))):
-            known.update(filter(old_evidence.confirms, added))
+    old_evidence = None if earlier is None else Evidence(earlier)
+    if old_evidence is not None and all(map(old_evidence.confirms, _find_lost_hashes(before, after, evidence))):
+        known.update(filter(old_evidence.confirms, added))
 
     # A hash that no source confirms has a finding of its own.
     confirmed = filter(evidence.confirms, added)

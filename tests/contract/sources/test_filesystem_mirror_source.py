@@ -27,6 +27,7 @@ from builders.directory_sources import (
     codes,
     get_package,
     installed,
+    measure_unpacked,
     mirror,
     plain_files,
     query_directory,
@@ -84,6 +85,7 @@ def test_packed_mirror_is_hashed_in_place(platform: Platform) -> None:
         zh=Hash(facts["zh"]),
         h1_archive=Hash(facts["h1_archive"]),
         h1_directory=Hash(facts["h1_directory"]),
+        unpacked=measure_unpacked(platform),
     )
     observation = ComputedLocally(
         source="fs-packed",
@@ -111,6 +113,7 @@ def test_unpacked_package_has_h1_and_no_zh(make: MakeSource) -> None:
             location=path,
             basis=Basis.DIRECTORY,
             h1_directory=expected,
+            unpacked=measure_unpacked(platform),
         )
         observation = ComputedLocally(
             source=result.source.id, platform=platform, basis=Basis.DIRECTORY, location=path, package_zh=None

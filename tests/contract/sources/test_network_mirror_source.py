@@ -6,6 +6,7 @@ import hashlib
 import json
 
 import pytest
+from builders.directory_sources import measure_unpacked
 from builders.mirrors import (
     DARWIN,
     FACTS,
@@ -128,6 +129,7 @@ def test_downloaded_package_matches_listed_hashes(mirrors: Mirrors) -> None:
             zh=zh(platform),
             h1_archive=h1(platform),
             h1_directory=h1(platform),
+            unpacked=measure_unpacked(platform),
             promised=frozenset({zh(platform), h1(platform)}),
         )
         observation = ComputedLocally(

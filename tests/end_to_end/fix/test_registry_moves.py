@@ -196,3 +196,9 @@ def test_move_does_not_downgrade(project: Project) -> None:
     (command,) = list_commands(project.assert_unchanged(TOFU))
     project.lockwarden.run(*command, folder=project.directory, expected=0)
     assert f'"{NEW_ADDRESS}" {{\n  version     = "1.0.0"' in project.lock_file.read_text()
+
+
+def test_withdrawn_version_leaves_the_signers_uncompared(project: Project) -> None:
+    project.check()  # The cache now has the old signer, which may be another one than on the new registry.
+    publish_for_tofu(project, "new, other key", old=())
+    assert "could not be compared" in project.lockwarden.run("fix", TOFU, folder=project.directory).out

@@ -1,6 +1,7 @@
 """The hints for problems that plain `fix` cannot solve. `commands/test_init_errors.py` follows them with a client."""
 
 import json
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -91,6 +92,19 @@ def test_forbidden_upgrade_names_the_constraint(project: Project) -> None:
     assert ("main.tf:3" in hint, hint.endswith("1.1.0")) == (True, True)
 
 
+def test_forbidden_upgrade_without_any_allowed_version(project: Project) -> None:
+    project.require(">= 9.0")
+    (hint,) = list_hints(project.assert_unchanged("--upgrade=widget=1.1.0", "--platform=auto"))
+    assert hint.endswith("main.tf:3")
+
+
+def test_constraint_is_not_blamed_for_a_lagging_mirror(project: Project, tmp_path: Path) -> None:
+    project.copy_package("old", tmp_path / "mirror")
+    project.require(">= 1.1")
+    output = project.check("--source", str(tmp_path / "mirror"), expected=1).out
+    assert [command[0] for command in list_commands(output)] == ["fix"]
+
+
 def test_explain_includes_the_configuration(project: Project) -> None:
     project.require(">= 1.1")
     output = project.check("--explain", ADDRESS, expected=1).out
@@ -132,6 +146,18 @@ def test_unknown_provider(project: Project, root: str, child: str, expected: str
     (hint,) = list_hints(project.run("fix", "--client=terraform", expected=1).out)
     assert expected in hint
     assert "app/main.tf:" in hint
+
+
+def test_check_cannot_tell_whether_hashicorp_has_the_provider(project: Project) -> None:
+    project.require("", 'resource "gadget_thing" "one" {}\n')
+    (hint,) = list_hints(project.check(expected=1).out)
+    assert ("lockwarden fix" in hint, "`source`" in hint) == (True, True)
+
+
+def test_unit_that_cannot_be_read_is_left_to_terragrunt(project: Project) -> None:
+    project.lock_file.unlink()
+    project.write({"terragrunt.hcl": 'terraform {\n  source = run_cmd("where")\n}\n'})
+    assert "`terragrunt init`" in project.run("fix", expected=3).out
 
 
 @pytest.mark.parametrize(
@@ -187,6 +213,25 @@ def test_withdrawn_version_is_lowered_only_on_request(project: Project) -> None:
     assert find_versions(project.assert_unchanged(*UPGRADE)) == {"acme/widget=1.0.0"}
     project.run("fix", "--upgrade=acme/widget=1.0.0")
     assert 'version = "1.0.0"' in project.lock_file.read_text()
+
+
+def test_upgrade_of_a_provider_that_no_source_or_readable_module_has(project: Project) -> None:
+    project.publish("old gadget")
+    project.write({"main.tf": REMOTE_MODULE})
+    assert "fix-refused" in list_codes(project.assert_unchanged(*UPGRADE, "--no-fetch-modules"))
+
+
+def test_upgrade_leaves_a_forbidden_version_despite_the_recorded_constraints(project: Project) -> None:
+    project.require(">= 1.1", REMOTE_MODULE)
+    project.lock_file.write_text(project.render("old", constraints="1.0.0"))
+    project.run("fix", *UPGRADE, "--no-fetch-modules")
+    assert '"1.1.0"' in project.lock_file.read_text()
+
+
+def test_constraint_may_lower_the_version(project: Project) -> None:
+    project.require("< 1.1")
+    project.lock_file.write_text(project.render("new"))
+    project.assert_fixed(project.render("old", constraints="< 1.1.0"), *UPGRADE)
 
 
 def test_refused_upgrade_does_not_suggest_itself(project: Project) -> None:
@@ -269,6 +314,19 @@ def test_registry_that_lists_no_platforms(without_linux: Project) -> None:
     assert find_versions(without_linux.check(expected=1).out) == set()
 
 
+def test_mistyped_platform_gets_no_version(project: Project) -> None:
+    output = project.check("--platform=linux_amd46", expected=1).out
+    assert "did you mean linux_amd64" in output
+    assert "lists no release" not in output
+
+
+def test_package_that_the_registry_lost_gets_no_version(project: Project) -> None:
+    project.releases["lost"] = replace(project.releases["new, darwin only"], also_announced=(LINUX,))
+    project.publish("old", "lost")
+    project.lock_file.unlink()
+    assert find_versions(project.run("fix", "--client=terraform", expected=1).out) == set()
+
+
 def test_mirror_without_the_platform_is_filled(project: Project, tmp_path: Path) -> None:
     mirror = tmp_path / "mirror"
     project.copy_package("old", mirror, DARWIN)
@@ -310,6 +368,13 @@ def test_lock_is_not_suggested_against_the_policy(without_linux: Project, plugin
     without_linux.copy_package("old", plugins)
     without_linux.write({".lockwarden.hcl": policy})
     assert list_commands(without_linux.check("--with-origin", expected=1).out) == []
+
+
+def test_fix_points_to_lock_for_a_self_built_package(without_linux: Project, plugins: Path) -> None:
+    without_linux.publish("old, darwin only")
+    without_linux.copy_package("old", plugins, is_unpacked=True)
+    refusal = without_linux.assert_unchanged("--with-origin").partition("fix-refused")[2].partition("\n\n")[0]
+    assert [command[0] for command in list_commands(refusal)] == ["lock"]
 
 
 def test_other_build_of_a_published_platform_is_not_called_self_built(project: Project, plugins: Path) -> None:
