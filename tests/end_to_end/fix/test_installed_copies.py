@@ -122,3 +122,9 @@ def test_init_is_advised_after_an_upgrade(project: Project, installed, arguments
     for name in installed:
         install(project, name=name)
     assert ("Run `terraform init` to" in project.run("fix", *arguments).out) is is_advised
+
+
+def test_copy_that_is_a_source_is_reported_once(project: Project) -> None:
+    (install(project) / "stray").touch()
+    output = project.check("--source=direct", "--source=.terraform/providers", expected=1).out
+    assert MODIFIED not in list_codes(output)

@@ -202,3 +202,12 @@ def test_withdrawn_version_leaves_the_signers_uncompared(project: Project) -> No
     project.check()  # The cache now has the old signer, which may be another one than on the new registry.
     publish_for_tofu(project, "new, other key", old=())
     assert "could not be compared" in project.lockwarden.run("fix", TOFU, folder=project.directory).out
+
+
+def test_entry_that_the_base_already_has_is_not_a_move(project: Project) -> None:
+    publish_for_tofu(project, "old", has_key=False)
+    both = project.render("moved") + project.render("old").removeprefix(render_header())
+    project.lock_file.write_text(both)
+    project.commit()
+    project.lock_file.write_text(both.replace("terraform init", "tofu init"))
+    assert NO_KEY in list_codes(project.check(BASE, expected=1).out)

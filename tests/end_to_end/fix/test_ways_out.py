@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_configuration
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_configuration, render_header
 from end_to_end.fix_project import (
     ADDRESS,
     MIRROR_URL,
@@ -103,6 +103,21 @@ def test_constraint_is_not_blamed_for_a_lagging_mirror(project: Project, tmp_pat
     project.require(">= 1.1")
     output = project.check("--source", str(tmp_path / "mirror"), expected=1).out
     assert [command[0] for command in list_commands(output)] == ["fix"]
+
+
+def test_mirror_is_not_blamed_for_a_contradiction(project: Project) -> None:
+    project.publish("old", "new", mirrored=["old"])
+    project.require("1.1.0", call("app"))
+    project.write({"app/main.tf": require_widget("1.0.0")})
+    output = project.assert_unchanged("--source", MIRROR_URL)
+    assert ("app/main.tf:3 (module.app)" in output, list_commands(output)) == (True, [])
+
+
+def test_advice_uses_the_versions_of_the_right_provider(project: Project) -> None:
+    project.publish("old", "new", "old gadget")
+    project.write({"main.tf": render_configuration({"acme/gadget": "", "acme/widget": ">= 1.1"})})
+    project.lock_file.write_text(project.render("old gadget") + project.render("old").removeprefix(render_header()))
+    assert [command[0] for command in list_commands(project.check(expected=1).out)] == ["fix"]
 
 
 def test_explain_includes_the_configuration(project: Project) -> None:
@@ -210,6 +225,7 @@ def test_withdrawn_version_is_lowered_only_on_request(project: Project) -> None:
     project.lock_file.write_text(project.render("new"))
     project.publish("old")
     assert find_versions(project.check(expected=1).out) == {"acme/widget=1.0.0"}
+    assert find_versions(project.assert_unchanged()) == {"acme/widget=1.0.0"}
     assert find_versions(project.assert_unchanged(*UPGRADE)) == {"acme/widget=1.0.0"}
     project.run("fix", "--upgrade=acme/widget=1.0.0")
     assert 'version = "1.0.0"' in project.lock_file.read_text()
@@ -380,3 +396,15 @@ def test_fix_points_to_lock_for_a_self_built_package(without_linux: Project, plu
 def test_other_build_of_a_published_platform_is_not_called_self_built(project: Project, plugins: Path) -> None:
     project.copy_package("linux replaced", plugins)
     assert "--accept-unmatched-mirror" not in project.check("--with-origin", expected=1).out
+
+
+def test_unmatched_package_of_a_network_mirror_is_not_called_self_built(project: Project) -> None:
+    project.publish("old", mirrored=["all replaced"])
+    output = project.check("--source", MIRROR_URL, expected=3).out
+    assert ("hashes-withheld" in list_codes(output), list_commands(output)) == (True, [])
+
+
+def test_mirror_without_a_named_platform_is_refused(project: Project) -> None:
+    project.publish("old", "new", mirrored=["old", "linux only"])
+    output = project.assert_unchanged(*UPGRADE, "--source", MIRROR_URL, "--platform", DARWIN)
+    assert find_versions(output) == set()

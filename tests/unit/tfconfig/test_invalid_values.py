@@ -18,6 +18,7 @@ def test_valid_constraint(text: str) -> None:
     ("text", "correction"),
     [
         ("v2.0.0", "2.0.0"),
+        ("v0.2.3", "0.2.3"),
         ("v2.0.0-rc1", "2.0.0-rc1"),
         ("~> v2.0", "~> 2.0"),
         ("^2.0", "~> 2.0"),
