@@ -2,7 +2,6 @@
 
 import os
 from collections.abc import Callable, Sequence
-from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -15,7 +14,8 @@ from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
-from lockwarden.core.review.checks.configuration_rules import find_backend_host, index_constraints
+from lockwarden.core.review.checks.configuration_rules import find_backend_host
+from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.tfconfig.requirements import merge_requirements
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import LockFileError, LockFileInvalidError
@@ -98,8 +98,8 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
     # A base revision supplies only the policy and approvals.
     context = replace(finder.load_context(lock_file, base=base), sides=(), proposed=None)
     context = replace(context, backend_host=find_backend_host(lock_file, requirements))
-    format_path = partial(model.format_path, path.parent)
-    context = replace(context, constraints=index_constraints(requirements, client, format_path))
+    constraints = RootConstraints(required=requirements, client=client, directory=path.parent, real_directory=directory)
+    context = replace(context, constraints=constraints)
     return FixTarget(
         lock_file=lock_file,
         original=original,

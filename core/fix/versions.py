@@ -155,7 +155,7 @@ class _Selector:
         if self._knows_all_constraints or self.previous is None:
             return str(self._readable)
 
-        # The recorded terms stand in for the unread ones, unless the selected version shows that they are outdated.
+        # The recorded terms replace the unread ones. A term that excludes the selected version is outdated.
         recorded = VersionConstraints.parse(self.previous.constraints).terms
         kept = [term for term in recorded if term.allows(version)]
         is_unchanged = version == self.previous.version and len(kept) == len(recorded)

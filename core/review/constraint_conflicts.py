@@ -1,13 +1,15 @@
 """Find the version constraints that leave no version to select, and say where to edit them."""
 
+import os
 from collections.abc import Callable, Collection, Iterable, Sequence
 from itertools import combinations
+from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.tfconfig.requirements import ProviderRequirement
-from lockwarden.core.values import Version
+from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements, ProviderRequirement
+from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.constraints import Operator, VersionConstraints
 
 _MAX_COMPARED: Final = 100
@@ -26,6 +28,22 @@ class LocatedConstraint(Struct, frozen=True):
 
     def __str__(self) -> str:
         return f"`{self.constraints}` at {self.location}"
+
+
+class RootConstraints(Struct, frozen=True, kw_only=True):
+    """The requirements of a lock file's roots. Few runs need their locations, so those are formatted on demand."""
+
+    required: ConfigurationRequirements = NOTHING_REQUIRED
+    client: Client = Client.OPENTOFU
+    directory: Path = Path()
+    """The lock file's directory as the user named it."""
+    real_directory: Path = Path()
+
+    def locate(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
+        return locate_constraints(self.required.group_by_provider(self.client).get(address, ()), self._format_path)
+
+    def _format_path(self, path: str) -> str:
+        return os.path.normpath(self.directory / os.path.relpath(path, self.real_directory))
 
 
 def locate_constraints(
@@ -58,13 +76,17 @@ def explain_conflict(constraints: Sequence[LocatedConstraint], available: Collec
 
     If the `available` versions are unknown, only a contradiction between the constraints is found.
     """
-    versions = _list_boundary_versions(constraints) if available is None else available
-    if not constraints or select_allowed(constraints, versions):
+    if is_contradictory(constraints):
+        # Both sides are at fault, even if one of them also allows no available version.
+        conflict = _find_conflict(constraints, _select_candidates(constraints, _list_boundary_versions(constraints)))
+    elif constraints and available is not None and not select_allowed(constraints, available):
+        conflict = _find_conflict(constraints, _select_candidates(constraints, available))
+    else:
         return ""
-    candidates = _select_candidates(constraints, versions)
-    conflict = _find_conflict(constraints, candidates)
+
     if available is None:
         return suggest_editing([str(located) for located in conflict])
+    candidates = _select_candidates(constraints, available)
     hint = suggest_editing([f"{located} allows {_describe_newest(located, candidates)}" for located in conflict])
     if not candidates:
         return hint

@@ -28,7 +28,7 @@ from lockwarden.core.review.changes.model import BaseSide, EntryChange, diff_ent
 from lockwarden.core.review.changes.other_versions import VersionHashes, find_other_version_hashes
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.changes.rules import classify_change
-from lockwarden.core.review.constraint_conflicts import LocatedConstraint
+from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.recorded_evidence import restrict_untrusted_bundle
 from lockwarden.core.values import Hash, Platform, ProviderAddress
@@ -88,7 +88,7 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """None for commands that do not check whether `init` would work."""
     backend_host: str = ""
     """The host that serves the root's providers on localterraform.com. Empty if it has none."""
-    constraints: Mapping[ProviderAddress, tuple[LocatedConstraint, ...]] = msgspec.field(default_factory=dict)
+    constraints: RootConstraints = msgspec.field(default_factory=RootConstraints)
     """The readable version constraints of the roots. They affect only hints."""
     installed_providers: str = ""
     """The root's `.terraform/providers`, which may not exist. Empty if the lock file is not on disk."""

@@ -83,7 +83,7 @@ def review_provider(
 def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Add what depends on one root's directory and configuration. It changes no verdict, so roots share the rest."""
     provider = report_installed_copy(provider, context.installed_providers)
-    return advise_on_missing_platforms(provider, context.constraints.get(provider.address, ()))
+    return advise_on_missing_platforms(provider, context.constraints)
 
 
 def _evaluate_with_policy(

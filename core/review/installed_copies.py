@@ -13,14 +13,14 @@ from lockwarden.core.values.hints import suggest_fix, suggests
 
 def report_installed_copy(provider: ProviderReview, providers_directory: str) -> ProviderReview:
     """Add a warning if the root has a modified copy of the provider, and explain a hash that came from it."""
-    copies = () if provider.audit is None else provider.audit.installed_copies
-    copy = next((copy for copy in copies if copy.providers_directory == providers_directory), None)
+    copy = _find_copy(provider, providers_directory)
     if copy is None:
         return provider
 
     # The user has accepted this package, for example as their own build.
     row = next((row for row in provider.rows if row.locked and row.hash == copy.h1), None)
-    if row is not None and (row.verdict is Verdict.CONFIRMED or row.approval is not None):
+    is_accepted = row is not None and (row.verdict is Verdict.CONFIRMED or row.approval is not None)
+    if is_accepted:
         return provider
 
     consequence = "Commands fail with “Required plugins are not installed”, and `init` may lock the copy's hash"
@@ -35,6 +35,14 @@ def report_installed_copy(provider: ProviderReview, providers_directory: str) ->
     )
     rows = tuple(_explain_hash(other, hint) if other is row else other for other in provider.rows)
     return replace(provider, rows=rows, problems=(*provider.problems, problem))
+
+
+def _find_copy(provider: ProviderReview, providers_directory: str) -> InstalledCopy | None:
+    """All roots that lock a release share its audit."""
+    if provider.audit is None:
+        return None
+    copies = provider.audit.installed_copies
+    return next((copy for copy in copies if copy.providers_directory == providers_directory), None)
 
 
 def _suggest_reinstalling(copy: InstalledCopy, row: HashRow | None) -> str:

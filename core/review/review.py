@@ -88,10 +88,7 @@ class Review(Struct, frozen=True, kw_only=True):
 
     def with_configuration(self, context: ReviewContext) -> Review:
         """Return a copy with a context that adds only the comparison with the configuration, so no verdict changes."""
-        providers = tuple(
-            advise_on_missing_platforms(provider, context.constraints.get(provider.address, ()))
-            for provider in self.providers
-        )
+        providers = tuple(advise_on_missing_platforms(provider, context.constraints) for provider in self.providers)
         return replace(self, providers=providers, context=context)
 
     def with_decisions(self, decisions: Decisions) -> Review:
@@ -114,7 +111,7 @@ class Review(Struct, frozen=True, kw_only=True):
             return problem
         for provider in self.providers:
             if provider.audit is not None and str(provider.address) == problem.subject:
-                constraints = self.context.constraints.get(provider.address, ())
+                constraints = self.context.constraints.locate(provider.address)
                 return advise_on_forbidden_version(problem, provider.audit, constraints)
         return problem
 

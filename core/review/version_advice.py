@@ -9,6 +9,7 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.constraint_conflicts import (
     LocatedConstraint,
+    RootConstraints,
     explain_conflict,
     is_contradictory,
     select_allowed,
@@ -46,13 +47,14 @@ def _explain_missing_version(audit: Audit, constraints: Sequence[LocatedConstrai
     return explain_conflict(constraints, available)
 
 
-def advise_on_missing_platforms(provider: ProviderReview, constraints: Sequence[LocatedConstraint]) -> ProviderReview:
+def advise_on_missing_platforms(provider: ProviderReview, root: RootConstraints) -> ProviderReview:
     """Give each platform that the release was not built for a hint that names a version that was."""
     codes = {problem.code for problem in provider.problems}
     if provider.audit is None or ProblemCode.PLATFORM_MISSING not in codes:
         return provider
     missing = (problem for problem in provider.problems if problem.code is ProblemCode.PLATFORM_MISSING)
     names = {problem.subject for problem in missing if problem.subject}
+    constraints = root.locate(provider.address)
     # One version must serve them all, so they share a hint.
     hint = suggest_version_for(frozenset(map(Platform.parse, names)), provider.entry, provider.audit, constraints)
 

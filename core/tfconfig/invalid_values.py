@@ -20,7 +20,7 @@ _RANGE: Final = re.compile(r"(\S+) - (\S+)")
 _URL_PARTS: Final = re.compile(
     r"^https?://|(?<=/)providers/(?=[^/]+/)|(?<=/)(?:terraform|opentofu)-provider-|/latest(?:/.*)?$|[@:]v?[0-9.]+$"
 )
-"""What is left in a `source` that was copied from a browser or another package manager."""
+"""The surplus parts of a `source` that was copied from a browser or another package manager."""
 
 
 class Rejection(NamedTuple):

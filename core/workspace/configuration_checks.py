@@ -15,7 +15,6 @@ from lockwarden.core.review.changes.registry_moves import iter_equivalent_addres
 from lockwarden.core.review.checks.configuration_rules import (
     check_configuration,
     find_backend_host,
-    index_constraints,
     report_generic_hostname,
     report_leftover,
 )
@@ -26,7 +25,7 @@ from lockwarden.core.review.checks.unread_modules import (
     report_not_read,
     select_changed_calls,
 )
-from lockwarden.core.review.constraint_conflicts import LocatedConstraint
+from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.reading import ModuleCache
@@ -73,7 +72,7 @@ class ConfigurationChecker:
         self, lock_file: LockFile, context: ReviewContext, repository: "Repository | None" = None
     ) -> ReviewContext:
         """Return the context with the differences between the lock file and its roots' configurations."""
-        context = replace(context, constraints=self._index_constraints(lock_file))
+        context = replace(context, constraints=self._read_constraints(lock_file))
         problems = tuple(self._find_problems(lock_file, context, repository))
         if any(problem.code is ProblemCode.ENTRY_REMOVED for problem in context.problems):
             removed = {
@@ -87,10 +86,10 @@ class ConfigurationChecker:
         proposed = context.proposed and replace(context.proposed, problems=(*context.proposed.problems, *problems))
         return replace(context, problems=(*context.problems, *problems), proposed=proposed)
 
-    def _index_constraints(self, lock_file: LockFile) -> Mapping[ProviderAddress, tuple[LocatedConstraint, ...]]:
+    def _read_constraints(self, lock_file: LockFile) -> RootConstraints:
         path, client = Path(lock_file.path), self.model.get_client(lock_file)
-        required = self.model.read_for_lock_file(path, client)
-        return index_constraints(required, client, partial(self.model.format_path, path.parent))
+        required, real_directory = self.model.read_for_lock_file(path, client), self.model.files.resolve(path.parent)
+        return RootConstraints(required=required, client=client, directory=path.parent, real_directory=real_directory)
 
     def _find_problems(
         self, lock_file: LockFile, context: ReviewContext, repository: "Repository | None"

@@ -11,7 +11,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.checks.requirement_hints import find_intended_source, lacks_source, suggest_declaration
 from lockwarden.core.review.checks.unread_modules import FETCH_HINT, INSTALL_HINT
-from lockwarden.core.review.constraint_conflicts import LocatedConstraint, explain_conflict, locate_constraints
+from lockwarden.core.review.constraint_conflicts import explain_conflict, locate_constraints
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement, UnreadCall
@@ -125,13 +125,6 @@ def _has_only_invalid_parts(required: ConfigurationRequirements) -> bool:
     unreadable = (item for item in required.requirements if item.parse_constraints() is None)
     has_other_gap = not all(gap.endswith(reported_gaps) for gap in required.gaps)
     return not has_other_gap and all((item.path, item.version_line) in reported_lines for item in unreadable)
-
-
-def index_constraints(
-    required: ConfigurationRequirements, client: Client, format_path: Callable[[str], str]
-) -> dict[ProviderAddress, tuple[LocatedConstraint, ...]]:
-    groups = required.group_by_provider(client)
-    return {address: locate_constraints(requirements, format_path) for address, requirements in groups.items()}
 
 
 def report_leftover(caller: str) -> Problem:

@@ -400,7 +400,7 @@ def test_other_build_of_a_published_platform_is_not_called_self_built(project: P
 
 def test_unmatched_package_of_a_network_mirror_is_not_called_self_built(project: Project) -> None:
     project.publish("old", mirrored=["all replaced"])
-    output = project.check("--source", MIRROR_URL, expected=3).out
+    output = project.check("--source", MIRROR_URL, expected=1).out
     assert ("hashes-withheld" in list_codes(output), list_commands(output)) == (True, [])
 
 
