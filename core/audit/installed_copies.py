@@ -43,7 +43,8 @@ def find_modified_copies(
     served = [package for package in packages if package is not None and package.h1_directory is not None]
     if not served:
         return ()
-    copies = (_inspect(installation, audit, served, stop) for installation in installations)
+    initialised = (installation for installation in installations if os.path.lexists(installation.providers_directory))
+    copies = (_inspect(installation, audit, served, stop) for installation in initialised)
     return tuple(copy for copy in copies if copy is not None)
 
 
@@ -51,8 +52,6 @@ def _inspect(
     installation: Installation, audit: Audit, served: list[PackageFacts], stop: Callable[[], bool]
 ) -> InstalledCopy | None:
     path = installation.locate(audit)
-    if not os.path.lexists(path):
-        return None
     real_path = Path(os.path.realpath(path))
     # `init` links to the same layout in its plugin cache. A repository could link anywhere, such as to the home
     # directory, which must be neither read nor recommended for deletion.
@@ -65,7 +64,7 @@ def _inspect(
             return None
         h1 = inspect_directory(path, stop=stop).h1
     except ArchiveError:
-        return None  # Nothing is known about a copy that cannot be read.
+        return None  # Nothing is known about a copy that is missing or cannot be read.
     if any(package.h1_directory == h1 for package in served):
         return None
     return InstalledCopy(
