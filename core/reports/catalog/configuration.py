@@ -50,15 +50,18 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MODULE_CHANGE_UNCHECKED: ProblemDescription(
         "changed module not read",
-        "The change adds or edits a call to a remote module that is not installed. If the module needs other "
+        "The change edits a part of the configuration that was not read, such as a call to a remote module, a "
+        "submodule that is not checked out, or an expression that Lockwarden cannot evaluate. If that part needs other "
         "provider versions than the locked ones, `init` fails.",
-        "Add `--fetch-modules` to download the module and check its provider requirements.",
+        "Add `--fetch-modules` to read remote modules, and check out submodules. Otherwise test the change with "
+        "`init -lockfile=readonly`.",
     ),
     ProblemCode.MODULE_NOT_READ: ProblemDescription(
         "module not read",
-        "A module download failed, or a new or changed call has a source that Lockwarden cannot read. The module may "
-        "need provider versions that are not locked, so the result is incomplete.",
-        "Restore access to the module's host, or install the module with `terraform get` or `tofu get`.",
+        "A module download failed, or the change edits a module call or another part of the configuration that "
+        "Lockwarden cannot read. It may need provider versions that are not locked, so the result is incomplete.",
+        "Restore access to the module's host, check out the submodule, or install the module with `terraform get` or "
+        "`tofu get`. Otherwise test the change with `init -lockfile=readonly`.",
     ),
     ProblemCode.GENERIC_HOSTNAME: ProblemDescription(
         "generic hostname",

@@ -54,7 +54,8 @@ def _has_same_client(side: BaseSide, lock_file: LockFile, named: Client | None) 
     before = side.client or _infer_client(side.lock_file)
     after = named or _infer_client(lock_file)
     has_one_header = side.client is None or named is None
-    return has_one_header and (before is after or before is None or after is None)
+    # A new header can select other rules. Without a header, the base's rules still apply.
+    return has_one_header and (before is after or after is None)
 
 
 def _infer_client(lock_file: LockFile | None) -> Client | None:

@@ -39,7 +39,7 @@ def get_client_findings(result: CheckOutput) -> tuple[bool, list[str]]:
         ("tofu", "terraform", True, ["warning"]),
         ("tofu", "nobody", True, ["warning"]),
         ("terraform", "tofu", False, ["warning"]),
-        ("nobody", "terraform", False, ["warning"]),
+        ("nobody", "terraform", False, []),
         ("nobody", "tofu", True, ["warning"]),
     ],
 )

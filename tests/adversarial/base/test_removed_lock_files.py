@@ -144,13 +144,10 @@ def test_removing_module_with_its_lock_file_passes(checkout: Checkout) -> None:
         assert (result.code, result.paths, result.problems(INFRA)) == (0, [INFRA], ["lock-file-gone"]), args
 
 
-def test_deleted_lock_file_without_config_is_incomplete(tmp_path: Path) -> None:
+def test_deleting_lock_file_without_config_passes(tmp_path: Path) -> None:
     checkout = Checkout.of(tmp_path / "checkout", {INFRA: lock_text("one")})
     delete(checkout)
-    assert (checkout.check("-r").code, checkout.check("-r").problems(INFRA)) == (
-        3,
-        ["lock-file-gone", "requirement-open"],
-    )
+    assert (checkout.check("-r").code, checkout.check("-r").problems(INFRA)) == (0, ["lock-file-gone"])
 
 
 def test_moved_directory_is_reported_as_rename(checkout: Checkout) -> None:

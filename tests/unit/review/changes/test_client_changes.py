@@ -38,12 +38,6 @@ def make_side(header: Client | None, *, name: str = "main", present: bool = True
         ),
         (TERRAFORM, TOFU, TERRAFORM, "names OpenTofu. At main, it named Terraform"),
         (
-            TOFU,
-            None,
-            TOFU,
-            "nor OpenTofu. At main, it named OpenTofu",
-        ),
-        (
             None,
             TERRAFORM,
             TERRAFORM,
@@ -58,6 +52,28 @@ def test_client_change_is_a_warning(old: Client | None, new: Client | None, clie
     assert ("OpenTofu's rules" if client is TOFU else "Terraform's rules") in problem.message
     assert ("as the lock file header at" in problem.message) is (old is not None)
     assert f"--client {client.other}" in problem.hint
+
+
+@table(
+    ("old", "new", "host", "is_reported"),
+    [
+        (TOFU, None, "registry.opentofu.org", False),
+        (TERRAFORM, None, "registry.terraform.io", False),
+        (TOFU, None, "example.test", False),
+        (None, TERRAFORM, "registry.terraform.io", False),
+        (TOFU, None, "registry.terraform.io", True),
+        (None, TOFU, "registry.terraform.io", True),
+        (None, TOFU, "example.test", True),
+        (TOFU, TERRAFORM, "registry.opentofu.org", True),
+    ],
+)
+def test_addresses_stand_in_for_a_missing_header(old, new, host, is_reported) -> None:
+    def lock(header):
+        text = f'{HEADERS[header]}provider "{host}/acme/widget" {{\n  version = "1.0.0"\n}}\n'
+        return parse(text.encode(), path=".terraform.lock.hcl")
+
+    before = BaseSide(name="main", commit="0" * 40, lock_file=lock(old), client=old)
+    assert bool(list(check_client_change((before,), lock(new), override=None))) is is_reported
 
 
 def test_client_change_with_override_is_a_note() -> None:
