@@ -231,10 +231,11 @@ def test_withdrawn_version_is_lowered_only_on_request(project: Project) -> None:
     assert 'version = "1.0.0"' in project.lock_file.read_text()
 
 
-def test_upgrade_of_a_provider_that_no_source_or_readable_module_has(project: Project) -> None:
+@pytest.mark.parametrize("upgrade", ["widget", "widget=1.1.0"])
+def test_upgrade_of_a_provider_that_no_source_or_readable_module_has(project: Project, upgrade: str) -> None:
     project.publish("old gadget")
     project.write({"main.tf": REMOTE_MODULE})
-    assert "fix-refused" in list_codes(project.assert_unchanged(*UPGRADE, "--no-fetch-modules"))
+    assert "fix-refused" in list_codes(project.assert_unchanged("--upgrade", upgrade, "--no-fetch-modules"))
 
 
 def test_upgrade_leaves_a_forbidden_version_despite_the_recorded_constraints(project: Project) -> None:
