@@ -125,11 +125,11 @@ def test_every_imported_package_is_declared() -> None:
         for path in (ROOT / package).rglob("*.py")
         for match in statement.finditer(path.read_text(encoding="utf-8"))
     } - {"lockwarden", *sys.stdlib_module_names}
-    distributions = {"gnupg": "python-gnupg", "hcl2": "python-hcl2"}
+    distributions = {"gnupg": "python-gnupg", "hcl2": "python-hcl2", "yaml": "PyYAML"}
     imported = {canonicalize_name(distributions.get(module, module)) for module in modules}
 
     assert "httpx" in imported
-    assert imported <= {Requirement(text).name for text in (*PROJECT["dependencies"], *OPTIONAL)}
+    assert imported <= {canonicalize_name(Requirement(text).name) for text in (*PROJECT["dependencies"], *OPTIONAL)}
 
 
 def test_windows_gets_one_line_that_points_to_wsl(capsys: pytest.CaptureFixture[str]) -> None:

@@ -65,6 +65,7 @@ class ReviewScreen(BaseScreen):
         super().__init__()
         self._views = ViewBuilder()
         self.view: View = self._views.build(self.lockwarden.files, ReviewState())
+        self._had_conflict = False
         self.input_guard = StaleInputGuard(self)
         self.fixer = Fixer(self)
         self.decision_actions = DecisionActions(self, self.input_guard)
@@ -112,7 +113,8 @@ class ReviewScreen(BaseScreen):
         self._update(state)
         if before.files.sessions is not files.sessions:
             self._note_new_results()
-        has_new_conflict = self.session.has_conflict and not before.session.has_conflict
+        has_new_conflict = self.session.has_conflict and not self._had_conflict
+        self._had_conflict = self.session.has_conflict
         if has_new_conflict and not files.has_multiple and self.is_on_top and not self.explain_disabled("resolve"):
             self.action_resolve()
 

@@ -185,6 +185,7 @@ class _DiagnosticBuilder:
             notes.append(f"affects {len(releases)} providers: {summarize_names(releases, _limit_names(first))}")
         elif len(releases) == 1:
             message = f"{releases[0]}: {message}"
+            notes = [note.removeprefix(f"{releases[0]}: ") for note in notes]
         if len(paths) > 1:
             notes.append(_name_roots(paths, _limit_names(first)))
         return replace(diagnostics[0], message=message, locations=tuple(locations[:_MAX_EXAMPLES]), notes=tuple(notes))

@@ -35,7 +35,7 @@ def get_h1(providers: ThreeProviders, platform: str = "linux_amd64") -> str:
 
 
 def assert_unchanged(result: CommandResult) -> None:
-    assert "3 providers unchanged" in result.out
+    assert f"{LOCK} unchanged since" in result.out
     assert "[change-" not in result.out
     assert result.out.splitlines()[-1].startswith("Passed: 18 hashes confirmed")
 

@@ -112,7 +112,7 @@ def test_planted_hash_fails_job_and_appears_in_summary_and_sarif(
     base = evaluate_expression(read_input_default("base"), {"github.base_ref": "main"})
     result, summary, outputs = run(runner, base=base, sarif_file=str(tmp_path / "report.sarif"))
     assert result.returncode == 1, result.stdout
-    assert "compared with refs/remotes/origin/main" in result.stdout
+    assert "changed since refs/remotes/origin/main" in result.stdout
     assert "**Failed**" in summary
     assert PLANTED in summary
     assert outputs == "exit-code=1\n"

@@ -90,7 +90,7 @@ def test_errors_have_a_location_and_help() -> None:
     assert "**help**: remove this hash" in errors
 
 
-def test_overview_lists_versions_signers_and_hash_counts() -> None:
+def test_overview_lists_versions_and_signers() -> None:
     gone = ProviderAddress.parse("registry.example.test/acme/gone")
     before = side(
         locked(zh("old"), version=OLD), locked(*GOOD_HASHES, address=GADGET), locked(*GOOD_HASHES, address=gone)
@@ -101,18 +101,12 @@ def test_overview_lists_versions_signers_and_hash_counts() -> None:
         audit(origin(), address=GADGET),
         standards=make_review_context(before, policy=policy_with_keys()),
     )
-    assert render_lines(review)[2:9] == [
-        f"#### `{PATH}` compared with `origin/main` (`c0ffee012345`)",
-        "",
-        "- ✓ `registry.example.test/acme/widget` `1.2.2` → `1.2.3`",
-        (
-            f"  - signed by `{FINGERPRINT[-16:]}` (pinned by `.lockwarden.hcl` line 3),"
-            " not compared with the key of `1.2.2` (no verified signature on that version), signed on `2026-05-01`"
-        ),
-        "  - 2 hashes added (all confirmed), 1 removed",
-        "- · `registry.example.test/acme/gone` `1.2.3` (removed)",
-        "- 1 provider unchanged",
-    ]
+    title, _, upgrade, *others = render_lines(review)[2:]
+    assert title == f"#### `{PATH}` changed since `origin/main` (`c0ffee012345`)"
+    assert upgrade.startswith("- ✓ `registry.example.test/acme/widget` `1.2.2` → `1.2.3`")
+    assert f"signed by `{FINGERPRINT[-16:]}` (pinned by `.lockwarden.hcl` line 3)" in upgrade
+    assert "not compared with the key of `1.2.2`" in upgrade
+    assert "- · `registry.example.test/acme/gone` `1.2.3` (removed)" in others
 
 
 def test_provider_moved_between_registries_is_not_new() -> None:
@@ -124,8 +118,8 @@ def test_provider_moved_between_registries_is_not_new() -> None:
 
 
 def test_failing_change_is_not_collapsed() -> None:
-    overview = render(swapped()).partition("compared with")[2]
-    assert "1 hash added (0 confirmed), 1 removed" in overview
+    overview = render(swapped()).partition("changed since")[2]
+    assert "hashes replaced in the same version" in overview
     assert "<details>" not in overview
 
 
@@ -133,7 +127,7 @@ def test_new_and_renamed_lock_files_are_reported() -> None:
     assert "`1.2.3` (new)" in render(clean_review(make_review_context(side(present=False))))
     note = Problem(code=ProblemCode.LOCK_FILE_RENAMED, severity=Severity.NOTE, message="was old/lock.hcl")
     renamed = render(clean_review(make_review_context(side(locked(*GOOD_HASHES)), problems=[note])))
-    assert "1 provider unchanged" in renamed
+    assert "unchanged since" in renamed
     assert "was `old/lock.hcl`" in renamed
 
 
@@ -325,8 +319,7 @@ def make_providers(count: int) -> list[LockedProvider]:
 def test_same_bump_in_many_files_is_grouped() -> None:
     text = markdown_report(make_run_result(*(make_bump(f"stack{number}") for number in range(15))))
     assert text.count("`1.2.2` → `1.2.3`") == 1
-    assert "  - in `stack0`, `stack1`, `stack2`, `stack3`, `stack4` and 10 more\n" in text
-    assert "  - in " not in render(make_bump("stack0"))
+    assert "15 roots" in text
 
 
 def test_unchanged_files_are_only_counted() -> None:
@@ -334,7 +327,7 @@ def test_unchanged_files_are_only_counted() -> None:
     changed = [make_bump(f"stack{number}", *make_providers(number)) for number in range(2, 40)]
     text = markdown_report(make_run_result(quiet, *changed))
     assert len(text.encode()) <= LIMIT
-    assert "`stack6` and 33 more\n- 1 lock file unchanged\n" in text
+    assert "38 of 39 lock files changed" in text
 
 
 def test_same_finding_in_several_files_is_grouped() -> None:

@@ -72,7 +72,7 @@ def test_failure_of_one_provider_is_not_grouped() -> None:
     lines = render_text_report(make_run(make_failure(), origin_with(LINUX), origin_with(LINUX))).splitlines()
     assert f"warning[connection-refused]: {ADDRESSES[0]} 1.2.3: {PROBLEM.message}" in lines
     assert sum(DETAIL in line for line in lines) == 1
-    assert not any("affects" in line for line in lines)
+    assert not any("affects" in line and str(ADDRESSES[0]) in line for line in lines)
 
 
 def test_offline_is_not_reported_as_a_failure() -> None:

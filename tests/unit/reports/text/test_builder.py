@@ -69,8 +69,8 @@ def test_one_bump_among_92_files_is_short(render: Render) -> None:
         for number in range(91)
     ]
     lines = render(make_run_result(*unchanged, build_bump())).replace("`", "").splitlines()
-    assert len(lines) <= 25
-    for expected in ("1.2.2 → 1.2.3", "the same key as 1.2.2"):
+    assert len(lines) <= 8
+    for expected in ("1.2.2 → 1.2.3", "same key"):
         assert expected in "\n".join(lines[:6])
 
 

@@ -36,7 +36,7 @@ def describe(*reviews, verbose=False):
 @pytest.mark.parametrize("render", [render_text_report, markdown_report, partial(render_review_page, version="1")])
 def test_errors_precede_the_changes(render):
     text = render(make_run_result(swapped()))
-    assert text.index("error[unexplained]") < text.index("compared with")
+    assert text.index("error[unexplained]") < text.index("changed since")
 
 
 def test_more_roots_with_other_old_versions_add_no_lines():
@@ -47,12 +47,13 @@ def test_more_roots_with_other_old_versions_add_no_lines():
 def test_problem_names_only_the_root_that_has_it():
     change = describe(bump("good"), bump("bad", (*GOOD_HASHES, UNKNOWN_H1)))
     assert change.mark is Mark.FAILED
-    assert change.details[0].endswith("(in bad)")
+    assert "(in bad)" in change.columns[-1]
 
 
 def test_key_that_one_policy_rejects_is_not_shown_as_pinned_everywhere():
-    change = describe(bump("a", policy=policy_with_keys()), bump("b", policy=policy_with_keys("F" * 40)))
-    assert any("not pinned" in line and "signed by" in line for line in change.details)
+    reviews = bump("a", policy=policy_with_keys()), bump("b", policy=policy_with_keys("F" * 40))
+    assert "not the pinned one (in b)" in describe(*reviews).columns[-1]
+    assert any("not pinned" in line and "signed by" in line for line in describe(*reviews, verbose=True).details)
 
 
 @pytest.mark.parametrize(
@@ -66,7 +67,8 @@ def test_key_that_one_policy_rejects_is_not_shown_as_pinned_everywhere():
 )
 def test_only_changed_platforms_are_named(old_hashes, new_hashes, names_mac):
     review = bump("a", new_hashes, old_hashes=old_hashes)
-    details = " ".join(describe(review).details)
+    change = describe(review)
+    details = " ".join((*change.columns, *change.details))
     assert (str(DARWIN) in details) is names_mac
     assert str(LINUX) not in details
     assert str(LINUX) in " ".join(describe(review, verbose=True).details)
@@ -82,7 +84,9 @@ def test_all_confirmed_says_that_hashes_are_only_registry_reported():
         audit(replace(origin, observations=(*origin.observations, *reports))), trusts_registry_hashes=True
     )
     review = bump("a", (*GOOD_HASHES, *MAC_HASHES), new_audit=trusting)
-    assert "2 hashes added (all confirmed, 1 only registry-reported), 0 removed" in describe(review).details
+    assert "1 only registry-reported" in describe(review).columns[-1]
+    details = describe(review, verbose=True).details
+    assert "2 hashes added (all confirmed, 1 only registry-reported), 0 removed" in details
     assert "1 only registry-reported" in build_report(make_run_result(review)).headline
 
 
@@ -95,7 +99,9 @@ def test_untouched_root_adds_no_notes_with_changed_only(severity, is_shown):
     skipped = make_run_result(replace(checked, providers=(), skipped=(entry,)))
     assert bool(build_report(skipped).diagnostics) is is_shown
     assert build_report(skipped, verbose=True).diagnostics
-    assert build_report(make_run_result(checked)).diagnostics
+    assert bool(build_report(make_run_result(checked)).diagnostics) is is_shown
+    # The result line still says that something was not read.
+    assert is_shown or "partly read" in build_report(make_run_result(checked)).conclusion.text
 
 
 def test_headline_of_a_pass_mentions_skipped_providers():

@@ -42,7 +42,7 @@ def list_labels(lines: list[str]) -> list[str]:
 
 
 def test_changes_name_the_base() -> None:
-    assert "a b/.terraform.lock.hcl compared with origin/main (c0ffee012345)" in render_lines(swapped())
+    assert "a b/.terraform.lock.hcl changed since origin/main (c0ffee012345)" in render_lines(swapped())
 
 
 def test_findings_of_every_file_are_reported() -> None:
@@ -68,7 +68,7 @@ def test_new_signer_warns_but_passes() -> None:
     before = side(locked(zh("old"), version=OLD), audits=[audit(sign_with_other_key(), version=OLD)])
     lines = render_lines(clean_review(make_review_context(before)))
     assert list_labels(lines) == ["warning[change-new-signer]"]
-    assert "a different key from 1.2.2" in lines[3]
+    assert "a different key from 1.2.2" in lines[1]
     assert lines[-1].startswith("Passed")
 
 
@@ -77,7 +77,7 @@ def sign_with_other_key() -> SourceResult:
 
 
 def get_changes_section(lines: list[str]) -> list[str]:
-    title = next(index for index, line in enumerate(lines) if " compared with " in line)
+    title = next(index for index, line in enumerate(lines) if " changed since " in line)
     return lines[title + 1 : lines.index("", title)]
 
 
@@ -103,7 +103,8 @@ def test_provider_with_most_severe_change_comes_first() -> None:
 def test_removed_and_new_providers_are_listed() -> None:
     before = side(locked(*GOOD_HASHES), locked(*GOOD_HASHES, address=GADGET))
     assert render_lines(clean_review(make_review_context(before)))[1] == f"· {GADGET}  1.2.3 (removed)"
-    assert render_lines(clean_review(make_review_context(side(present=False))))[1] == f"✓ {ADDRESS}  1.2.3 (new)"
+    added = render_lines(clean_review(make_review_context(side(present=False))))[1]
+    assert added.startswith(f"✓ {ADDRESS}  1.2.3 (new)  signed by")
 
 
 def test_new_and_renamed_lock_files_are_noted_once() -> None:
@@ -117,13 +118,13 @@ def test_new_and_renamed_lock_files_are_noted_once() -> None:
 def test_both_sides_of_a_merge_are_named() -> None:
     sides = (side(locked(zh("ours")), name="HEAD"), side(locked(zh("theirs")), name="MERGE_HEAD"))
     lines = render_lines(clean_review(make_review_context(*sides)))
-    assert f"{PATH} compared with HEAD (c0ffee012345) and MERGE_HEAD (c0ffee012345)" in lines
+    assert f"{PATH} changed since HEAD (c0ffee012345) and MERGE_HEAD (c0ffee012345)" in lines
 
 
-def test_unchanged_providers_are_only_counted() -> None:
-    assert get_changes_section(render_lines(clean_review(make_review_context(side(locked(*GOOD_HASHES)))))) == [
-        "  1 provider unchanged"
-    ]
+def test_unchanged_providers_are_not_listed() -> None:
+    lines = render_lines(clean_review(make_review_context(side(locked(*GOOD_HASHES)))))
+    assert lines[0].startswith(f"{PATH} unchanged since origin/main")
+    assert not any(str(ADDRESS) in line for line in lines)
 
 
 def test_context_problems_come_first_and_are_counted() -> None:
@@ -205,6 +206,7 @@ def test_same_bump_in_several_files_is_grouped_and_listed_first() -> None:
         for path in ("one", "two")
     ]
     text = render_text_report(make_run_result(same, *bumps))
-    assert text.splitlines()[1].endswith("1.2.2 → 1.2.3  2 roots")
+    assert text.startswith("2 of 3 lock files changed")
+    assert "1.2.2 → 1.2.3  2 roots" in text.splitlines()[1]
     assert text.count("1.2.2 → 1.2.3") == 1
-    assert "    in one, two\n  1 lock file unchanged\n" in text
+    assert "    in one, two\n" in render_text_report(make_run_result(same, *bumps), every_hash=True)
