@@ -43,6 +43,7 @@ VARIABLES: Final[Definitions] = (
     ("LOCKWARDEN_POLICY", "Default for `--policy`."),
     ("LOCKWARDEN_ALLOW_REMOVAL", "Default for `--allow-removal`, separated by spaces."),
     ("LOCKWARDEN_CACHE_SIZE", "Size limit of the package cache, such as `2GB`. Default: `cache_size`, or 10 GiB."),
+    ("LOCKWARDEN_LOG", "File to append a log to, for bug reports. Credentials are left out."),
     ("LOCKWARDEN_EVIDENCE_SIGNERS", "Default for `--evidence-signers`."),
     ("LOCKWARDEN_CLIENT_CERT, LOCKWARDEN_CLIENT_KEY", "Client certificate and key for mutual TLS."),
     ("VISUAL, EDITOR", "Editor that the TUI opens lock files in."),

@@ -27,6 +27,7 @@ from textual.worker import Worker, WorkerState
 
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.review.decisions import Decisions
+from lockwarden.core.system.log import LOG
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.terminals import GlyphSet
 from lockwarden.tui.ascii_glyphs import AsciiFilter
@@ -310,6 +311,11 @@ class LockwardenApp(App[int]):
         finally:
             self.exit()
 
+    def _handle_exception(self, error: Exception) -> None:
+        """Log an error that ends the app. Textual has no public hook for this."""
+        LOG.error("the TUI crashed", exc_info=error)
+        super()._handle_exception(error)
+
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         if event.state is WorkerState.ERROR and event.worker.error is not None:
             self.show_internal_error(event.worker.error)
@@ -319,6 +325,7 @@ class LockwardenApp(App[int]):
 
         If no screen remains, record it as the crash reason.
         """
+        LOG.error("internal error in the TUI", exc_info=error)
         placeholder = build_crash_placeholder(error)
         self.show(with_failure(self.files, placeholder))
         if not self.screen_stack:  # The app is shutting down; report the error after exit.

@@ -20,6 +20,8 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.system.environment import get_environ
+from lockwarden.core.system.log import suggest_bug_report
 
 if TYPE_CHECKING:
     from lockwarden.cli.interactive.review_setup import RuntimeFactory
@@ -91,7 +93,7 @@ def _report_abnormal_exit(app: LockwardenApp) -> None:
         if app.crash_reason:
             print_diagnostic(
                 f"the TUI exited unexpectedly: {app.crash_reason}",
-                hint="use `lockwarden check` for a report without the TUI, and report this error as a bug",
+                hint=f"{suggest_bug_report(get_environ())}. `lockwarden check` gives a report without the TUI",
             )
         if lost := tuple(describe_lost_decisions(app.files)):
             print_diagnostic("these review decisions were not saved:")

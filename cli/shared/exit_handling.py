@@ -8,6 +8,7 @@ import click
 from lockwarden.cli.shared.output import configure_stream_errors, print_diagnostic
 from lockwarden.cli.shared.signals import exit_on_signals
 from lockwarden.core.review.exit_codes import SIGNAL_EXIT_BASE, ExitCode
+from lockwarden.core.system.environment import get_environ
 from lockwarden.core.values.errors import CliConfigError, LockwardenError, OwnFileError
 
 
@@ -18,6 +19,23 @@ def run_command(run: Callable[[], int | None]) -> int:
     """
     configure_stream_errors()
     exit_on_signals()
+    if not get_environ().get("LOCKWARDEN_LOG"):
+        return _run_and_report(run)
+    return _run_and_report(lambda: _run_with_log(run))
+
+
+def _run_with_log(run: Callable[[], int | None]) -> int:
+    from lockwarden.cli.shared.bug_log import log_start
+    from lockwarden.core.system.log import LOG, write_log
+
+    with write_log(get_environ()):
+        log_start()
+        code = _run_and_report(run)
+        LOG.info("exit code %d", code)
+    return code
+
+
+def _run_and_report(run: Callable[[], int | None]) -> int:
     try:
         return run() or 0
     except click.Abort:
@@ -35,6 +53,9 @@ def run_command(run: Callable[[], int | None]) -> int:
 
 
 def _report_error(error: Exception) -> int:
+    from lockwarden.core.system.log import LOG, suggest_bug_report
+
+    LOG.error("the command failed", exc_info=error)
     expected = next((leaf for leaf in _flatten_errors(error) if isinstance(leaf, LockwardenError)), None)
     first = next(_flatten_errors(error))
     if isinstance(expected, OwnFileError):
@@ -56,7 +77,7 @@ def _report_error(error: Exception) -> int:
     else:
         print_diagnostic(
             f"internal error: {_locate_error(first)}{type(first).__name__}: {first}",
-            hint="this is a bug; please report it with this message and the output of `lockwarden --version`",
+            hint=suggest_bug_report(get_environ()),
         )
     return int(ExitCode.UNUSABLE_INPUT)
 

@@ -14,6 +14,7 @@ import msgspec
 
 from lockwarden.core.cache.package_files import list_cache_files, make_private_directory, write_cache_file
 from lockwarden.core.cache.user_key import UserKey
+from lockwarden.core.system.log import LOG
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.tfconfig.downloads import PackageFiles
 from lockwarden.core.values.late_patterns import LazyPattern
@@ -41,9 +42,14 @@ class ModuleFileCache:
             with os.fdopen(open_to_read(path, follow=False), "rb") as stream:
                 sealed = stream.read(MAX_ENTRY_BYTES + 1)
         except OSError:
+            LOG.debug("module %s is not cached", path.name)
             return None
         content = self._key.unseal(_build_purpose(path), sealed)
-        return None if content is None else _DECODER.decode(content)
+        if content is None:
+            LOG.debug("ignoring the cached module %s, which this user's key does not authenticate", path.name)
+            return None
+        LOG.debug("module %s was found in the cache", path.name)
+        return _DECODER.decode(content)
 
     def add(self, identity: str, files: PackageFiles) -> None:
         path = self._get_path(identity)

@@ -21,6 +21,7 @@ from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
 from lockwarden.core.archives.oddities import Oddity, OddityCode
 from lockwarden.core.cache.package_files import list_cache_files, write_cache_file
 from lockwarden.core.cache.user_key import UserKey
+from lockwarden.core.system.log import LOG
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values import Hash
 from lockwarden.core.values.archive_faults import ArchiveFault
@@ -83,6 +84,7 @@ class PackageMetadataCache:
             return None
         content = self._key.unseal(self._purpose, sealed)
         if content is None:
+            LOG.debug("ignoring the cached hashes of %s, which have another format or key", zh)
             return None
         try:
             record = _DECODER.decode(content)

@@ -2,6 +2,8 @@
 
 import asyncio
 import contextlib
+import logging
+import time
 from collections.abc import AsyncGenerator, AsyncIterator, Mapping
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from typing import Final, Protocol
@@ -20,6 +22,7 @@ from lockwarden.core.http.redirect_policy import (
 )
 from lockwarden.core.http.request_reporting import NULL_REQUEST_REPORTER, RequestReporter
 from lockwarden.core.http.transport.content_encoding import decode_content
+from lockwarden.core.system.log import LOG
 from lockwarden.core.system.release_timeouts import queue_for
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.urls import get_url_host, redact_url
@@ -160,13 +163,23 @@ async def exchange(
 async def _send(
     client: httpx.AsyncClient, request: httpx.Request, stage: Stage, stopwatch: Stopwatch
 ) -> httpx.Response:
+    start = time.monotonic()
+    outcome = "failed"
+    cause = ""
     try:
         async with stopwatch.run():
-            return await client.send(request, stream=True, auth=None, follow_redirects=False)
+            response = await client.send(request, stream=True, auth=None, follow_redirects=False)
+        outcome = str(response.status_code)
     except (httpx.TransportError, OSError) as error:
+        cause = f" ({type(error).__name__})"
         raise SendError(request.url, error) from error
     except (httpx.InvalidURL, UnicodeError) as error:  # httpx parses the Location header before we can
         raise make_invalid_redirect_error(request.url, stage) from error
+    finally:
+        if LOG.isEnabledFor(logging.DEBUG):
+            milliseconds = (time.monotonic() - start) * 1000
+            LOG.debug("%s %s %s after %d ms%s", request.method, redact_url(request.url), outcome, milliseconds, cause)
+    return response
 
 
 def iter_body(reply: HttpResponse) -> AsyncGenerator[bytes, None]:

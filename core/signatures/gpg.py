@@ -23,6 +23,7 @@ from lockwarden.core.signatures.limits import SignatureLimits
 from lockwarden.core.signatures.status import StatusLog
 from lockwarden.core.system.budget import AuditLimits, Budget
 from lockwarden.core.system.install_hints import suggest_install
+from lockwarden.core.system.log import LOG
 from lockwarden.core.system.processes import StopReason, Stream, drain_streams
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import ToolError
@@ -193,6 +194,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
         finally:
             kill_group(process)
             result.returncode = process.wait()
+            LOG.debug("gpg ended with status %d", result.returncode)
             self._cancellation.detach()
             for pipe in pipes:
                 pipe.close()

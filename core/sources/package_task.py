@@ -14,6 +14,7 @@ from msgspec import Struct
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
+from lockwarden.core.system.log import LOG
 from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.urls import redact_url
@@ -61,9 +62,15 @@ async def fetch_package_evidence(
 
     async def fetch() -> InspectedPackage:
         if use_cache and work.zh is not None and (cached := await store.find(work.zh)) is not None:
+            LOG.debug("package %s was found in the cache", work.zh)
             return cached
         if (available := store.find_listed(work.promised)) is not None:
+            LOG.debug("package %s was found in the cache, by the hashes that the mirror lists", available.zh)
             return available
+        if use_cache:
+            LOG.debug("package %s is not cached", work.zh)
+        else:
+            LOG.debug("the cache cannot stand in for %s", redact_url(work.url))
         headers = http.build_login_headers(work.url)
         if http.remote_fetcher is not None and not headers:  # Credentials are never sent to workers.
             from lockwarden.core.http.remote_workers import RemotePackageRequest

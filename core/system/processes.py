@@ -14,6 +14,8 @@ from typing import IO, Final
 
 from msgspec import Struct
 
+from lockwarden.core.system.log import LOG
+
 _CHUNK: Final = 1 << 16
 _GRACE: Final = 0.1
 """Minimum seconds to wait for a process to exit after it closes its output."""
@@ -110,12 +112,16 @@ def run(
         raise NotStartedError(
             reason or "the command line or environment contains an invalid character, such as a NUL byte"
         ) from error
+    start = time.monotonic()
     with process:
         try:
             return _communicate(process, stdin, limits)
         except BaseException:  # Leave no child processes behind, even on KeyboardInterrupt.
             _kill(process)
             raise
+        finally:
+            milliseconds = (time.monotonic() - start) * 1000
+            LOG.debug("%s ended with status %s after %d ms", command[0], process.returncode, milliseconds)
 
 
 def _communicate(process: subprocess.Popen[bytes], stdin: bytes, limits: ProcessLimits) -> ProcessResult:

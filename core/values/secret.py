@@ -4,6 +4,12 @@ import hmac
 from typing import Any, Final, NoReturn, Self, final
 
 SECRET_PLACEHOLDER: Final = "(secret)"
+_values: Final[set[str]] = set()
+
+
+def list_secret_values() -> frozenset[str]:
+    """Return every secret that this process has read, so that the log can hide them in any text."""
+    return frozenset(_values)
 
 
 @final
@@ -18,6 +24,7 @@ class Secret:
 
     def __init__(self, value: str) -> None:
         self._value = value
+        _values.add(value)
 
     def expose(self) -> str:
         """Return the value. Use this only to build the request that needs it."""

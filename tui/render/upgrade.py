@@ -8,8 +8,8 @@ from lockwarden.core.reports.model.upgrades import Upgrade
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.links import render_link
-from lockwarden.tui.render.prose import QUIET, format_sentence
-from lockwarden.tui.render.text import join_spaced, render_plain
+from lockwarden.tui.render.prose import QUIET
+from lockwarden.tui.render.text import render_plain
 
 _MAX_NAMED_VERSIONS = 4
 
@@ -22,8 +22,9 @@ def render_step(upgrade: Upgrade) -> Content:
     if upgrade.is_major:
         kind = f"major {kind}"
     old_versions = summarize_names(map(str, upgrade.old_versions), _MAX_NAMED_VERSIONS)
-    facts = " ".join(format_sentence(fact.replace("`", "")) for fact in upgrade.list_facts())
-    return join_spaced(render_plain(format_sentence(f"{kind} from {old_versions}"), "bold"), render_plain(facts), gap=1)
+    # A fact can start with a root's name, so it must not start a sentence.
+    facts = "".join(f"; {fact}" for fact in upgrade.list_facts()).replace("`", "")
+    return render_plain(f"{kind.capitalize()} from {old_versions}", "bold") + render_plain(f"{facts}.")
 
 
 def render_next_steps(upgrade: Upgrade, *, can_compare: bool) -> Iterator[Content]:

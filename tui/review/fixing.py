@@ -52,14 +52,20 @@ class Fixer:
     def explain_disabled(self, view: View) -> str:
         if self._screen.lockwarden.setup.fixes is None:
             return "fixing needs live registry data, but this session uses an evidence bundle"
-        return "write or undo your unsaved changes before fixing the lock file" if view.overview.unsaved else ""
+        if view.overview.unsaved:
+            return "write or undo your unsaved changes before fixing the lock file"
+        return ""
 
     def _can_write_fixes(self, view: View) -> bool:
         return not self.explain_disabled(view) and not self._screen.lockwarden.setup.is_read_only
 
-    def _find_refusal(self, entry: RootEntry) -> str:
+    def _find_refusal(self, entry: RootEntry | None) -> str:
+        if entry is None:
+            return ""
         refusal = self._refusals.get((entry.path, entry.key.address))
-        return refusal.message if refusal is not None and refusal.summary == entry.summary else ""
+        if refusal is None or refusal.summary != entry.summary:
+            return ""
+        return refusal.message
 
     def _is_fixable(self, entry: RootEntry) -> bool:
         return entry.summary.is_fixable and not self._find_refusal(entry)
@@ -68,8 +74,9 @@ class Fixer:
         """Return whether `fix` is expected to repair anything."""
         if not self._can_write_fixes(view):
             return False
-        problems = view.overview.summary.problems
-        if any(problem.release is None and suggests(problem.concern.hint, Action.FIX) for problem in problems):
+        # A problem without a release, such as a missing entry, has only its hint to say that `fix` solves it.
+        root_problems = (problem for problem in view.overview.summary.problems if problem.release is None)
+        if any(suggests(problem.concern.hint, Action.FIX) for problem in root_problems):
             return True
         variants = (variant for group in view.overview.groups for variant in group.variants)
         fixable = (variant for variant in variants if variant.summary.is_fixable)
@@ -77,9 +84,10 @@ class Fixer:
 
     def describe_situation(self, view: View) -> Situation:
         entry, state = view.entry, view.state
+        may_be_fixable = entry is None or self._is_fixable(entry)
         return Situation(
-            can_fix=self._can_write_fixes(view) and (entry is None or self._is_fixable(entry)),
-            refusal="" if entry is None else self._find_refusal(entry),
+            can_fix=self._can_write_fixes(view) and may_be_fixable,
+            refusal=self._find_refusal(entry),
             is_in_key_tab=state.tab is Tab.KEY and state.pane is Pane.DETAIL,
             has_unsaved=bool(view.overview.unsaved),
         )
@@ -120,25 +128,23 @@ class Fixer:
             app.show_message("nothing to fix automatically")
 
     def _build_plan(self, view: View, result: FixResult) -> FixPlan:
-        row = view.row
-        row_paths = set() if row is None else set(row.paths)
-        # A row without a release stands for whole lock files.
-        is_about_files = row is None or row.group is None
-        address = None if is_about_files else view.state.provider
-        if row is not None and row.kind is RowKind.RELEASES:
-            row_paths = set()
+        address = _get_selected_provider(view)
+        row_files = self._list_row_repairs(view, result, address)
 
-        in_row = [file for file in result.changed if Path(file.result.path) in row_paths]
-        row_files = tuple(own for file in in_row if (own := self._narrow(view, file, address)) is not None)
-        first = {file.result.path for file in row_files}
-        files = sorted(result.changed, key=lambda file: file.result.path not in first)
+        # The preview starts with what the user was looking at.
+        row_paths = {file.result.path for file in row_files}
+        files = sorted(result.changed, key=lambda file: file.result.path not in row_paths)
         files = [_put_first(file, address) for file in files]
+
+        # Narrowing to the row is offered only if that leaves something out.
         is_everything = [file.after for file in row_files] == [file.after for file in files]
+        if is_everything:
+            row_files = []
 
         names = abbreviate_providers(result.run)
         return FixPlan(
             files=tuple(files),
-            row_files=() if is_everything else row_files,
+            row_files=tuple(row_files),
             names=names,
             afterwards=_summarize_remaining(result),
             notes=tuple(describe_skipped_versions(result.files, names)),
@@ -146,13 +152,28 @@ class Fixer:
             has_several_roots=view.files.has_multiple,
         )
 
-    def _narrow(self, view: View, file: FixedFile, address: ProviderAddress | None) -> FixedFile | None:
+    def _list_row_repairs(self, view: View, result: FixResult, address: ProviderAddress | None) -> list[FixedFile]:
+        """Return the repairs of the selected row. A row of folded releases has none of its own."""
+        if view.row is None or view.row.kind is RowKind.RELEASES:
+            return []
+        paths = set(view.row.paths)
+        files = [file for file in result.changed if Path(file.result.path) in paths]
+        if address is None:
+            return files
+        narrowed = (self._narrow(view, file, address) for file in files)
+        return [file for file in narrowed if file is not None]
+
+    def _narrow(self, view: View, file: FixedFile, address: ProviderAddress) -> FixedFile | None:
         """Return the file with only this provider's repair, or None if it has none. Raises LockwardenError."""
         own = tuple(fix for fix in file.fixes if address in {fix.after.address, fix.replaces})
-        if address is None or (own and own == file.fixes):
+        if not own:
+            return None
+        if own == file.fixes:
             return file
+
+        # The repair is applied to the reviewed text, so that must be the text that `fix` read.
         review = view.files.sessions.get(Path(file.result.path), view.session).review
-        if not own or review is None or review.lock_file.data != file.before:
+        if review is None or review.lock_file.data != file.before:
             return None
         replaced = {fix.replaces for fix in own if fix.replaces}
         reader = self._screen.lockwarden.setup.second_reader
@@ -162,14 +183,14 @@ class Fixer:
     def _remember_refusals(self, view: View, result: FixResult) -> None:
         for file in result.files:
             root = view.overview.roots.get(Path(file.result.path))
-            problems = () if file.result.review is None else file.result.review.problems
-            messages = {problem.subject: problem.message for problem in problems if problem.code in _REFUSAL_CODES}
+            if root is None:
+                continue
             repaired = {fix.after.address for fix in file.fixes}
-            for entry in () if root is None else root.entries:
+            for entry in root.entries:
                 address = entry.key.address
-                if entry.summary.is_fixable and address not in repaired:
-                    message = messages.get(str(address), "there is no automatic fix for this")
-                    self._refusals[entry.path, address] = _Refusal(message, entry.summary)
+                was_refused = entry.summary.is_fixable and address not in repaired
+                if was_refused:
+                    self._refusals[entry.path, address] = _Refusal(_explain_refusal(file, address), entry.summary)
 
     async def _save(self, fixes: Fixes, files: Sequence[FixedFile]) -> None:
         app = self._screen.lockwarden
@@ -190,6 +211,21 @@ class Fixer:
             self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", error))
         app.note_written(Path(file.result.path) for file in saved)
         await app.loader.reload_now(partial(record_fix, fixed=saved))
+
+
+def _get_selected_provider(view: View) -> ProviderAddress | None:
+    """Return None for a row without a release, which stands for whole lock files."""
+    if view.row is None or view.row.group is None:
+        return None
+    return view.state.provider
+
+
+def _explain_refusal(file: FixedFile, address: ProviderAddress) -> str:
+    if file.result.review is not None:
+        for problem in reversed(file.result.review.problems):
+            if problem.code in _REFUSAL_CODES and problem.subject == str(address):
+                return problem.message
+    return "there is no automatic fix for this"
 
 
 def _summarize_remaining(result: FixResult) -> Summary:

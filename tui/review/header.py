@@ -43,7 +43,7 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
     scope = _name_scope(files, overview, title)
     comparison = short_comparison = ""
     if base := _name_base(files):
-        short_comparison = ", no change"
+        short_comparison = ", no lock file change"
         if overview.changed:
             short_comparison = " changed"
         elif overview.edited_kinds:

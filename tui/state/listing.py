@@ -205,11 +205,17 @@ class _ListingBuilder:
         if not any(by_problems):
             return self._expand(release)
         block = [replace(release, is_heading=True, is_foldable=False)]
-        for problems, variants in sorted(by_problems.items(), key=lambda item: not item[0]):
+        for problems, variants in sorted(by_problems.items(), key=lambda item: self._rank_roots(*item)):
             own = tuple(item for item in variants[0].summary.concerns if item.identity not in shared_identities)
             kind = RowKind.ROOTS if problems else RowKind.OTHER_ROOTS
             block += self._expand(replace(self._build_row((group.key, problems), kind, group, variants, own), depth=1))
         return block
+
+    def _rank_roots(self, problems: tuple[Hashable, ...], variants: Sequence[Variant]) -> tuple[bool, bool]:
+        """The roots with a problem of this change come first, then those with an older one, then the rest."""
+        attention = min(variant.summary.attention for variant in variants)
+        paths = (self._overview.paths[entry.path] for variant in variants for entry in variant.entries)
+        return not problems, self._overview.is_old_problem(attention, paths)
 
     def _find_shared_concerns(self, group: ReleaseGroup) -> tuple[Concern, ...]:
         first, *others = group.variants

@@ -102,7 +102,8 @@ def build_empty_placeholder(lock_file: LockFile) -> Placeholder:
 def build_crash_placeholder(error: BaseException) -> Placeholder:
     """Describe a bug in Lockwarden, as opposed to invalid input."""
     message = f"{type(error).__name__}: {error}"
-    return _build_failure("Internal error", "internal error", (message, "nothing was written; please report this bug"))
+    hint = "nothing was written. Please report this bug, with the log that LOCKWARDEN_LOG=FILE writes"
+    return _build_failure("Internal error", "internal error", (message, hint))
 
 
 def _build_failure(title: str, phrase: str, *rows: tuple[str, str]) -> Placeholder:

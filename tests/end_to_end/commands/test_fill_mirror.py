@@ -373,7 +373,6 @@ def test_outage_is_incomplete(project: Project, mirror: Path) -> None:
     assert fill(project, mirror, "--offline", expected=3) == ({}, set())
 
 
-@thorough
 def test_unpacked_copy_that_init_would_prefer_is_a_conflict(project: Project, mirror: Path) -> None:
     program = mirror / ADDRESS / "1.0.0" / LINUX / "terraform-provider-widget_v1.0.0"
     program.parent.mkdir(parents=True)

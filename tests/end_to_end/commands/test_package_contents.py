@@ -13,6 +13,8 @@ from builders.sboms import Sbom
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS, make_key
 from end_to_end.doc_examples import build_oci_registry
 from end_to_end.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, Project, drop_zh, render_rule
+from end_to_end.live_review import LiveRepository
+from fakes.driver import Driver
 from servers.https import make_world_handler
 
 from lockwarden.core.audit.batch import audit_files
@@ -34,6 +36,8 @@ from lockwarden.demo.packages import zip_package
 from lockwarden.demo.releases import Release, sign_release
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.demo.world import Response, World
+from lockwarden.tui.render.package_diff import build_package_diff
+from lockwarden.tui.review.builds_screen import BuildsScreen
 
 OLD, NEW = "acme/widget@1.0.0", "acme/widget@1.1.0"
 REF = f"{ADDRESS}@1.0.0"
@@ -315,3 +319,23 @@ def test_diff_of_a_different_mirror_package_compares_the_builds(project: Project
     [package] = [item for item in compare_mirror(review) if item.status is MirrorStatus.DIFFERENT]
     diff = asyncio.run(comparer.diff(review, mirror, package, ignore_event))
     assert [module.path for module in diff.builds.modules.added] == ["example.test/miner"]
+    assert any("example.test/miner" in line.text for line in build_package_diff(diff))
+
+
+def test_tui_compares_the_builds_of_an_upgrade_on_request(project: Project) -> None:
+    repository = LiveRepository.create(project, "old", "new")
+    repository.lock("billing", "new")
+
+    async def scenario(d: Driver) -> None:
+        assert "network stays on 1.0.0" in d.detail
+        assert "zh:" in d.text, "the hash table is on the first screen"
+        await d.press("p")
+        await d.until_shown("1 module added", "example.test/net")
+        assert d.text.rindex("example.test/uuid") < d.text.index("example.test/net")
+
+        await d.press("escape")
+        await d.select(d.provider.address, Path("network", LOCK_FILE))
+        await d.press("p")
+        assert not d.shows(BuildsScreen)
+
+    repository.open(scenario, size=(80, 24))

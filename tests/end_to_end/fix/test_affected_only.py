@@ -135,6 +135,18 @@ def test_deletion_affects_the_roots_that_read_the_file_at_the_base(repository: P
     assert found == expected
 
 
+def test_shared_lock_file_is_affected_by_any_of_its_roots(repository: Project) -> None:
+    for root in ("caller", "linked"):
+        (repository.directory / root / LOCK_FILE).unlink()
+        (repository.directory / root / LOCK_FILE).symlink_to(f"../plain/{LOCK_FILE}")
+    repository.commit()
+    repository.write({"modules/inner/main.tf": require_widget(">= 1.1")})
+    assert "version-not-allowed" in list_codes(check(repository, "--affected-only", expected=1).out)
+
+    repository.run("fix", "-r", "--changed-only")
+    assert repository.releases["newest"].version in repository.read_lock("plain")
+
+
 def test_old_error_fails_only_a_change_that_affects_its_root(repository: Project) -> None:
     repository.write({"plain/main.tf": BACKEND + require_widget(">= 2.0")})
     assert list_codes(check(repository, "--affected-only", expected=1).out) == ["version-not-allowed"]

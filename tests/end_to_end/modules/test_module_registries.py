@@ -116,6 +116,12 @@ def test_generic_hostname_in_a_provider_address(project: Project) -> None:
     assert project.lock_file.read_text() == project.render("new").replace("registry.terraform.io", "localterraform.com")
 
 
+def test_backend_host_does_not_replace_other_hostnames(project: Project) -> None:
+    project.require("", render_cloud(MODULE_HOST))
+    project.check()
+    assert not project.server.journal.to(MODULE_HOST)
+
+
 def test_directory_of_snippets_is_not_a_root(project: Project) -> None:
     generate = 'generate "a" {\n  path = "a.tf"\n  if_exists = "overwrite"\n  contents = file("common/a.tf")\n}\n'
     project.write(

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.fix_project import PLANTED_H1, Project
-from end_to_end.live_review import POLICY, LiveRepository, follow_disk
+from end_to_end.live_review import BACKEND, POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
 
 from lockwarden.core.reports.model.concerns import Attention
@@ -179,3 +179,19 @@ def test_changed_release_is_audited_before_any_other(repository: LiveRepository,
     changed = [index for index, path in enumerate(paths) if "2.0.0" in path]
     unchanged_packages = [index for index, path in enumerate(paths) if "1.0.0" in path and path.endswith(".zip")]
     assert max(changed) < min(unchanged_packages)
+
+
+def test_problem_of_the_change_comes_before_an_older_error(repository: LiveRepository) -> None:
+    repository.require("billing", ">= 2.0")
+    repository.project.commit()
+    repository.project.write({"network/main.tf": BACKEND})
+
+    async def scenario(d: Driver) -> None:
+        assert d.app.files.current == NETWORK
+        assert d.view.concerns[0].code is ProblemCode.PROVIDER_NOT_REQUIRED
+        assert "already at the base" not in d.detail
+        await d.press("n")
+        assert d.view.concerns[0].code is ProblemCode.VERSION_NOT_ALLOWED
+        assert "already at the base" in d.prose
+
+    repository.open(scenario, base="HEAD")

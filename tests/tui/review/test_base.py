@@ -64,7 +64,7 @@ POLICY_CHANGED = Problem(
 def test_unreadable_base_hides_no_providers() -> None:
     async def scenario(d: Driver) -> None:
         assert len(d.listed) == len(d.review.providers)
-        assert "no change" not in d.lines[0]
+        assert "no lock file change" not in d.lines[0]
         await d.press("i")
         assert "before this change unknown (the lock file cannot be read) at origin/main" in d.prose
 

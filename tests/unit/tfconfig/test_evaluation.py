@@ -134,8 +134,9 @@ def test_module_of_a_test_has_unknown_inputs(tmp_path: Path) -> None:
     assert [unread.cause for unread in read(tmp_path, files).unread_calls] == [UnreadCause.COMPUTED]
 
 
-def test_secret_file_cannot_become_part_of_a_source(tmp_path: Path) -> None:
-    files = {UNIT: unit('"https://example.test/${file("../../.env")}.zip"'), ".env": "TOKEN=abc"}
+@pytest.mark.parametrize("text", ["TOKEN=abc", "1.2.3 TOKEN=abc", "# A comment.\nTOKEN=abc\n"])
+def test_secret_file_cannot_become_part_of_a_source(tmp_path: Path, text: str) -> None:
+    files = {UNIT: unit('"https://example.test/${file("../../.env")}.zip"'), ".env": text}
     (unread,) = read(tmp_path, files).unread_calls
     assert (unread.cause, unread.call.source) == (UnreadCause.COMPUTED, "")
 
