@@ -141,9 +141,9 @@ def test_shared_lock_file_is_affected_by_any_of_its_roots(repository: Project) -
         (repository.directory / root / LOCK_FILE).symlink_to(f"../plain/{LOCK_FILE}")
     repository.commit()
     repository.write({"modules/inner/main.tf": require_widget(">= 1.1")})
-    assert "version-not-allowed" in list_codes(check(repository, "--affected-only", expected=1).out)
+    assert "version-not-allowed" in list_codes(check(repository, "--affected-only", "plain", expected=1).out)
 
-    repository.run("fix", "-r", "--changed-only")
+    repository.run("fix", "--changed-only", "plain")
     assert repository.releases["newest"].version in repository.read_lock("plain")
 
 

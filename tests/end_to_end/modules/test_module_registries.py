@@ -117,9 +117,13 @@ def test_generic_hostname_in_a_provider_address(project: Project) -> None:
 
 
 def test_backend_host_does_not_replace_other_hostnames(project: Project) -> None:
+    public = project.render("old")
+    generic = public[public.index("provider ") :].replace("registry.terraform.io", "localterraform.com")
+    project.write({LOCK_FILE: f"{public}\n{generic}"})
     project.require("", render_cloud(MODULE_HOST))
-    project.check()
-    assert not project.server.journal.to(MODULE_HOST)
+    project.check(expected=None)
+    assert project.server.journal.to(MODULE_HOST)
+    assert project.server.journal.to("registry.terraform.io")
 
 
 def test_directory_of_snippets_is_not_a_root(project: Project) -> None:
