@@ -38,6 +38,22 @@ def _compare_lock(runner: Runner) -> dict[str, list[Usage]]:
     return runner.measure({program: partial(lock, program) for program in (*find_clients(), "lockwarden")})
 
 
+def _measure_latency(runner: Runner) -> Iterator[Row]:
+    """Check a complete lock file again. The clients have no cache of hashes, so they download every package."""
+    root = runner.create_directory("root")
+    write_root(root, runner.releases, _COMMON)
+    commands = {"lockwarden": partial(runner.run, root, LOCKWARDEN, "check")}
+    commands["lockwarden"]()  # fills the cache
+    platforms = [f"-platform={platform}" for platform in _COMMON]
+    for client in find_clients():
+        commands[client] = partial(runner.run, root, client, "providers", "lock", *platforms)
+
+    runner.registry.latency = 0.1
+    runs = runner.measure(commands)
+    verify_lock_file(root, runner.releases, _COMMON)
+    yield Row("Warm `check` of 5 providers (2 MB), with 100 ms of latency per request", runs)
+
+
 def _measure_pull_request(runner: Runner) -> Iterator[Row]:
     root = runner.create_directory("repository")
     before, after = runner.releases[:-1], runner.releases[1:]
@@ -188,6 +204,7 @@ SCENARIOS: Final = {
     "bump-terraform": Scenario(_BUMPED, measure_terraform_bump, TERRAFORM_HOST),
     "bump-opentofu": Scenario(_BUMPED, measure_opentofu_bump, OPENTOFU_HOST),
     "everyday": Scenario(EVERYDAY_PROVIDERS, measure_everyday_checks),
+    "latency": Scenario(ProviderSet("latency", 5, PLATFORMS, 2 * _MB), _measure_latency),
     "configuration": Scenario(_SHARED, _measure_configuration),
     "tree": Scenario(_SHARED, _measure_large_tree),
     "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),

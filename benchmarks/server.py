@@ -8,6 +8,7 @@ import json
 import socketserver
 import ssl
 import threading
+import time
 from collections import defaultdict
 from collections.abc import Iterator
 from io import BufferedIOBase
@@ -33,6 +34,8 @@ class Registry(socketserver.ThreadingTCPServer):
         self.files = {path.name: path for path in directory.iterdir()}
         self.downloads: list[str] = []
         """The URL paths of the packages served."""
+        self.latency = 0.0
+        """Seconds to wait before each response."""
         authority = trustme.CA()
         authority.cert_pem.write_to_path(str(ca_file))
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -64,6 +67,7 @@ class _Handler(socketserver.StreamRequestHandler):
             self.request.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
             with self.server.context.wrap_socket(self.request, server_side=True) as tls, tls.makefile("rb") as reader:
                 while request := _read_request(reader):
+                    time.sleep(self.server.latency)
                     for block in self._respond(request[1]):
                         tls.sendall(block)
                         if request[0] == "HEAD":
