@@ -39,7 +39,7 @@ class LaunchOptions(Struct, frozen=True, kw_only=True):
     """As the user gave them."""
     recursive: bool = False
     first_state: LoadedState | None = None
-    """What has been read already, for the first screen."""
+    """The files that were read before the TUI started, for its first screen."""
     options: AuditOptions
     runtime: Runtime
     title: str = ""

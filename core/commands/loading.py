@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class Selection(Struct, frozen=True, kw_only=True):
-    """What the user asked to review."""
+    """The paths and options that select the files to review."""
 
     paths: tuple[str, ...]
     recursive: bool = False

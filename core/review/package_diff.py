@@ -60,7 +60,7 @@ class PackageTree(Struct, frozen=True, kw_only=True):
     name: str
     files: Mapping[str, PackageFile]
     build: DeclaredBuild | None = None
-    """What a provider's executable declares about its build. None if that was not read."""
+    """The build information that a provider's executable declares. None if that was not read."""
 
     @property
     def digests(self) -> Mapping[str, str]:

@@ -70,7 +70,7 @@ async def fetch_package_evidence(
         if use_cache:
             LOG.debug("package %s is not cached", work.zh)
         else:
-            LOG.debug("the cache cannot stand in for %s", redact_url(work.url))
+            LOG.debug("downloading %s without using the cache", redact_url(work.url))
         headers = http.build_login_headers(work.url)
         if http.remote_fetcher is not None and not headers:  # Credentials are never sent to workers.
             from lockwarden.core.http.remote_workers import RemotePackageRequest

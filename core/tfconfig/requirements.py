@@ -259,7 +259,11 @@ def merge_placements(copies: Sequence[ConfigurationRequirements]) -> Configurati
     """Combine the readings of a unit that Terragrunt stacks run in several places."""
     if len(copies) == 1:
         return copies[0]
-    clients = {copy.client for copy in copies}
+
+    # The unit declares a client only if every placement declares the same one.
+    client = copies[0].client
+    if any(copy.client is not client for copy in copies):
+        client = None
     return replace(
         merge_requirements(copies),
         directories=frozenset(path for copy in copies for path in copy.directories),
@@ -270,7 +274,7 @@ def merge_placements(copies: Sequence[ConfigurationRequirements]) -> Configurati
         snippet_directories=frozenset(path for copy in copies for path in copy.snippet_directories),
         source=next((copy.source for copy in copies if copy.source), None),
         possible_sources=frozenset(path for copy in copies for path in copy.possible_sources),
-        client=clients.pop() if len(clients) == 1 else None,
+        client=client,
     )
 
 

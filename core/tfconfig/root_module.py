@@ -37,7 +37,7 @@ class RootReader:
         self._find_download = find_download
         self._gaps: list[UnreadPart] = []
         self.facts = ConfigurationRequirements(has_configuration=True)
-        """What `read` has learned about the root itself."""
+        """The facts about the root itself, which `read` fills in."""
 
     def read(self) -> ModuleDirectory:
         reader = self._reader

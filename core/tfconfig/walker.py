@@ -25,7 +25,7 @@ class Destination(Generic[_Tag]):
     package: Path
     """The directory that it and its local modules must stay in."""
     tag: _Tag
-    """What the visitor needs to know about the way here."""
+    """The visitor's own data about the calls that led here."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

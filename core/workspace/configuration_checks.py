@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 
 
 class UnreadChanges(NamedTuple):
-    """What is new or changed since the base, but could not be read."""
+    """The calls and parts that are new or changed since the base, but could not be read."""
 
     calls: Sequence[UnreadCall] = ()
     parts: Sequence[UnreadPart] = ()

@@ -96,7 +96,7 @@ class _Search:
     def __init__(self, top: Path, open_repository: Callable[[Path], Repository]) -> None:
         self._top = top
         self._top_prefix = str(top / "_").removesuffix("_")
-        """What the walk's paths start with. Empty for the current directory."""
+        """The prefix of every path in the walk. Empty for the current directory."""
         self._real_top = os.path.join(os.path.realpath(top), "")  # noqa: PTH118 - ends with a separator
         self._open_repository = open_repository
         self._counts: Counter[tuple[str, str]] = Counter()
