@@ -239,6 +239,8 @@ def fill_mirror(
     Packages that are left out are reported in the result. Raises as `check` does, or InputError for a bad `output`.
     """
     names = _to_paths(paths)
+    if not options.recursive and implies_recursive_check(names, with_modules=False):
+        options = replace(options, recursive=True)
     parsed, runtime, notices = _prepare(names, options)
     work = mirroring.fill_mirror(
         names, os.fspath(output), parsed, runtime, recursive=options.recursive, dry_run=dry_run

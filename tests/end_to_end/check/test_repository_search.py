@@ -107,6 +107,17 @@ class TestRepositoryTop:
         assert list_codes(project.check(expected=1).out) == ["lock-file-missing"]
         assert "--recursive" in project.run("fix", expected=2).out
 
+    @pytest.mark.parametrize(
+        "command", [("keys",), ("bundle", "--output=evidence.tar"), ("fill-mirror", "--output=providers")]
+    )
+    def test_other_commands_search_as_check_does(self, project: Project, command: tuple[str, ...]) -> None:
+        move_root(project, "prod/modules/app")
+        project.write({"prod/main.tf": require_widget()})
+        project.commit()
+        project.lockwarden.run(*command, folder=project.directory, expected=0)
+        # This root has lost its lock file, and the one in its module must not stand in for it.
+        project.lockwarden.run(*command, "prod", folder=project.directory, expected=2)
+
     def test_root_that_lost_its_lock_file_does_not_pass(self, project: Project) -> None:
         move_root(project, "prod/modules/app")
         project.write({"prod/main.tf": require_widget()})

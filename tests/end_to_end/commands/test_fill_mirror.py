@@ -408,6 +408,13 @@ def test_api(project: Project, mirror: Path, monkeypatch: pytest.MonkeyPatch) ->
         (api.FillStatus.COPIED, len(published(project, platform))) for platform in (LINUX, DARWIN)
     ]
 
+    # The top of a repository stands for the roots below it.
+    (project.directory / "prod").mkdir()
+    for path in (project.lock_file, *project.directory.glob("*.tf")):
+        path.rename(project.directory / "prod" / path.name)
+    project.commit()
+    assert api.fill_mirror(project.directory, output=mirror).passed
+
 
 @pytest.mark.parametrize("client", ["terraform", pytest.param("tofu", marks=thorough)])
 @pytest.mark.parametrize("kind", ["network_mirror", pytest.param("filesystem_mirror", marks=thorough)])
