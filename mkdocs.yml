@@ -34,6 +34,7 @@ nav:
   - Start:
       - Install: install.md
       - Tutorial: tour.md
+      - Terms: terms.md
   - Everyday:
       - Review a change: review.md
       - Provider requirements: requirements.md
