@@ -13,12 +13,20 @@ import click
 import pytest
 from end_to_end.doc_examples import (
     PAGES,
+    ROOT,
+    Example,
     ExampleEnvironment,
     create_configured_home,
     create_environment,
     find_examples,
     matches_sample,
     world,
+)
+from end_to_end.doc_walkthroughs import (
+    WALKTHROUGHS,
+    create_signing_home,
+    create_walkthrough_repository,
+    substitute_documented_key,
 )
 from msgspec.structs import replace
 
@@ -106,17 +114,19 @@ def documented(
         yield create_environment(tmp_path_factory.mktemp("documentation"), demo_world, refusing_address)
 
 
-NOT_RUN: Final[Mapping[str, str]] = {
-    "approve-sign": "needs an SSH key",
-    "bundle . -o evidence.tar --sign-key ~/.ssh/id_ed25519": "needs an SSH key",
-    "check . --evidence evidence.tar --evidence-signers ~/signers": "needs a signed bundle",
-    ". --evidence evidence.tar --evidence-signers ~/signers": "needs a signed bundle",
-}
+NOT_RUN: Final[Mapping[str, str]] = {"approve-sign": "needs an SSH key"}
 """Examples whose options are validated but which are not run, with the reason."""
 SERVES: Final = "serve"
+STANDALONE: Final = tuple(example for example in EXAMPLES if example.page not in WALKTHROUGHS)
 RUN: Final = sorted(
-    {example.command for example in EXAMPLES if not example.command.startswith(SERVES)} - {*NOT_RUN, ""}
+    {example.command for example in STANDALONE if not example.command.startswith(SERVES)} - {*NOT_RUN, ""}
 )
+
+
+def _compare_with_sample(example: Example, printed: str) -> None:
+    if example.sample and not matches_sample(example.sample, printed):
+        lines = difflib.unified_diff(example.sample, printed.splitlines(), example.page, "printed", lineterm="", n=99)
+        pytest.fail("\n".join(lines))
 
 
 @pytest.mark.integration
@@ -131,12 +141,26 @@ def test_example_runs_and_prints_the_documented_output(
         *shlex.split(command), folder=documented.copy(tmp_path / "repository"), HOME=str(home)
     )
     assert result.code in {0, 1, 3}, result.err
-    for example in EXAMPLES:
-        if example.command == command and example.sample and not matches_sample(example.sample, result.out):
-            lines = difflib.unified_diff(
-                example.sample, result.out.splitlines(), example.page, "printed", lineterm="", n=99
-            )
-            pytest.fail("\n".join(lines))
+    for example in STANDALONE:
+        if example.command == command:
+            _compare_with_sample(example, result.out)
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("page", WALKTHROUGHS)
+def test_page_can_be_followed_from_the_top_of_a_repository(
+    page: str, documented: ExampleEnvironment, demo_world: DemoWorld, tmp_path: Path
+) -> None:
+    top = create_walkthrough_repository(tmp_path / "repository", demo_world, page)
+    home = create_signing_home(tmp_path / "home")
+    examples = list(find_examples(ROOT / "docs" / page))
+    assert examples[0].sample, "a task page starts with a command and its output"
+    for example in examples:
+        arguments = shlex.split(example.command.replace(" ~/", f" {shlex.quote(str(home))}/"))
+        # A command must pass, unless the page shows that it fails.
+        shows_failure = any(line.startswith("Failed: ") for line in example.sample)
+        result = documented.lockwarden.run(*arguments, folder=top, expected=int(shows_failure), HOME=str(home))
+        _compare_with_sample(example, substitute_documented_key(result.out, demo_world))
 
 
 def test_samples_exist_and_exclusions_are_current() -> None:
