@@ -64,11 +64,12 @@ class IgnoredFiles:
         return True
 
     def _list_base_commits(self, index: "TrackedFiles") -> list[str]:
-        from lockwarden.core.workspace.baseline.baselines import Baseline
-
         if not self._base:
             return []
-        return [commit.id for _, commit in Baseline.resolve(index.repository, self._base).sides]
+        repository = index.repository
+        if self._base == "HEAD" and (merge_sides := repository.find_merge_sides()):
+            return [side.revision.id for side in merge_sides]
+        return [repository.find_merge_base(repository.resolve_commit(self._base)).id]
 
     def is_untracked_directory(self, repository: Path, directory: Path) -> bool:
         """Return whether the repository tracks nothing at or below the directory. False if Git fails."""

@@ -41,6 +41,9 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
 
     def complete(match: re.Match[str]) -> str:
         arguments = match["arguments"] or ""
+        # A bundle is made on another machine, with its own sources and output file.
+        if match["name"] == "bundle" and not arguments:
+            return match[0]
         added = list(options.sources)
         # `fill-mirror` reads from the origin registry. This run's source is usually the mirror to be filled.
         if match["name"] == "fill-mirror" or "--source" in arguments:

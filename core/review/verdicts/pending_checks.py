@@ -214,7 +214,7 @@ def _add_air_gap_hint(hint: str) -> str:
 
 def suggest_origin(hash_: Hash, audit: Audit) -> str:
     """Return the hint for a hash that no mirror confirms, with the usual harmless causes."""
-    causes = "a platform that the mirror lacks"
+    causes = "a platform that was not downloaded or that the mirror lacks"
     if hash_.scheme == ZH:
         causes += ", a re-zipped archive or the release's manifest.json"
     return suggest_origin_check(audit) + f". The hash may belong to {causes}"

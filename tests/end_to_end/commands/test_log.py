@@ -16,7 +16,15 @@ from lockwarden.core.system.log import write_log
 from lockwarden.demo.world import Response
 
 REGISTRY = "registry.terraform.io"
-SECRETS = ("token-in-variable", "token-in-file", "proxy-password", "signed-query", "helper-argument", "url-password")
+SECRETS = (
+    "token-in-variable",
+    "token-in-file",
+    "ci-token",
+    "proxy-password",
+    "signed-query",
+    "helper-argument",
+    "url-password",
+)
 SIGNED_PATH = "/signed.zip?X-Amz-Signature=signed-query&Expires=signed-query"
 
 
@@ -39,6 +47,7 @@ def log(project: Project, tmp_path: Path) -> Path:
     environment["HTTPS_PROXY"] = environment["HTTPS_PROXY"].replace("://", "://user:proxy-password@")
     environment["TF_CLI_CONFIG_FILE"] = str(settings)
     environment["TF_TOKEN_other_example_test"] = "token-in-variable"
+    environment["GITHUB_TOKEN"] = "ci-token"
     environment["LOCKWARDEN_LOG"] = str(tmp_path / "lockwarden.log")
     return tmp_path / "lockwarden.log"
 
@@ -81,7 +90,7 @@ def test_failed_request_and_credentials_helper_reveal_nothing(project: Project, 
 
 def test_crash_logs_its_traceback_and_names_the_log(project: Project, log: Path, monkeypatch) -> None:
     def crash(*_, **__):
-        secrets = f"token-in-file token-in-variable proxy-password https://a:url-password@a.test{SIGNED_PATH}"
+        secrets = f"ci-token token-in-file token-in-variable proxy-password https://a:url-password@a.test{SIGNED_PATH}"
         raise RuntimeError(f"{secrets}\n2026 forged \x1b[2J")
 
     monkeypatch.setattr("lockwarden.core.http.exchanges.filter_headers", crash)

@@ -221,6 +221,15 @@ def test_root_without_lock_file_is_affected_by_the_files_that_choose_its_client(
     assert list_codes(check(repository, "--affected-only").out) == ["lock-file-missing"]
 
 
+def test_root_without_lock_file_is_affected_by_its_modules(repository: Project) -> None:
+    (repository.directory / "caller" / LOCK_FILE).unlink()
+    repository.commit()
+    append(repository, "modules/other/main.tf")
+    assert list_codes(check(repository, "--affected-only").out) == []
+    append(repository, "modules/inner/main.tf")
+    assert list_codes(check(repository, "--affected-only").out) == ["lock-file-missing"]
+
+
 def test_entries_are_verified_if_the_change_selects_another_client(repository: Project) -> None:
     def list_verified() -> list[str]:
         report = check(repository, "--changed-only", "--format", "json", expected=None).report
@@ -292,6 +301,14 @@ def test_values_come_only_from_files_that_git_would_track(repository: Project) -
     assert [is_shown(reader, name) for reader in readers for name in ("public", "secret")] == [True, False] * 2
     repository.write({".gitignore": ""})
     assert not is_shown(readers[0], "secret"), "the change itself must not expose the file"
+
+    # A tracked file is no secret, whatever `.gitignore` says. Another clone in the checkout is not tracked.
+    repository.write({".gitignore": "public.*\n", "clone/a.hcl": 'locals {\n  value = "clone/a-value"\n}\n'})
+    git(repository.directory, "add", "--force", "public.hcl")
+    git(repository.directory / "clone", "init")
+    git(repository.directory / "clone", "add", ".")
+    assert is_shown(readers[0], "public")
+    assert not is_shown(readers[0], "clone/a")
 
 
 def test_ignored_override_file_gives_no_value_to_a_source(repository: Project) -> None:

@@ -6,10 +6,11 @@ import pytest
 from builders.audits import ADDRESS, DARWIN, LINUX, audit, h1, origin_with, zh
 from builders.review_contexts import make_review_context, side
 from builders.run_results import locked, make_run_result, review_entries
-from builders.sample_reviews import GOOD_HASHES
+from builders.sample_reviews import GOOD_HASHES, unreachable_review
 from msgspec.structs import replace
 
 from lockwarden.core.reports.json.report import render_json_report
+from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.release_notes import find_release_notes
@@ -126,13 +127,15 @@ def test_providers_with_the_same_remedy_share_one_block_of_advice():
     [advice] = build_report(result).diagnostics
     assert advice.code is ProblemCode.CHANGE_PROTECTION_REMOVED
     assert f"--platform {DARWIN}" in advice.hints[0]
+    assert [note.split(":")[0] for note in advice.notes[-2:]] == ["affects 6 providers", "affects 6 roots"]
     assert len(build_report(result, verbose=True).diagnostics) >= len(addresses)
 
 
+@pytest.mark.parametrize("is_same_error", [False, True])
 @pytest.mark.parametrize("count", [3, 30])
-def test_short_report_names_every_root_with_an_error(count):
+def test_short_report_names_every_root_with_an_error(count, is_same_error):
     roots = [f"root-{number}-x" for number in range(count)]
-    reviews = [bump(root, hashes=(*GOOD_HASHES, h1(root))) for root in roots]
+    reviews = [bump(root, hashes=(*GOOD_HASHES, h1("same" if is_same_error else root))) for root in roots]
     errors = render_text_report(make_run_result(*reviews)).partition("lock files changed")[0]
     assert [root for root in roots if root not in errors] == []
 
@@ -145,3 +148,11 @@ def test_providers_that_gain_the_same_platform_share_a_row():
     [row] = build_report(make_run_result(*reviews)).overview[0].items
     assert row.name.startswith("6 providers in root0")
     assert row.name.endswith(f"h1 added for {DARWIN}")
+
+
+def test_only_a_finding_about_an_unaffected_root_is_marked_as_old():
+    failing = bump("a", hashes=(*GOOD_HASHES, h1("planted")))
+    for review, is_old in ((failing, True), (unreachable_review(), False)):
+        result = make_run_result(review)
+        result = RunResult(sources=result.sources, files=(replace(result.files[0], is_unaffected=True),))
+        assert {diagnostic.is_old for diagnostic in build_report(result).diagnostics} == {is_old}
