@@ -99,6 +99,8 @@ class ConfigurationChecker:
     def _read_constraints(self, lock_file: LockFile) -> RootConstraints:
         path, client = Path(lock_file.path), self.model.get_client(lock_file)
         required, real_directory = self.model.read_for_lock_file(path, client), self.model.files.resolve(path.parent)
+        # The TUI compares contexts after a reload. A new file without requirements must not make them differ.
+        required = ConfigurationRequirements(requirements=required.requirements)
         return RootConstraints(required=required, client=client, directory=path.parent, real_directory=real_directory)
 
     def _find_problems(

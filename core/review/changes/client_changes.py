@@ -51,16 +51,16 @@ def _has_same_client(side: BaseSide, lock_file: LockFile, named: Client | None) 
     """Tools and merges can drop the header. The addresses then still show the client."""
     if side.client is named:
         return True
-    before = side.client or _infer_client(side.lock_file)
+    before = side.client
+    if before is None and side.lock_file is not None:
+        before = _infer_client(side.lock_file)
     after = named or _infer_client(lock_file)
     has_one_header = side.client is None or named is None
     # A new header can select other rules. Without a header, the base's rules still apply.
     return has_one_header and (before is after or after is None)
 
 
-def _infer_client(lock_file: LockFile | None) -> Client | None:
-    if lock_file is None:
-        return None
+def _infer_client(lock_file: LockFile) -> Client | None:
     hosts = {entry.address.hostname.ascii for entry in lock_file.providers}
     clients = [client for client in Client if client.default_registry in hosts]
     if len(clients) != 1:

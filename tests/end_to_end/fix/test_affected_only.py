@@ -317,7 +317,8 @@ def test_ignored_override_file_gives_no_value_to_a_source(repository: Project) -
     )
     append(repository, "plain/main.tf", call)
     assert "public.zip" in check(repository, "--affected-only").out
-    repository.write({"plain/override.tf": 'locals {\n  name = "secret"\n}\n'})
+    override = 'locals {\n  name = "secret"\n}\nvariable "v" {\n  const = true\n  default = "secret"\n}\n'
+    repository.write({"plain/override.tf": BACKEND + override})
     assert "secret" not in check(repository, "--affected-only").out
     assert "secret" not in repository.lockwarden.run("modules", "plain", folder=repository.directory).out
 
@@ -330,3 +331,21 @@ def test_option_needs_a_base_and_is_in_the_api(repository: Project, monkeypatch)
         monkeypatch.setenv(name, value)
     result = api.check(".", base="HEAD", affected_only=True)
     assert (result.exit_code, result.paths, result.skipped_roots) == (0, (), len(ROOTS))
+
+
+@pytest.mark.parametrize("at_base", ["", 'unit "a" {\n  source = "../none"\n  path = "a"\n}\n'])
+def test_unit_that_a_stack_starts_to_place_is_affected(repository: Project, at_base: str) -> None:
+    repository.write({"stack/terragrunt.stack.hcl": at_base, "stack/root.hcl": ""})
+    repository.commit()
+    repository.write({"stack/terragrunt.stack.hcl": 'unit "a" {\n  source = "../live/unit"\n  path = "a"\n}\n'})
+    (repository.directory / "live/unit/main.tf").unlink()
+    append(repository, "live/unit/terragrunt.hcl", 'terraform {\n  source = "${get_env("A")}"\n}\n')
+    assert "live/unit" in list_checked(repository)
+    assert "module-change-unchecked" in list_codes(check(repository, "--affected-only", expected=None).out)
+
+
+def test_module_listing_knows_the_host_of_the_backend(project: Project) -> None:
+    cloud = 'terraform {\n  cloud {\n    hostname = "modules.example.test"\n  }\n}\n'
+    project.require("", cloud + render_call("localterraform.com/acme/net/cloud", "1.0.0"))
+    project.lockwarden.run("modules", "--resolve", folder=project.directory)
+    assert project.server.journal.to("modules.example.test")

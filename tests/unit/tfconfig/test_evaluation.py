@@ -1,5 +1,6 @@
 """Terragrunt's file functions, variables in module calls, and hosts that a configuration names indirectly."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -214,3 +215,45 @@ def test_generic_hostname_stands_for_the_backend(tmp_path: Path, name: str, text
     files = {MAIN: call("localterraform.com/a/b/c"), f"live/app/{name}": text}
     (unread,) = read(tmp_path, files, TF_CLOUD_HOSTNAME="env.test").unread_calls
     assert unread.call.backend_host == host
+
+
+def test_without_git_a_file_of_comments_generates_nothing(tmp_path: Path) -> None:
+    required = read(tmp_path, {UNIT: generate('file("header")'), "live/app/header": "# One.\n\n// Two.\n", MAIN: ""})
+    assert required.is_complete
+
+
+def test_large_file_is_read(tmp_path: Path) -> None:
+    assert len(read(tmp_path, {MAIN: "# A comment.\n" * 10_000 + call("a/b/c")}).unread_calls) == 1
+
+
+def test_inputs_of_a_file_without_includes_are_evaluated(tmp_path: Path) -> None:
+    source = '"https://example.test/${read_terragrunt_config("../a.hcl").inputs.name}.zip"'
+    (unread,) = read(tmp_path, {UNIT: unit(source), "live/a.hcl": 'inputs = { name = "net" }\n'}).unread_calls
+    assert unread.call.source == "https://example.test/net.zip"
+
+
+def test_unreadable_variable_file_leaves_a_source_unknown(tmp_path: Path) -> None:
+    files = {MAIN: variable('default = "1.0.0"') + call("a/b/c", "version = var.v"), "live/app/broken.tf": "locals {"}
+    assert [unread.cause for unread in read(tmp_path, files).unread_calls] == [UnreadCause.COMPUTED]
+
+
+def test_source_in_a_downloaded_module_can_use_its_locals(tmp_path: Path) -> None:
+    (outer,) = read(tmp_path, {MAIN: call("a/b/c")}).unread_calls
+    downloads = DownloadedModules()
+    inner = 'locals {\n  v = "2.0.0"\n}\n' + call("d/e/f", "version = local.v")
+    downloads.directories[outer.call] = downloads.add_package({"main.tf": inner.encode()})
+    assert [unread.call.version for unread in read(tmp_path, {}, downloads).unread_calls] == ["2.0.0"]
+
+
+@pytest.mark.parametrize(("directory", "key"), [("", "test.a.run"), ("tests/", "test.tests.a.run")])
+def test_installed_module_of_a_test_is_found_by_its_key(tmp_path: Path, directory: str, key: str) -> None:
+    source = "git::https://example.test/m.git"
+    installed = {"Modules": [{"Key": key, "Source": source, "Dir": ".terraform/modules/m"}]}
+    files = {
+        MAIN: "",
+        f"live/app/{directory}a.tftest.hcl": f'run "run" {{\n  module {{\n    source = "{source}"\n  }}\n}}\n',
+        "live/app/.terraform/modules/modules.json": json.dumps(installed),
+        "live/app/.terraform/modules/m/main.tf": 'resource "random_id" "a" {}\n',
+    }
+    required = read(tmp_path, files)
+    assert (required.unread_calls, len(required.requirements)) == ((), 1)

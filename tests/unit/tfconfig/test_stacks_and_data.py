@@ -121,3 +121,19 @@ def test_relative_source_starts_where_the_unit_runs(tmp_path: Path, source: str,
 def test_stack_that_contains_itself_ends(tmp_path: Path) -> None:
     write_files(tmp_path, {"live/terragrunt.stack.hcl": place(str(tmp_path / "live"), kind="stack")})
     assert RepositoryModel({}, None).inspect(tmp_path / "live").gaps
+
+
+def test_unit_that_runs_under_two_clients_declares_none(tmp_path: Path) -> None:
+    files = {"catalog/unit/terragrunt.hcl": INCLUDE}
+    for binary in ("terraform", "tofu"):
+        files[f"live/{binary}/terragrunt.stack.hcl"] = place("../../catalog/unit")
+        files[f"live/{binary}/root.hcl"] = f'terraform_binary = "{binary}"\n'
+    write_files(tmp_path, files)
+    model = RepositoryModel({}, None)
+    model.list_directories(tmp_path)
+    assert model.inspect(tmp_path / "catalog/unit").client is None
+
+
+def test_stack_with_a_missing_unit_is_partly_read(tmp_path: Path) -> None:
+    write_files(tmp_path, {"live/terragrunt.stack.hcl": place("../catalog/none")})
+    assert RepositoryModel({}, None).inspect(tmp_path / "live").gaps
