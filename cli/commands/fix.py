@@ -117,7 +117,7 @@ def _describe_outcome(result: FixResult, *, dry_run: bool) -> str:
     else:
         status = f"Changed {count}."
     if len(result.files) > 1:
-        return f"{status} Of {len(result.files)} in all: {count_outcomes(result.files)}."
+        return f"{status} Of the {len(result.files)} checked: {count_outcomes(result.files)}."
     return status
 
 

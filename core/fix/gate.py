@@ -43,6 +43,7 @@ from lockwarden.core.review.repair_rules import (
     find_unmatched_package,
     may_be_unmirrored,
 )
+from lockwarden.core.review.verdicts.pending_checks import suggest_origin_check
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.review.version_advice import suggest_version_for
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode
@@ -209,6 +210,11 @@ def _suggest_other_package(missing: frozenset[Platform], draft_review: ProviderR
         return hint
     if hiding := [result.source.location for result in audit.hiding_results]:
         return suggest_unhiding(entry.address, hiding)
+    # The mirror has the packages, but a pinned key accepts them only with the origin registry's signature.
+    packages = (package for result in audit.source_answers for package in result.packages)
+    served = {package.platform for package in packages if package.outcome is Outcome.ANSWERED}
+    if missing <= served and audit.origin is None:
+        return suggest_origin_check(audit)
     other_version = suggest_version_for(missing, entry, audit, target.locate_constraints(entry.address))
     return other_version or "select other platforms, or a version or mirror that has this package"
 

@@ -54,6 +54,8 @@ class Pins(Struct, frozen=True, kw_only=True):
     """Platforms whose packages a pinned key signed."""
     signed_otherwise: frozenset[Hash] = frozenset()
     """Mirror archives with a non-GPG signature that the same policy accepts."""
+    has_origin: bool = True
+    """Whether the audit includes the origin registry, which is the only source of GPG signatures."""
 
     @classmethod
     def of(cls, audit: Audit, keys: tuple[TrustedKey, ...]) -> Self:
@@ -67,6 +69,7 @@ class Pins(Struct, frozen=True, kw_only=True):
         return cls(
             rules=_format_rule_locations(keys),
             fingerprints=fingerprints,
+            has_origin=audit.origin is not None,
             signed=frozenset(hash_ for hash_, _ in signed),
             platforms=frozenset(platform for _, platform in signed if platform is not None),
             signed_otherwise=frozenset(
@@ -98,6 +101,8 @@ class Pins(Struct, frozen=True, kw_only=True):
                 )
             case ComputedLocally() if not by_origin and seen.package_zh in self.signed_otherwise:
                 return ""
+            case ComputedLocally() if not self.has_origin and not self.signed:
+                return f"a key is pinned ({self.rules}), but only the origin registry has the signature to check"
             case ComputedLocally() if seen.package_zh is None or seen.package_zh not in self.signed:
                 return f"the package is not signed by a pinned key ({self.rules})"
             case _:

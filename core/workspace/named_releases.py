@@ -42,7 +42,7 @@ def substitute_releases(
 
 
 def _parse_release(argument: str, lock_files: Collection[LockFile]) -> Iterator[LockedProvider]:
-    name, _, version_text = argument.partition("=")
+    name, _, version_text = argument.replace("@", "=").partition("=")
     try:
         version = Version.parse(version_text)
     except InvalidVersionError as error:

@@ -70,7 +70,11 @@ class Upgrade(Struct, frozen=True, kw_only=True):
 
 def describe_constraint_changes(changes: Sequence[tuple[str, str]]) -> str:
     steps = [f"`{old or 'none'}` → `{new or 'none'}`" for old, new in changes]
-    return f"constraints {summarize_names(steps, _MAX_CONSTRAINT_CHANGES)}"
+    # A constraint has commas of its own, so they cannot separate the steps.
+    shown = steps[:_MAX_CONSTRAINT_CHANGES]
+    if omitted := len(steps) - len(shown):
+        shown.append(f"{omitted} more")
+    return f"constraints {' and '.join(shown)}"
 
 
 def index_locked_versions(lock_files: Iterable[LockFile]) -> LockedVersions:

@@ -182,7 +182,7 @@ class _DiagnosticBuilder:
             message = first.finding.name
             notes = _list_examples(diagnostics)
         if len(releases) > 1 and len(notes) < len(diagnostics):  # Otherwise the notes name them all.
-            notes.append(f"affects {len(releases)} providers: {summarize_names(releases, _limit_names(first))}")
+            notes.append(_describe_releases(releases, _limit_names(first)))
         elif len(releases) == 1:
             message = f"{releases[0]}: {message}"
             notes = [note.removeprefix(f"{releases[0]}: ") for note in notes]
@@ -219,7 +219,7 @@ class _DiagnosticBuilder:
 
         releases = self._name_releases(group)
         if len(releases) > 1:
-            notes.append(f"affects {len(releases)} providers: {summarize_names(releases, limit)}")
+            notes.append(_describe_releases(releases, limit))
         elif releases and first.release not in message:
             message = f"{releases[0]}: {message}"
 
@@ -306,6 +306,14 @@ def _limit_names(located: LocatedFinding) -> int | None:
     if located.finding.severity is Severity.ERROR:
         return None
     return _MAX_EXAMPLES
+
+
+def _describe_releases(releases: Sequence[str], limit: int | None) -> str:
+    providers = {release.partition(" ")[0] for release in releases}
+    noun = "providers"
+    if len(providers) < len(releases):
+        noun = "releases"
+    return f"affects {len(releases)} {noun}: {summarize_names(releases, limit)}"
 
 
 def _name_roots(paths: Sequence[str], limit: int | None) -> str:

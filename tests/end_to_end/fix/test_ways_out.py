@@ -409,3 +409,12 @@ def test_mirror_without_a_named_platform_is_refused(project: Project) -> None:
     project.publish("old", "new", mirrored=["old", "linux only"])
     output = project.assert_unchanged(*UPGRADE, "--source", MIRROR_URL, "--platform", DARWIN)
     assert find_versions(output) == set()
+
+
+def test_pinned_key_behind_a_mirror_needs_the_origin(project: Project) -> None:
+    project.publish("old", "new", mirrored=["old", "new"])
+    project.write({".lockwarden.hcl": render_rule(f'signing_key "{project.releases["new"].offered[0].fingerprint}"')})
+    project.require("1.1.0")
+    refusal = project.run("fix", "--source", MIRROR_URL, expected=1).out.partition("error[fix-refused]")[2]
+    assert "--with-origin" in refusal.partition("\n\n")[0]
+    project.run("fix", "--source", MIRROR_URL, "--with-origin")

@@ -232,6 +232,11 @@ def test_inputs_of_a_file_without_includes_are_evaluated(tmp_path: Path) -> None
     assert unread.call.source == "https://example.test/net.zip"
 
 
+def test_other_arguments_of_a_read_file_are_unknown(tmp_path: Path) -> None:
+    files = {UNIT: unit('read_terragrunt_config("../a.hcl").download_dir'), "live/a.hcl": 'download_dir = "a"\n'}
+    assert [unread.cause for unread in read(tmp_path, files).unread_calls] == [UnreadCause.COMPUTED]
+
+
 def test_unreadable_variable_file_leaves_a_source_unknown(tmp_path: Path) -> None:
     files = {MAIN: variable('default = "1.0.0"') + call("a/b/c", "version = var.v"), "live/app/broken.tf": "locals {"}
     assert [unread.cause for unread in read(tmp_path, files).unread_calls] == [UnreadCause.COMPUTED]
