@@ -102,7 +102,7 @@ class Pins(Struct, frozen=True, kw_only=True):
             case ComputedLocally() if not by_origin and seen.package_zh in self.signed_otherwise:
                 return ""
             case ComputedLocally() if not self.has_origin and not self.signed:
-                return f"a key is pinned ({self.rules}), but only the origin registry has the signature to check"
+                return f"the pinned key ({self.rules}) requires a signature, which only the origin registry has"
             case ComputedLocally() if seen.package_zh is None or seen.package_zh not in self.signed:
                 return f"the package is not signed by a pinned key ({self.rules})"
             case _:

@@ -113,9 +113,9 @@ def summarize_platforms(mirror: FilledMirror) -> Iterator[str]:
     can_install = "would be able to install" if mirror.dry_run else "can install"
     if platforms := mirror.installable_platforms:
         providers = "its locked providers" if mirror.partly_read else "its providers"
-        yield f"Every root {can_install} {providers} from the mirror on {summarize_names(platforms, None)}."
+        yield f"Every checked root {can_install} {providers} from the mirror on {summarize_names(platforms, None)}."
     else:
-        yield f"There is no platform on which every root {can_install} its providers from the mirror."
+        yield f"There is no platform on which every checked root {can_install} its providers from the mirror."
 
 
 def _describe_missing(release: MissingRelease) -> str:

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.changes.model import find_removed_entries
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey, get_default_decision
@@ -178,10 +179,17 @@ class Review(Struct, frozen=True, kw_only=True):
         )
         actual = _compute_exit_code(self.providers, self.context.problems)
         outcome = f"still be {int(code)}" if code is actual else f"be {int(code)} instead of {int(actual)}"
+        message = f"with the policy and approvals proposed in this change, the exit code would {outcome}"
+        # A change must not choose the hosts that its own check contacts, so the preview lacks their evidence.
+        if _list_saved_sources(self.context.proposed.policy) != _list_saved_sources(self.context.policy):
+            message = (
+                "this change edits the policy's `sources`, which are queried only after the merge. With the current "
+                f"sources and the other proposed edits, the exit code would {outcome}"
+            )
         return Problem(
             code=ProblemCode.PROPOSED_STANDARDS,
             severity=Severity.NOTE,
-            message=f"with the policy and approvals proposed in this change, the exit code would {outcome}",
+            message=message,
             hint="merge the policy and approval changes into the base branch first, then run the check again",
         )
 
@@ -224,6 +232,11 @@ class Review(Struct, frozen=True, kw_only=True):
         if running and any(provider.is_pending for provider in self.providers):
             return ReviewStatus.CHECKING
         return ReviewStatus.INCOMPLETE if self.exit_code is ExitCode.INCOMPLETE else ReviewStatus.GOOD
+
+
+def _list_saved_sources(policy: Policy) -> set[tuple[object, ...]]:
+    blocks = (block for applied in (policy, *policy.also) for block in applied.sources)
+    return {(block.providers, block.mirrors, block.with_origin, block.trust_registry_hashes) for block in blocks}
 
 
 def _compute_exit_code(providers: Iterable[ProviderReview], problems: Iterable[Problem]) -> ExitCode:

@@ -32,7 +32,7 @@ from lockwarden.core.values.signature_schemes import SignatureScheme
 _UNTRUSTED_OBSERVATION: Final = "the evidence bundle is not signed by a trusted key"
 TRUST_BUNDLE_HINT: Final = Hint(
     "have the bundle's author sign it and pass their key with `--evidence-signers`, or pin the providers' "
-    "keys in the policy",
+    "keys in the policy and name a mirror with `--source`",
     Action.TRUST_EVIDENCE_SIGNER,
 )
 _UNTRUSTED_PACKAGE: Final = "the package's hashes come from an evidence bundle that is not signed by a trusted key"
