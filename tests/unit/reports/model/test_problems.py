@@ -21,12 +21,19 @@ def violate(constraint: str, root: str) -> Root:
     return Root(entry(WIDGET), problems=(problem,))
 
 
+def lack_lock_file(root: str) -> Root:
+    problem = Problem(code=ProblemCode.LOCK_FILE_MISSING, severity=Severity.ERROR, message=root, subject=root)
+    return Root(entry(WIDGET), problems=(problem,))
+
+
 OLD_PIN = pin(OLD.key.fingerprint)
 CASES = {
     "different constraints": ([violate(f">= {major}", "a") for major in range(5)], 5),
     "one constraint in several roots": ([violate(">= 9", root) for root in "abc"], 1),
     "one planted hash in several roots": ([Root(entry(WIDGET, PLANTED))] * 3, 1),
     "different planted hashes": ([Root(entry(WIDGET, PLANTED)), Root(entry(WIDGET, MADE_UP))], 2),
+    "another signer and a planted hash": ([Root(entry(ROTATED, MADE_UP), policy=OLD_PIN)], 2),
+    "one setup problem in several roots": ([lack_lock_file(root) for root in "abc"], 1),
     "one signer and two policies": ([Root(entry(ROTATED), policy=text) for text in (OLD_PIN, b"\n" + OLD_PIN)], 1),
 }
 
