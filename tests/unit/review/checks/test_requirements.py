@@ -21,7 +21,7 @@ from builders.audits import (
     zh,
     zh_list,
 )
-from builders.policies import TODAY, approval, mirror, policy, requirement
+from builders.policies import STRANGER, TODAY, approval, key, mirror, policy, requirement
 from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
@@ -322,3 +322,9 @@ class TestPlatforms:
 def test_unchecked_platform_hint_matches_the_cause(source: SourceResult, hint: str) -> None:
     result = evaluate(source, rule=requirement(platforms=frozenset({DARWIN})))
     assert hint in get_problem(result, "platform-unchecked").hint
+
+
+def test_downloaded_package_of_another_signer_points_to_the_key() -> None:
+    rules = policy(requirement(platforms=[LINUX]), key(STRANGER))
+    result = review((), audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
+    assert "signing key" in get_problem(result, "platform-unchecked").hint
