@@ -25,7 +25,7 @@ from servers.shared import build_once
 from servers.socket_bypass import ServerRoute, register_route
 
 from lockwarden.cli.shared.process_tuning import block_unneeded_imports
-from lockwarden.core.values import path_secrets
+from lockwarden.core.values import path_secrets, secret
 from lockwarden.demo.builder import RECORD, DemoWorld, build_demo
 from lockwarden.demo.keys import KeyMaker
 
@@ -203,6 +203,7 @@ def program_environment(authority: Authority, proxy: Proxy, tmp_path: Path) -> C
 
 
 @pytest.fixture(autouse=True)
-def forget_path_secrets() -> None:
-    """A process remembers the tokens in `host` blocks, and many tests share one process."""
+def forget_secrets() -> None:
+    """A process remembers the secrets that it has read, and many tests share one process."""
     path_secrets._known.clear()
+    secret._values.clear()

@@ -60,7 +60,9 @@ def read_log(log: Path) -> str:
 
 def test_log_has_versions_requests_processes_and_cache_decisions(project: Project, log: Path) -> None:
     project.commit()
-    project.check("--base", "HEAD")
+    # An in-process command would reuse the gpg results of earlier tests.
+    arguments = ("check", "--base", "HEAD", "--platform", LINUX, "--platform=auto")
+    project.lockwarden.run_subprocess(*arguments, folder=project.directory, expected=0)
     first = read_log(log)
     assert f"lockwarden {__version__}, Python 3." in first
     assert len(re.findall(r"GET https://\S+ \d{3} after \d+ ms", first)) == len(project.server.journal.requests)
