@@ -178,6 +178,7 @@ def test_url_opens_in_browser_or_falls_back_to_clipboard() -> None:
         programs.error = ToolError("no program opens a browser here")
         await d.press("o", "enter")
         await d.until(lambda: d.app.clipboard == programs.opened[0])
+        await d.settle()
         assert "copy the URL instead: https://" in d.prose
         await d.press("enter", "pagedown")
         links = {(style.link or "").partition("/widget")[0] for style in d.styles("https://")}

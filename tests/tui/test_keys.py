@@ -181,6 +181,7 @@ async def check_hash_detail_keys(d: Driver) -> None:
     await d.press("N")
     assert MADE_UP.text in d.text
     await d.press("n", "z", "y", "j", "k")
+    await d.settle()
     assert d.decided(SUSPECT) is None
     assert d.app.clipboard == PLANTED.text
     await d.press("escape")
@@ -189,6 +190,7 @@ async def check_hash_detail_keys(d: Driver) -> None:
 
 async def check_copy_hash(d: Driver) -> None:
     await d.press("j", "y")
+    await d.settle()
     assert d.app.clipboard == PLANTED.text
     assert f"copy {PLANTED.text}" in d.text
     await d.press("j")

@@ -81,6 +81,7 @@ def test_copy_fingerprint_and_export_key() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(KILN_UP.address)
         await d.press("K", "y")
+        await d.settle()
         assert d.app.clipboard == NAMESAKE
         assert f"copy {NAMESAKE}" in d.lines[-1]
         await d.press("e")
