@@ -7,6 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.module_audit.lock_store import has_older_module_lock
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.reading import LIMITS, list_calls
 from lockwarden.core.system.configuration_files import DirectoryFiles
@@ -50,10 +51,21 @@ def _list_root_module(path: str, finder: ContextFinder, *, both_clients: bool) -
         )
         return reduce(merge_listings, copies)
 
-    listing = list_for(model.find_client(real_path, finder.second_reader))
+    listing = list_for(_choose_client(real_path, finder))
     if both_clients and listing.other_files:
         return merge_listings(listing, list_for(listing.client.other))
     return listing
+
+
+def _choose_client(directory: Path, finder: ContextFinder) -> Client:
+    model = finder.get_model()
+    if client := model.find_client(directory, finder.second_reader):
+        return client
+
+    # A guess must not move the entries of an older module lock to another registry, which may resolve them differently.
+    if has_older_module_lock(model.files.find_repository(directory) or directory):
+        return Client.OPENTOFU
+    return model.choose_client(directory)
 
 
 def merge_listings(listing: ModuleListing, other: ModuleListing) -> ModuleListing:

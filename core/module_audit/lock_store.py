@@ -14,7 +14,13 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.lock_changes import LockChangeKind, LockChanges, LockedFilesStatus, diff_module_locks
-from lockwarden.core.modules.model.module_lock import MAX_BYTES, ModuleLock, compare_with_lock_entry, read_module_lock
+from lockwarden.core.modules.model.module_lock import (
+    MAX_BYTES,
+    ModuleLock,
+    compare_with_lock_entry,
+    is_older_format,
+    read_module_lock,
+)
 from lockwarden.core.modules.model.names import MODULE_LOCK
 from lockwarden.core.modules.rules.acceptance import is_lockable
 from lockwarden.core.system.project_files import read_project_file, save_project_file
@@ -68,6 +74,14 @@ def load_module_lock(
     if key not in cache:
         cache[key] = _load_with_baseline(baseline, trust_changes=trust_changes)
     return cache[key]
+
+
+def has_older_module_lock(top: Path) -> bool:
+    """Return whether the module lock in this directory has the format of the releases before 0.3.0. Blocks."""
+    try:
+        return is_older_format(_read_from_disk(top / MODULE_LOCK) or b"")
+    except ModuleLockError:
+        return False  # `load_module_lock` reports this error.
 
 
 def _load_with_baseline(baseline: Baseline, *, trust_changes: bool) -> LoadedModuleLock:

@@ -307,30 +307,34 @@ class RepositoryModel:
             return Client.TERRAFORM
         return lock_file.client
 
-    def find_client(self, directory: Path, second_reader: SecondReader) -> Client:
-        """Return the client that runs a root in the working tree, with or without a lock file."""
+    def find_client(self, directory: Path, second_reader: SecondReader) -> Client | None:
+        """Return the client that runs a root in the working tree, or None if only the guess of step 7 remains."""
         path = self.find_inherited_lock_file(directory) or directory / LOCK_FILE_NAME
         if not self.files.exists(path):
-            return self.choose_client(directory)
+            return self._find_named_client(directory)
         try:
             return self.get_client(read_for_client(path, second_reader))
         except LockFileError:
-            return self._client or self.files.read_client(path) or self.choose_client(directory)
+            return self._client or self.files.read_client(path) or self._find_named_client(directory)
 
     def choose_client(self, directory: Path) -> Client:
         """Return the client for a root in the working tree that has no lock file yet, so step 3 does not apply."""
         if directory not in self._chosen_clients:
-            self._chosen_clients[directory] = self._choose_client(directory)
+            # 7. The only installed client, or else Terraform.
+            client = self._find_named_client(directory) or _get_only(self._list_installed_clients())
+            self._chosen_clients[directory] = client or Client.TERRAFORM
         return self._chosen_clients[directory]
 
-    def _choose_client(self, directory: Path) -> Client:
+    def _list_installed_clients(self) -> set[Client]:
+        return {client for client in Client if find_program(client.command, self._environ)}
+
+    def _find_named_client(self, directory: Path) -> Client | None:
         # 1. and 2. `--client`, then the settings of Terragrunt or of a stack.
         if explicit := self._client or self.find_declared_client(directory / LOCK_FILE_NAME):
             return explicit
 
         # 4. Terragrunt runs OpenTofu if it is installed.
-        installed = {client for client in Client if find_program(client.command, self._environ)}
-        if self.inspect(directory).is_unit and Client.OPENTOFU in installed:
+        if self.inspect(directory).is_unit and Client.OPENTOFU in self._list_installed_clients():
             return Client.OPENTOFU
 
         # 5. Terraform ignores `.tofu` files. Next, a version manager's file names the client.
@@ -343,11 +347,7 @@ class RepositoryModel:
         if installer := self._find_installing_client(directory):
             return installer
         headers = {self.files.read_client(path) for path in self.get_index(directory).by_lock_file}
-        if used_elsewhere := _get_only(headers - {None}):
-            return used_elsewhere
-
-        # 7. The only installed client, or else Terraform.
-        return _get_only(installed) or Client.TERRAFORM
+        return _get_only(headers - {None})
 
     def find_declared_client(self, path: Path) -> Client | None:
         """Return the client that Terragrunt's settings or a stack select for a lock file's roots, if they agree."""

@@ -36,9 +36,12 @@ _T = TypeVar("_T")
 MAX_BYTES: Final = 16 * 1024 * 1024
 MAX_FILES: Final = 2_000
 """Per module."""
-HEADER: Final = """\
+_FORMAT_LINE: Final = "# Format: 2"
+"""A comment, so that releases before 0.3.0 can still read the file."""
+HEADER: Final = f"""\
 # This file records the accepted revision and files of each module source. Terraform and OpenTofu ignore it.
 # Run "lockwarden modules --lock" to add new sources. To accept a change, delete its block and run that command again.
+{_FORMAT_LINE}
 """
 _KINDS: Final[Mapping[str, BlockSchema]] = {
     "module": BlockSchema(label="the module source", settings=("version", "revision", "h1", "files", "by", "at"))
@@ -140,6 +143,11 @@ def compare_with_lock_entry(entry: LockedModule | None, tree: Mapping[str, str] 
 
 def _is_hidden(path: str) -> bool:
     return any(part.startswith(".") for part in path.split("/"))
+
+
+def is_older_format(data: bytes) -> bool:
+    """Return whether a release before 0.3.0 created the file. Those used OpenTofu for a root that names no client."""
+    return bool(data) and _FORMAT_LINE.encode() not in data.splitlines()
 
 
 def read_module_lock(data: bytes, *, path: str = MODULE_LOCK) -> ModuleLock:

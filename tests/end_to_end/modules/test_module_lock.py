@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 import subprocess
 from collections.abc import Mapping
 from pathlib import Path
@@ -161,3 +162,57 @@ def test_symlinked_or_invalid_lock_is_an_error(https_server: HttpsServer, lockwa
     result = lockwarden.run("modules", folder=root, expected=2)
     assert result.err.startswith(".lockwarden/modules.hcl:1: error:")
     assert result.out == ""
+
+
+STORED_LOCK = """\
+# This file records the accepted revision and files of each module source. Terraform and OpenTofu ignore it.
+# Run "lockwarden modules --lock" to add new sources. To accept a change, delete its block and run that command again.
+
+module "acme/vpc/aws" {
+  revision = "0123456789abcdef0123456789abcdef01234567"
+  by       = "Ada <ada@example.test>"
+  at       = "2026-11-28T05:00:00Z"
+}
+"""
+
+
+@pytest.fixture
+def only_terraform(lockwarden: Lockwarden, tmp_path: Path) -> None:
+    """Put `terraform` and Git on PATH, but not `tofu`."""
+    programs = tmp_path / "bin"
+    programs.mkdir()
+    (programs / "git").symlink_to(shutil.which("git"))
+    (programs / "terraform").touch(mode=0o755)
+    lockwarden.environment["PATH"] = str(programs)
+
+
+def get_client(result: CommandResult) -> str:
+    return result.report["configurations"][0]["client"]
+
+
+@pytest.mark.usefixtures("only_terraform")
+def test_older_module_lock_keeps_opentofu_unless_a_client_is_named(lockwarden: Lockwarden, root: Path) -> None:
+    (root / "main.tf").write_text(call("network", "acme/vpc/aws"))
+    assert get_client(lockwarden.run("modules", "--format=json", folder=root)) == "terraform"
+
+    (root / ".lockwarden").mkdir()
+    (root / ".lockwarden/modules.hcl").write_text(STORED_LOCK)
+    assert get_client(lockwarden.run("modules", "--format=json", folder=root)) == "opentofu"
+
+    (root / ".terraform-version").write_text("1.15.5\n")
+    assert get_client(lockwarden.run("modules", "--format=json", folder=root)) == "terraform"
+
+
+@pytest.mark.usefixtures("only_terraform")
+def test_new_module_lock_does_not_change_the_client(
+    https_server: HttpsServer, lockwarden: Lockwarden, root: Path
+) -> None:
+    shelf = MemoryRepository()
+    add_module(shelf, build_zip({"main.tf": b"# main\n", ".hidden": b"hidden\n"}), tag="1.0.0")
+    serve(https_server, shelf)
+    assert get_client(run(lockwarden, root, "--lock", expected=0)) == "terraform"
+
+    # Git may check the file out with Windows line endings.
+    lock = root / ".lockwarden/modules.hcl"
+    lock.write_bytes(lock.read_bytes().replace(b"\n", b"\r\n"))
+    assert get_client(run(lockwarden, root, expected=0)) == "terraform"

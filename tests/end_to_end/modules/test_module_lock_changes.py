@@ -161,7 +161,7 @@ def test_reports_relocked_entry_outside_checked_paths(sources: Sources, tree: Pu
     result = check_modules(tree, "--base=HEAD", "other", expected=1)
     assert codes(result) == {"": ["module-relocked"]}
     text = tree.lockwarden.run("check", "--modules", "--base=HEAD", "other", folder=tree.folder, expected=1).out
-    assert f"--> {LOCK}:4" in text
+    assert f"--> {LOCK}:5" in text
     assert f"{OCI}?tag=1.0.0" in text
 
 

@@ -44,7 +44,7 @@ def test_module_lock_round_trips() -> None:
     ]
     entry = lock.get_entry(ENTRY.source, "")
     assert entry is not None
-    assert (entry.revision, entry.by, entry.at, entry.line) == (ENTRY.revision, ENTRY.by, AT, 4)
+    assert (entry.revision, entry.by, entry.at, entry.line) == (ENTRY.revision, ENTRY.by, AT, 5)
     assert lock.get_entry(ENTRY.source, "1") is None
     extended = update_module_lock(lock, [LockedModule(source="b", revision="sha256:" + OTHER, by="x", at=AT)])
     assert extended.startswith(data)
