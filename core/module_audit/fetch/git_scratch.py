@@ -79,9 +79,9 @@ class ScratchRepository:
         return describe_git_failure(result, self._operation, hint, environ=self._user.environ, ignored=self._ignored)
 
     def _name_git_dir(self) -> str:
-        """Return a path to this repository that leads through the user's directory, as in `/work/../tmp/x/.git`.
+        """Return a path to this repository that leads through the user's directory, as in `/src/../tmp/x/.git`.
 
-        `init` clones into that directory, so `includeIf "gitdir:/work/"` applies to its clones. Git also matches such
+        `init` clones into that directory, so `includeIf "gitdir:/src/"` applies to its clones. Git also matches such
         a condition against the unresolved path.
         """
         start = os.path.realpath(self._user.directory)

@@ -93,7 +93,7 @@ class GoBuildJson(Struct, frozen=True, kw_only=True):
 
 
 class DeclaredBuildsJson(Struct, frozen=True, kw_only=True):
-    """What the two executables declare about their own builds. Nothing verifies it."""
+    """The build information that the two executables declare. Lockwarden does not verify it."""
 
     before: GoBuildJson
     after: GoBuildJson

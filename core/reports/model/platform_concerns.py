@@ -10,7 +10,7 @@ from lockwarden.core.reports.model.problems import KeyedFinding, ProblemKey
 from lockwarden.core.review.bumps import Bump
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import Moved
+from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.values import Action, Platform, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import H1
@@ -40,29 +40,48 @@ class LostPlatforms(NamedTuple):
 
 
 def find_lost_platforms(provider: ProviderReview, bumps: Sequence[Bump]) -> LostPlatforms:
-    dropped = {platform for bump in bumps for platform in bump.lost_platforms}
-    without_h1 = {platform for bump in bumps for platform in bump.lost_h1}
+    """Return the platforms that an entry lost, through a new version or through removed hashes."""
+    dropped: set[Platform] = set()
+    without_h1: set[Platform] = set()
+    for bump in bumps:
+        dropped.update(bump.lost_platforms)
+        without_h1.update(bump.lost_h1)
 
     # Without a version change, the rows say which hashes were removed.
-    if any(suggests(change.hint, Action.RESTORE_PLATFORMS) for change in provider.changes):
-        accepted = [row for row in provider.rows if row.locked and not row.is_blocking]
-        with_hash = {platform for row in accepted for platform in row.platforms}
-        with_h1 = {platform for row in accepted if row.hash.scheme == H1 for platform in row.platforms}
-        for row in provider.rows:
-            if row.moved is not Moved.REMOVED:
-                continue
-            dropped |= row.platforms - with_hash
-            if row.hash.scheme == H1:
-                without_h1 |= row.platforms - with_h1
+    has_removed_hashes = any(suggests(change.hint, Action.RESTORE_PLATFORMS) for change in provider.changes)
+    if has_removed_hashes:
+        h1_rows = [row for row in provider.rows if row.hash.scheme == H1]
+        dropped |= _find_removed_platforms(provider.rows)
+        without_h1 |= _find_removed_platforms(h1_rows)
 
+    # Only the origin registry's list shows that the publisher dropped a platform. A mirror may simply lack it.
     unpublished: set[Platform] = set()
-    if provider.audit is not None and provider.audit.origin is not None and provider.audit.origin.platforms:
-        unpublished = dropped - provider.audit.origin.platforms
+    if published := _get_published_platforms(provider):
+        unpublished = dropped - published
+
     return LostPlatforms(
         without_h1=frozenset(without_h1 - dropped),
         unpublished=frozenset(unpublished),
         without_hashes=frozenset(dropped - unpublished),
     )
+
+
+def _find_removed_platforms(rows: Sequence[HashRow]) -> set[Platform]:
+    """Return the platforms that lost one of these hashes, and have no acceptable one left."""
+    removed: set[Platform] = set()
+    remaining: set[Platform] = set()
+    for row in rows:
+        if row.moved is Moved.REMOVED:
+            removed |= row.platforms
+        if row.locked and not row.is_blocking:
+            remaining |= row.platforms
+    return removed - remaining
+
+
+def _get_published_platforms(provider: ProviderReview) -> frozenset[Platform] | None:
+    if provider.audit is None or provider.audit.origin is None:
+        return None
+    return provider.audit.origin.platforms
 
 
 def describe_lost_platforms(
