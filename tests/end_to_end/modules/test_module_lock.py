@@ -199,6 +199,11 @@ def test_older_module_lock_keeps_opentofu_unless_a_client_is_named(lockwarden: L
     (root / ".lockwarden/modules.hcl").write_text(STORED_LOCK)
     assert get_client(lockwarden.run("modules", "--format=json", folder=root)) == "opentofu"
 
+    # The module lock at the top of the repository also applies to a root in a subdirectory.
+    (root / "prod").mkdir()
+    (root / "prod/main.tf").write_text(call("network", "acme/vpc/aws"))
+    assert get_client(lockwarden.run("modules", "--format=json", "prod", folder=root)) == "opentofu"
+
     (root / ".terraform-version").write_text("1.15.5\n")
     assert get_client(lockwarden.run("modules", "--format=json", folder=root)) == "terraform"
 
