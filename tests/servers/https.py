@@ -80,9 +80,11 @@ class _Handler(BaseHTTPRequestHandler):
         lines = [f"HTTP/1.1 {response.status} {self.responses.get(response.status, ('Status',))[0]}"]
         lines += [f"{name}: {value}" for name, value in headers]
         lowered = {name.lower(): value for name, value in headers}
-        if lowered.get("transfer-encoding") == "chunked":
+        if self.command == "HEAD":
+            body = b""  # A client would read even a final chunk as the start of the next response.
+        elif lowered.get("transfer-encoding") == "chunked":
             body = f"{len(body):x}\r\n".encode() + body + b"\r\n0\r\n\r\n" if body else b"0\r\n\r\n"
-        elif self.command != "HEAD" and int(lowered.get("content-length", "0")) != len(body):
+        elif int(lowered.get("content-length", "0")) != len(body):
             self.close_connection = True
             lines.append("Connection: close")
         self.wfile.write("\r\n".join([*lines, "", ""]).encode("latin-1") + body)
