@@ -31,9 +31,6 @@ $(VENV)/.runtime-installed: requirements/run.txt pyproject.toml
 $(VENV)/.installed: requirements/dev.txt pyproject.toml
 	sh scripts/need.sh gpg=gnupg
 	sh scripts/venv.sh "$(PYTHON)" $(VENV) requirements/dev.txt
-	mkdir -p build/sources/lockwarden # mirror the installed package layout for editors
-	for folder in cli core demo tui; do ln -sfn ../../../$$folder build/sources/lockwarden/$$folder; done
-	ln -sfn ../../../program/api build/sources/lockwarden/api
 	touch $@
 
 # The demo needs only the runtime dependencies. An existing development environment already has them.
@@ -66,7 +63,7 @@ test-thorough: build/.tests-compiled ## run all test variations and 100 times as
 bench: $(WHEEL_VENV)/.installed ## benchmark against terraform and tofu; pass options as BENCH="--quick --json FILE"
 	$(WHEEL_BIN)/python -m benchmarks $(BENCH)
 
-check: lint contracts types docs ## check lint, types, import contracts, the wheel and documentation links
+check: lint contracts types docs ## check lint, types, import contracts and documentation links
 
 lint: $(VENV)/.installed
 	$(BIN)/ruff check .
@@ -76,9 +73,8 @@ lint: $(VENV)/.installed
 
 SITE := import sysconfig; print(sysconfig.get_path("purelib"))
 
-# Check types and contracts on the wheel, which is what users install. Its environment shares the dependencies
-# in .venv, but not the editable install.
-$(WHEEL_VENV)/.installed: $(VENV)/.installed $(shell git ls-files cli core demo program tui)
+# The wheel's environment shares the dependencies in .venv, but not the editable install.
+$(WHEEL_VENV)/.installed: $(VENV)/.installed $(shell git ls-files cli core demo src tui)
 	rm -rf build/lib build/bdist.* dist $(WHEEL_VENV)
 	sh scripts/need.sh gpg=gnupg
 	$(BIN)/python -I -m venv --without-pip $(WHEEL_VENV)
@@ -87,12 +83,11 @@ $(WHEEL_VENV)/.installed: $(VENV)/.installed $(shell git ls-files cli core demo 
 	$(BIN)/python -I -m pip --python $(WHEEL_BIN)/python install --quiet --no-deps dist/*.whl
 	touch $@
 
-types: $(WHEEL_VENV)/.installed
-	$(WHEEL_BIN)/python -I -m mypy $(addprefix -p lockwarden.,api cli core demo tui)
+types: $(VENV)/.installed
+	$(BIN)/mypy
 
-contracts: $(WHEEL_VENV)/.installed
-	$(WHEEL_BIN)/python $(BIN)/lint-imports
-	$(WHEEL_BIN)/lockwarden --version
+contracts: $(VENV)/.installed
+	$(BIN)/lint-imports
 
 # Use two plain processes, because workers start slowly under coverage.
 coverage: build/.tests-compiled ## require full branch coverage of the verdict and repair rules

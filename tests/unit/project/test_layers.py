@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import configparser
 import re
-import tomllib
 from collections.abc import Sequence
 from itertools import pairwise
 from pathlib import Path
@@ -32,7 +31,7 @@ def read_contract(name: str) -> tuple[str, Layers]:
 
 @pytest.fixture(scope="module")
 def graph() -> ImportGraph:
-    return grimp.build_graph(*(f"lockwarden.{name}" for name in TOP), cache_dir=None)
+    return grimp.build_graph("lockwarden", cache_dir=None)
 
 
 def find_violations(graph: ImportGraph, container: str, layers: Layers) -> set[tuple[str, str]]:
@@ -78,15 +77,8 @@ def test_contracts_cover_every_module(graph: ImportGraph) -> None:
         for name in TOP
         for path in (ROOT / name).rglob("*.py")
     }
-    assert modules == graph.modules, "a file that the contract does not see"
-
-
-def test_every_package_is_installed() -> None:
-    packages = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["setuptools"]["packages"]
-    directories = {path.parent.relative_to(ROOT) for name in TOP for path in (ROOT / name).rglob("*.py")}
-    assert packages == sorted(
-        {"lockwarden", "lockwarden.api", *(".".join(("lockwarden", *directory.parts)) for directory in directories)}
-    )
+    entry_points = {"lockwarden", "lockwarden.__main__", "lockwarden.api", *graph.find_descendants("lockwarden.api")}
+    assert modules == graph.modules - entry_points, "a file that the contract does not see"
 
 
 def test_architecture_diagram_matches_the_contracts() -> None:

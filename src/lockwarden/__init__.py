@@ -1,0 +1,1 @@
+"""Lockwarden audits Terraform and OpenTofu dependency lock files. Programs should use `lockwarden.api`."""
