@@ -1,29 +1,33 @@
-"""Decide which roots a change affects, for `check --affected-only`, `fix --changed-only` and the hooks.
+"""Decide which roots a change affects, for `--affected-only` and the hooks.
 
-A root is affected if the change touches a path that was recorded while the root was read. It is also affected if
-another configuration starts or stops using its directory, because that decides whether it is a root at all.
-When in doubt, a root is affected.
+A root that is not affected is skipped and reported as passed, so "not affected" must be known. When in doubt, a root
+is affected. `find_impact` has the rules for a lock file, and `change_effects.py` those for a configuration.
 """
 
 import os
-from collections.abc import Collection, Iterable, Iterator
-from contextlib import suppress
-from functools import cached_property
+from collections.abc import Collection, Iterator
+from enum import Enum, auto
 from pathlib import Path
 
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.trees import find_tree_file
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import SkippedPaths
-from lockwarden.core.tfconfig.names import TESTS, may_define_root
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
-from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots, find_on_disk
+from lockwarden.core.workspace.change_effects import ChangeEffects
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.governing_files import GoverningFiles
+
+
+class Impact(Enum):
+    """How a change affects a root or a lock file."""
+
+    NONE = auto()
+    RULES_ONLY = auto()
+    """The change edits only the files that govern it: a policy, the approvals or the module lock."""
+    INPUTS = auto()
+    """The change may edit the lock file, or a configuration that uses it. It may also edit the rules."""
 
 
 class AffectedRoots:
@@ -40,7 +44,7 @@ class AffectedRoots:
         with_rules: bool = False,
         edited_files: Collection[Path] | None = None,
     ) -> None:
-        """`with_rules` makes an edit to a policy, approvals or module lock affect all roots that the file governs.
+        """Without `with_rules`, an edit to the rules affects nothing, so no impact is `RULES_ONLY`.
 
         `edited_files` are the files that pre-commit names. Other files then count only if it cannot name them.
         """
@@ -49,8 +53,67 @@ class AffectedRoots:
         self._base = base
         self._with_rules = with_rules
         self._edited_files = edited_files
-        self._changes: dict[Path, _Change | None] = {}
+        self._changes: dict[Path, ChangeEffects | None] = {}
         self._is_selected: dict[Path, bool] = {}
+
+    # What the change affects
+
+    def find_impact(self, lock_file: Path) -> Impact:
+        """Return how the change affects a lock file and the roots that use it."""
+        directory = self._model.files.resolve(lock_file.parent)
+        change = self._find_change(directory, lock_file)
+
+        # 1. Without a commit to compare with, everything is new.
+        if change is None:
+            return Impact.INPUTS
+
+        # 2. The change edits the lock file, or redirects a symlink on the path that the user named.
+        named_path = os.path.join(self._finder.directory, lock_file)  # noqa: PTH118 - strings are faster
+        real_path = f"{directory}/{lock_file.name}"
+        if any(map(change.paths.touches, {named_path, real_path})):
+            return Impact.INPUTS
+
+        # 3. The change affects a root that uses the lock file from another directory.
+        if change.affects_other_users(lock_file):
+            return Impact.INPUTS
+
+        # 4. Otherwise the lock file is affected like its own directory.
+        return self._find_directory_impact(change, directory)
+
+    def find_root_impact(self, directory: Path) -> Impact:
+        """Return how the change affects a root, which need not have a lock file."""
+        real_path = self._model.files.resolve(directory)
+        change = self._find_change(real_path)
+        if change is None:
+            return Impact.INPUTS
+        return self._find_directory_impact(change, real_path)
+
+    def _find_directory_impact(self, change: ChangeEffects, directory: Path) -> Impact:
+        if change.affects_directory(directory):
+            return Impact.INPUTS
+        if self._with_rules and change.governing_files.have_changed(directory):
+            return Impact.RULES_ONLY
+        return Impact.NONE
+
+    def affects_lock_file(self, lock_file: Path) -> bool:
+        return self.find_impact(lock_file) is not Impact.NONE
+
+    def affects_root(self, directory: Path) -> bool:
+        return self.find_root_impact(directory) is not Impact.NONE
+
+    def edits_root(self, directory: Path) -> bool:
+        """Return whether the change touches the root's own directory, and not only a module that it shares."""
+        real_path = self._model.files.resolve(directory)
+        change = self._find_change(real_path)
+        return change is None or change.edits_directory(real_path)
+
+    def changes_use(self, directory: Path) -> bool:
+        """Return whether another configuration starts or stops using the directory."""
+        real_path = self._model.files.resolve(directory)
+        change = self._find_change(real_path)
+        return change is None or real_path in change.used_differently
+
+    # Selecting lock files, and counting the others
 
     def select(self, lock_file: Path) -> bool:
         """Like `affects_lock_file`, but count the lock file as skipped if it is not affected."""
@@ -75,180 +138,48 @@ class AffectedRoots:
             message = f"skipped {roots} that the change since {self._base or HEAD} does not affect"
             yield SkippedPaths(count=count, message=message)
 
-    def affects_lock_file(self, lock_file: Path) -> bool:
-        """Return whether the change touches a lock file or any root that uses it."""
-        directory = self._model.files.resolve(lock_file.parent)
-        change = self._find_change(directory, lock_file)
-        if change is None:
-            return True
-        # The path as written may lead through a symlink that was redirected.
-        spellings = {os.path.join(self._finder.directory, lock_file), f"{directory}/{lock_file.name}"}  # noqa: PTH118
-        if any(map(change.paths.touches, spellings)):
-            return True
-        return self._affects_directory(change, directory) or change.affects_users(lock_file)
+    # Comparing each repository with its base
 
-    def affects_root(self, directory: Path) -> bool:
-        real_path = self._model.files.resolve(directory)
-        change = self._find_change(real_path)
-        return change is None or self._affects_directory(change, real_path)
-
-    def edits_root(self, directory: Path) -> bool:
-        """Return whether the change touches the root's own directory, and not only a module that it shares."""
-        real_path = self._model.files.resolve(directory)
-        change = self._find_change(real_path)
-        return change is None or change.edits_directory(real_path)
-
-    def changes_use(self, directory: Path) -> bool:
-        """Return whether another configuration starts or stops using the directory."""
-        real_path = self._model.files.resolve(directory)
-        change = self._find_change(real_path)
-        return change is None or real_path in change.used_differently
-
-    def _affects_directory(self, change: "_Change", directory: Path) -> bool:
-        if self._with_rules and change.governing_files.have_changed(directory):
-            return True
-        return change.affects_directory(directory)
-
-    def _find_change(self, directory: Path, lock_file: Path | None = None) -> "_Change | None":
-        """Return None if there is nothing to compare the directory with."""
+    def _find_change(self, directory: Path, lock_file: Path | None = None) -> ChangeEffects | None:
+        """Return the change in the directory's repository, or None if there is nothing to compare with."""
         top = self._model.files.find_repository(directory)
         if top in self._changes:
             return self._changes[top]
-        lock_file = lock_file or directory / LOCK_FILE_NAME
-        repository = self._finder.require_repository(lock_file)
-        try:
-            baselines = self._finder.resolve_baselines(lock_file, repository, self._base or HEAD)
-        except GitError:
-            if self._base:
-                raise
-            baselines = ()  # There is no commit yet.
-
-        change = None
-        # The last baseline belongs to an outer repository if the directory is in a new submodule.
-        if baselines and baselines[-1].repository.root == top:
-            paths = self._compare(baselines[0].repository, _list_commits(baselines[0]))
-            change = _Change(self._finder, baselines[-1].repository, _list_commits(baselines[-1]), paths)
-        elif not baselines and self._edited_files is not None:
-            change = _Change(self._finder, repository, [], self._compare(repository, []))
+        change = self._compare_repository(top, lock_file or directory / LOCK_FILE_NAME)
         if top is not None:
             self._changes[top] = change
         return change
 
-    def _compare(self, repository: Repository, commits: list[str]) -> ChangedPaths:
-        return ChangedPaths(repository, commits, self._edited_files)
+    def _compare_repository(self, top: Path | None, lock_file: Path) -> ChangeEffects | None:
+        """`lock_file` is any path in the repository. Errors name it."""
+        repository = self._finder.require_repository(lock_file)
+        baselines = self._resolve_baselines(lock_file, repository)
 
+        # 1. Before the first commit, only pre-commit can say what is edited.
+        if not baselines:
+            if self._edited_files is None:
+                return None
+            return ChangeEffects(self._finder, repository, [], ChangedPaths(repository, [], self._edited_files))
 
-class _Change:
-    """The effects of a change on the directories of one repository."""
+        # 2. The base does not have a new submodule, so the baselines end at a repository that contains it.
+        outermost, innermost = baselines[0], baselines[-1]
+        if innermost.repository.root != top:
+            return None
 
-    def __init__(self, finder: ContextFinder, repository: Repository, commits: list[str], paths: ChangedPaths) -> None:
-        self.paths = paths
-        self.governing_files = GoverningFiles(paths, repository.root, finder)
-        self._model = model = finder.get_model()
-        self._repository = repository
-        self._commits = commits
-        self._committed = CommittedRoots(model, finder.environ)
-        self._index = model.get_index(self._repository.root)
-        self._changed_directories = {os.path.dirname(path) for path in paths.found}  # noqa: PTH120 - strings are faster
+        # 3. A root in a submodule is also governed by files outside it, so paths are compared from the very top.
+        paths = ChangedPaths(outermost.repository, _list_commits(outermost), self._edited_files)
+        return ChangeEffects(self._finder, innermost.repository, _list_commits(innermost), paths)
 
-        self._touched = self._find_touched()
-        self.used_differently: set[Path] = set()
-        for directory in self._touched:
-            self.used_differently |= self._compare_uses(directory)
-
-    def affects_directory(self, directory: Path) -> bool:
-        if directory in self._touched or directory in self.used_differently:
-            return True
-        found = self._index.directories.get(directory)
-        if found is None:
-            return self._is_touched(directory)  # The search skips some directories, such as those of tools.
-        # Once a root has a lock file, that file names the client.
-        return found.lock_file is None and any(map(self.paths.touches, self._model.list_version_files(directory)))
-
-    def edits_directory(self, directory: Path) -> bool:
-        has_changed_file = not self._changed_directories.isdisjoint((str(directory), str(directory / TESTS)))
-        return has_changed_file and self.affects_directory(directory)
-
-    def affects_users(self, lock_file: Path) -> bool:
-        """Return whether an affected root uses the lock file from another directory, or did at the base."""
-        return bool(self._shared_lock_files) and self._model.files.resolve(lock_file) in self._shared_lock_files
-
-    def _find_touched(self) -> set[Path]:
-        """Return the configurations, including deleted ones, whose inputs the change touches."""
-        touched = set(filter(self._is_touched, self._index.list_possible_readers(self.paths.found)))
-        for path in map(Path, self.paths.found):
-            is_in_repository = path.is_relative_to(self._repository.root)
-            if is_in_repository and may_define_root(path.name) and path.parent not in self._index.directories:
-                touched.add(path.parent)
-
-        # A unit that a stack no longer places is read from its own directory again, so any of its inputs may differ.
-        for directory in tuple(touched):
-            units = {unit.source for unit in self._model.inspect(directory).stack_units or ()}
-            for before in self._read_committed(directory):
-                old_units = {self._find_on_disk(unit.source) for unit in before.stack_units or ()}
-                touched |= old_units - units
-        return touched
-
-    def _is_touched(self, directory: Path) -> bool:
-        inputs = self._model.inspect(directory).inputs
-        if any(map(self.paths.touches, (str(directory / LOCK_FILE_NAME), *inputs.opened, *inputs.listed))):
-            return True
-        # A deleted file is not opened, so only the base knows whether it was an input.
-        listed = {*inputs.listed, *map(os.path.realpath, filter(os.path.lexists, inputs.listed))}
-        if self._changed_directories.isdisjoint(listed):
-            return False
-        opened = (path for before in self._read_committed(directory) for path in before.inputs.opened)
-        return any(self.paths.touches(self._find_on_disk(Path(path))) for path in opened)
-
-    def _compare_uses(self, directory: Path) -> set[Path]:
-        """Return the directories that a configuration starts or stops using as a module, source or include."""
-        current = set(_list_uses(self._model.inspect(directory)))
-        differences = set()
-        for before in self._read_committed(directory):
-            differences |= current ^ {(kind, self._find_on_disk(path)) for kind, path in _list_uses(before)}
-        return {path for _, path in differences}
-
-    @cached_property
-    def _shared_lock_files(self) -> set[Path]:
-        """The real paths of the lock files that the affected directories use."""
-        lock_files = set()
-        for directory in self._touched | self.used_differently:
-            own = directory / LOCK_FILE_NAME
-            lock_files.add(own)
-            is_lock_file_changed = self.paths.touches(own)
-            # Terragrunt copies a source module's lock file into each unit that has none.
-            if is_lock_file_changed or not os.path.lexists(own):
-                sources = self._model.inspect(directory).possible_sources
-                lock_files.update(source / LOCK_FILE_NAME for source in sources)
-            if is_lock_file_changed:
-                lock_files.update(self._iter_old_targets(own))
-        return set(map(self._model.files.resolve, lock_files))
-
-    def _iter_old_targets(self, lock_file: Path) -> Iterator[Path]:
-        """Yield the files that a symlink led to at the base."""
-        git_path = self._repository.to_git_path(lock_file) or b""
-        for commit in self._commits:
-            with suppress(GitError):  # A broken symlink shared nothing.
-                if target := find_tree_file(self._repository.git, commit, git_path):
-                    yield self._repository.root / os.fsdecode(target.path)
-
-    def _read_committed(self, directory: Path) -> list[ConfigurationRequirements]:
-        client = self._model.guess_client(directory)
-        return [self._committed.read(directory, client, self._repository, commit) for commit in self._commits]
-
-    def _find_on_disk(self, path: Path) -> Path:
-        return find_on_disk(path, self._repository)
+    def _resolve_baselines(self, lock_file: Path, repository: Repository) -> tuple[Baseline, ...]:
+        """Return the base of each repository that contains the lock file, outermost first."""
+        try:
+            return self._finder.resolve_baselines(lock_file, repository, self._base or HEAD)
+        except GitError:
+            if self._base:
+                raise
+            return ()  # There is no commit yet.
 
 
 def _list_commits(baseline: Baseline) -> list[str]:
+    """A merge in progress has several."""
     return [commit.id for _, commit in baseline.sides]
-
-
-def _list_uses(required: ConfigurationRequirements) -> Iterable[tuple[str, Path]]:
-    """Return what `RepositoryModel.find_caller` knows about each other directory from this configuration."""
-    return (
-        *(("called", path) for path in required.directories),
-        *(("source", path) for path in required.possible_sources),
-        *(("snippets", path) for path in required.snippet_directories),
-        *(("included", path.parent) for path in required.includes),
-    )
