@@ -190,7 +190,9 @@ def test_unsigned_claims_never_override_signed_checksums(data: st.DataObject, ad
     before, release = build_evidence(build_signed_release(address), LINUX), data.draw(extended_releases(address))
     after = build_evidence(release, LINUX)
     recorded = predict_recorded_hashes(after.audit, settings=release.settings, platforms=frozenset({LINUX, *MADE_UP}))
-    incomplete = bool(release.unresolved) or any(document.signature_rejection for document in release.documents)
+    incomplete = bool(release.coverage.unresolved) or any(
+        document.signature_rejection for document in release.coverage.documents
+    )
     for hash_ in EVERY_HASH:
         old, new = evaluate_locked_hash(hash_, before).verdict, evaluate_locked_hash(hash_, after).verdict
         if new is Verdict.CONFIRMED:
@@ -198,7 +200,9 @@ def test_unsigned_claims_never_override_signed_checksums(data: st.DataObject, ad
         if old is Verdict.DISOWNED:
             assert new is (Verdict.UNCHECKED if incomplete else Verdict.DISOWNED)
     assert evaluate_unlocked_hash(OTHER_ZH, after, recorded=recorded.get(OTHER_ZH, "")).verdict is Verdict.OFFERED
-    claimed = {claim.platform for answer in release.matching_responses for claim in answer.metadata.packages.claims}
+    claimed = {
+        claim.platform for answer in release.coverage.matching_responses for claim in answer.metadata.packages.claims
+    }
     if claimed <= set(MADE_UP):
         assert evaluate_unlocked_hash(OTHER_H1, after, recorded=recorded.get(OTHER_H1, "")).verdict is Verdict.OFFERED
 

@@ -69,7 +69,7 @@ class RegistryRelease:
     @property
     def platforms(self) -> frozenset[Platform] | None:
         """The platforms that the registry lists, or None if unknown."""
-        return self._fetched.platforms
+        return self._fetched.coverage.platforms
 
     @property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
@@ -85,9 +85,9 @@ class RegistryRelease:
         await self._read_all(first)
         if self._fetched.announced is None:
             await self._probe_platforms()
-        missing = sorted(self._fetched.uncovered - set(self._fetched.responses), key=by_popularity)
+        missing = sorted(self._fetched.coverage.uncovered - set(self._fetched.responses), key=by_popularity)
         await self._read_all(missing[:MAX_EXTRA_PLATFORMS])
-        return None if self._fetched.documents else self._fetched.first_failure
+        return None if self._fetched.coverage.documents else self._fetched.first_failure
 
     async def _probe_platforms(self) -> None:
         """Try platforms by popularity until one has a package. Used if the version list has no platforms."""

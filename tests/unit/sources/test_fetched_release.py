@@ -66,13 +66,13 @@ def downloaded(zh: Hash = LINUX_ZH, error: ArchiveError | None = None) -> Packag
 
 def test_checksums_covering_all_platforms_are_complete() -> None:
     release = make_release(responses={LINUX: package_response()}, checksums={LINUX: signed_sums()})
-    assert release.complete
+    assert release.coverage.is_complete
     assert release.build_result().lists[0].complete
 
 
 def test_per_platform_checksums_are_combined() -> None:
     half = make_release(responses={LINUX: package_response()}, checksums={LINUX: signed_sums(ONLY_LINUX)})
-    assert half.uncovered == {DARWIN}
+    assert half.coverage.uncovered == {DARWIN}
     assert not half.build_result().lists[0].complete
     whole = make_release(
         responses={LINUX: package_response(), DARWIN: package_response(DARWIN)},
@@ -87,20 +87,20 @@ def test_unavailable_announced_platform_is_not_covered() -> None:
     lists = {LINUX: signed_sums(ONLY_LINUX)}
     for error in (ABSENT, DOWN):
         release = make_release(responses={LINUX: package_response(), DARWIN: error}, checksums=lists)
-        assert not release.complete
-        assert not release.absent
+        assert not release.coverage.is_complete
+        assert not release.coverage.absent
 
 
 def test_unlisted_platform_with_404_is_absent() -> None:
     responses = {LINUX: package_response(), WINDOWS: ABSENT, DARWIN: ABSENT}
     shared = make_release(announced=BOTH | {WINDOWS}, responses=responses, checksums={LINUX: signed_sums()})
-    assert shared.complete
+    assert shared.coverage.is_complete
     assert shared.build_result().absent == {WINDOWS}
     linux_only = make_release(
         announced=frozenset({LINUX}), responses=responses, checksums={LINUX: signed_sums(ONLY_LINUX)}
     )
-    assert linux_only.complete
-    assert linux_only.absent == {WINDOWS, DARWIN}
+    assert linux_only.coverage.is_complete
+    assert linux_only.coverage.absent == {WINDOWS, DARWIN}
 
 
 def test_custom_filename_covers_platform() -> None:
@@ -109,7 +109,7 @@ def test_custom_filename_covers_platform() -> None:
         responses={LINUX: package_response(filename="widget.zip")},
         checksums={LINUX: signed_sums(f"{LINUX_ZH.value}  widget.zip\n")},
     )
-    assert release.complete
+    assert release.coverage.is_complete
 
 
 def test_badly_signed_checksums_add_no_coverage() -> None:
@@ -118,7 +118,7 @@ def test_badly_signed_checksums_add_no_coverage() -> None:
         responses={LINUX: package_response(), DARWIN: package_response(DARWIN)},
         checksums={LINUX: signed_sums(ONLY_LINUX), DARWIN: bad},
     )
-    assert not release.complete
+    assert not release.coverage.is_complete
     assert release.build_result().lists[0].hashes == {LINUX_ZH}
 
 
@@ -146,13 +146,13 @@ def test_platforms_are_union_of_all_documents() -> None:
         responses={LINUX: package_response(packages=claims)},
         checksums={LINUX: signed_sums()},
     )
-    assert release.platforms == frozenset({LINUX, DARWIN, plan9})
+    assert release.coverage.platforms == frozenset({LINUX, DARWIN, plan9})
     unannounced = make_release(announced=None, responses={LINUX: package_response()}, checksums={LINUX: signed_sums()})
-    assert unannounced.platforms == BOTH
-    assert unannounced.complete
-    assert make_release(announced=None, responses={LINUX: package_response(packages=claims)}).platforms == frozenset(
-        {plan9}
-    )
+    assert unannounced.coverage.platforms == BOTH
+    assert unannounced.coverage.is_complete
+    assert make_release(
+        announced=None, responses={LINUX: package_response(packages=claims)}
+    ).coverage.platforms == frozenset({plan9})
 
 
 def test_checksums_over_platform_limit_add_no_platforms() -> None:
@@ -160,7 +160,7 @@ def test_checksums_over_platform_limit_add_no_platforms() -> None:
         f"{number:064}  terraform-provider-widget_1.0.0_linux_a{number}.zip\n" for number in range(MAX_PLATFORMS)
     )
     release = make_release(responses={LINUX: package_response()}, checksums={LINUX: signed_sums(text)})
-    assert release.platforms == BOTH
+    assert release.coverage.platforms == BOTH
 
 
 def test_single_platform_checksums_are_incomplete_without_platform_list() -> None:
@@ -168,16 +168,16 @@ def test_single_platform_checksums_are_incomplete_without_platform_list() -> Non
     release = make_release(
         announced=None, responses={LINUX: package_response()}, checksums={LINUX: signed_sums(ONLY_LINUX)}
     )
-    assert release.platforms is None
-    assert not release.complete
+    assert release.coverage.platforms is None
+    assert not release.coverage.is_complete
     named = f"{LINUX_ZH.value}  widget.zip\n"
     none = make_release(
         announced=None,
         responses={LINUX: package_response(filename="widget.zip")},
         checksums={LINUX: signed_sums(named)},
     )
-    assert none.platforms is None
-    assert not none.complete
+    assert none.coverage.platforms is None
+    assert not none.coverage.is_complete
 
 
 class TestUnsignedClaims:
@@ -209,8 +209,8 @@ class TestUnsignedClaims:
             self.release(package_response(self.PLAN9), DOWN),
             self.release(package_response(self.PLAN9, os="linux")),
         ):
-            assert pending.unresolved == {self.PLAN9}
-            assert not pending.complete
+            assert pending.coverage.unresolved == {self.PLAN9}
+            assert not pending.coverage.is_complete
             (rejection,) = self.refusals(pending)
             assert "could read" in rejection
 
@@ -220,7 +220,7 @@ class TestUnsignedClaims:
             self.release(package_response(self.PLAN9, filename="plan9.zip"), signed_sums()),
             self.release(package_response(self.PLAN9), unsigned_sums(f"{'e' * 64}  plan9.zip\n")),
         ):
-            assert resolved.complete
+            assert resolved.coverage.is_complete
             assert any(term in self.refusals(resolved)[0] for term in ("does not list", "unsigned"))
             assert all(self.refusals(resolved))
             assert "reported-hashes-contradict-sums" in {problem.code for problem in resolved.build_result().problems}
@@ -228,7 +228,7 @@ class TestUnsignedClaims:
     def test_unusable_platform_checksums_leave_release_incomplete(self) -> None:
         bad = signed_sums(f"{'e' * 64}  plan9.zip\n", key_evaluation(SignatureState.BAD))
         release = self.release(package_response(self.PLAN9), bad)
-        assert not release.complete
+        assert not release.coverage.is_complete
         assert not any(
             observation.vouches for hash_, observation in release.build_result().observations if hash_ == self.PLANTED
         )
@@ -240,8 +240,8 @@ class TestUnsignedClaims:
             responses={LINUX: package_response(packages=claims)},
             checksums={LINUX: signed_sums(ONLY_LINUX)},
         )
-        assert release.platforms == {LINUX}
-        assert not release.complete
+        assert release.coverage.platforms == {LINUX}
+        assert not release.coverage.is_complete
 
 
 def test_response_for_other_release_is_rejected() -> None:
@@ -263,7 +263,7 @@ def test_response_with_other_platforms_file_is_rejected() -> None:
         responses={LINUX: package_response(filename=name)}, checked={LINUX: None}, checksums={DARWIN: signed_sums()}
     )
     assert "darwin_arm64" in release.describe_package(LINUX).detail
-    assert not release.matching_responses
+    assert not release.coverage.matching_responses
 
 
 def test_response_for_other_platform_is_rejected() -> None:
