@@ -45,9 +45,7 @@ def run_bundle(
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     runtime = replace(runtime, recorder=(recorder := create_recorder(options, runtime, Path.cwd())))
-    loaded = load_lock_files(
-        paths, create_context_loader(options, runtime), base=options.base, recursive=recursive, client=options.client
-    )
+    loaded = load_lock_files(paths, create_context_loader(options, runtime), recursive=recursive, client=options.client)
     print_load_errors(loaded.files)
     print_skipped_paths(loaded.skipped)
     readable = [file for file in loaded.files if file.lock_file is not None]

@@ -73,9 +73,7 @@ def run_check_command(
         from lockwarden.core.audit.process_runtime import create_checking_loader
         from lockwarden.core.commands.hook_paths import select_for_check
 
-        paths = select_for_check(
-            paths, create_checking_loader(options, runtime), options.base, with_modules=with_modules
-        )
+        paths = select_for_check(paths, create_checking_loader(options, runtime), with_modules=with_modules)
         if not paths:
             return 0
     result = run_check(

@@ -48,7 +48,8 @@ def run_fix(
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     if is_hook:
-        paths = select_for_fix(paths, create_checking_loader(options, runtime), find_hook_base(paths) or "")
+        finder = create_checking_loader(options, runtime).with_base(find_hook_base(paths) or "")
+        paths = select_for_fix(paths, finder)
         if not paths:
             return 0
     with show_progress() as report:

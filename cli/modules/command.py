@@ -68,11 +68,11 @@ def run_modules(
     runtime = build_command_runtime(options, paths) if needs_network or options.base else None
     finder = _build_offline_finder() if runtime is None else create_context_loader(options, runtime)
     if needs_network and runtime is not None:
-        has_lock = lock or any(_has_module_lock(listing, options.base, finder) for listing in listings)
+        has_lock = lock or any(_has_module_lock(listing, finder) for listing in listings)
         resolve_calls = partial(resolve_with_nested_calls, resolve_modules) if has_lock else resolve_modules
         listings = run_with_progress(partial(resolve_calls, listings, options), runtime)
     skipped = _lock(listings, finder, options, runtime) if lock and runtime is not None else 0
-    listings = tuple(apply_module_lock(listing, options.base, finder) for listing in listings)
+    listings = tuple(apply_module_lock(listing, finder) for listing in listings)
     if needs_network and runtime is not None:
         listings = run_with_progress(partial(identify_upgrades, listings, options), runtime)
         listings = run_with_progress(partial(verify_unlocked_dotfiles, listings, options), runtime)
@@ -135,14 +135,14 @@ def _lock(listings: Sequence[ModuleListing], finder: ContextFinder, options: Aud
     return skipped
 
 
-def _has_module_lock(listing: ModuleListing, base: str, finder: ContextFinder) -> bool:
-    module_lock = load_module_lock(listing.path, finder, base=base)
+def _has_module_lock(listing: ModuleListing, finder: ContextFinder) -> bool:
+    module_lock = load_module_lock(listing.path, finder)
     return module_lock.lock is not None or bool(module_lock.changes)
 
 
-def apply_module_lock(listing: ModuleListing, base: str, finder: ContextFinder) -> ModuleListing:
+def apply_module_lock(listing: ModuleListing, finder: ContextFinder) -> ModuleListing:
     """Compare the listing with the applicable module lock, if any."""
-    module_lock = load_module_lock(listing.path, finder, base=base)
+    module_lock = load_module_lock(listing.path, finder)
     if module_lock.changed:
         print_diagnostic(
             f"{module_lock.path} has changed. Modules are checked against that file as it was at "

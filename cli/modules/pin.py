@@ -50,9 +50,7 @@ def pin_modules(
     select_module_calls(listings, addresses)  # Validate the names before any network request.
     runtime = build_command_runtime(options, paths)
     listings = run_with_progress(partial(resolve_modules, listings, options), runtime)
-    listings = tuple(
-        apply_module_lock(listing, options.base, create_context_loader(options, runtime)) for listing in listings
-    )
+    listings = tuple(apply_module_lock(listing, create_context_loader(options, runtime)) for listing in listings)
     print_module_errors(listings)
     pinnings = pin_calls(select_module_calls(listings, addresses))
     for listed, reason in pinnings.skipped:

@@ -15,17 +15,17 @@ from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.lock_files import search_lock_files
 
 
-def detect_clients(paths: Iterable[str], finder: ContextFinder, *, base: str, recursive: bool) -> tuple[Client, ...]:
+def detect_clients(paths: Iterable[str], finder: ContextFinder, *, recursive: bool) -> tuple[Client, ...]:
     """Return the clients of the lock files in order of appearance, or OpenTofu if there are none."""
     lock_files = search_lock_files(paths, finder, None, recursive=recursive).present
-    clients = (_detect_client(path, finder, base) for path in lock_files if isinstance(path, str))
+    clients = (_detect_client(path, finder) for path in lock_files if isinstance(path, str))
     return tuple(dict.fromkeys(filter(None, clients))) or (Client.OPENTOFU,)
 
 
-def _detect_client(path: str, finder: ContextFinder, base: str) -> Client | None:
+def _detect_client(path: str, finder: ContextFinder) -> Client | None:
     try:
-        if base:
-            return finder.apply_client_rules(read_for_client(Path(path), finder.second_reader), base=base).client
+        if finder.base:
+            return finder.apply_client_rules(read_for_client(Path(path), finder.second_reader)).client
         data = read_bytes(Path(path, LOCK_FILE_NAME) if is_directory(path) else Path(path))
     except (GitError, LockFileError, OSError, SyntaxProblem, ValueError):
         return None  # The command reports the error when it loads the file.

@@ -67,7 +67,7 @@ def build_guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, r
         from lockwarden.core.audit.client_selection import detect_clients
 
         finder = create_context_loader(options, Runtime(environ=environ, now=get_utc_now, cache_dir=None))
-        clients = detect_clients(paths, finder, base=options.base, recursive=recursive)
+        clients = detect_clients(paths, finder, recursive=recursive)
     configurations = [load_configuration(client) for client in clients]
     diagnostics = (diagnostic for configured in configurations for diagnostic in configured.config.diagnostics)
     runtime = replace(
@@ -123,6 +123,7 @@ def create_context_loader(
         directory=Path.cwd(),
         now=runtime.now,
         second_reader=runtime.second_reader,
+        base=options.base,
         policy=options.policy,
         client=options.client,
         release_history=CachedReleaseHistory.open_for_run(options, runtime),

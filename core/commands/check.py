@@ -119,9 +119,7 @@ def _load_input(
         state = load_state(replace(selection, paths=targets.lock_files), finder, defer_configurations=True)
     loaded = LoadedFiles(files=state.files, skipped=state.skipped)
     loaded, targets = allow_missing_lock_files(loaded, targets, finder, recursive=selection.recursive)
-    modules = load_modules(
-        targets, loaded.files, finder, base=selection.base, recursive=selection.recursive, is_selected=state.is_selected
-    )
+    modules = load_modules(targets, loaded.files, finder, recursive=selection.recursive, is_selected=state.is_selected)
     return replace(state, selection=selection, files=loaded.files, skipped=loaded.skipped), modules
 
 

@@ -115,14 +115,14 @@ def _compare_with_roots(run: RunResult, paths: Sequence[str], finder: ContextFin
     if not recursive:
         return run
     lock_files = (file.path for file in run.files)
-    return replace(run, unlocked_roots=check_unlocked_roots(paths, lock_files, finder, base=""))
+    return replace(run, unlocked_roots=check_unlocked_roots(paths, lock_files, finder))
 
 
 def _compare_with_configuration(file: FileResult, finder: ContextFinder) -> FileResult:
     if file.review is None:
         return file
     context = file.review.context
-    compared = finder.compare_with_configuration(file.review.lock_file, replace(context, problems=()), base="")
+    compared = finder.compare_with_configuration(file.review.lock_file, replace(context, problems=()))
     context = replace(context, problems=(*context.problems, *select_configuration_problems(compared.problems)))
     return replace(file, review=replace(file.review, context=context))
 

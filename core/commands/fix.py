@@ -80,7 +80,7 @@ async def fix_lock_files(
     def is_selected(lock_file: Path) -> bool:
         return not changed_only or affected.select_for_repair(lock_file)
 
-    load = partial(load_targets, paths, finder, recursive=recursive, base=options.base, is_selected=is_selected)
+    load = partial(load_targets, paths, finder, recursive=recursive, is_selected=is_selected)
     targets, unreadable, skipped = await asyncio.to_thread(load)
 
     # 2. Add the remote modules. The lock file of a downloaded Terragrunt source can select the other client, which
@@ -129,7 +129,7 @@ async def fix_lock_files(
     if recursive:
         # `fix` creates no lock file that Git ignores. If the policy requires one, `check` would still fail.
         handled = [*(file.result.path for file in files), *map(str, affected.skipped)]
-        unlocked = check_unlocked_roots(paths, handled, finder, base=options.base)
+        unlocked = check_unlocked_roots(paths, handled, finder)
         failing = (root for root in unlocked if root.exit_code is ExitCode.FINDINGS)
         selected = (root for root in failing if is_selected(Path(root.path).with_name(LOCK_FILE_NAME)))
         run = replace(run, unlocked_roots=tuple(selected))
@@ -173,7 +173,7 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
         if fixes or pruned:
             removed = superseded | {entry.address for entry in pruned}
             edited = write_entries(lock_file, [fix.after for fix in fixes], removed, finder.second_reader)
-            lock_file = finder.apply_client_rules(edited)
+            lock_file = finder.with_base("").apply_client_rules(edited)
             await releases.audit(map(job.request, lock_file.moved))
     except LockwardenError as error:
         return _report_not_written(lock_file.path, error)

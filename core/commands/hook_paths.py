@@ -25,29 +25,29 @@ from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
 _TOP = Path()
 
 
-def select_for_check(names: Sequence[str], finder: ContextFinder, base: str, *, with_modules: bool) -> tuple[str, ...]:
+def select_for_check(names: Sequence[str], finder: ContextFinder, *, with_modules: bool) -> tuple[str, ...]:
     """Return the lock files that the commit edits, deletes or gives other requirements, and what `--modules` reads."""
     tree = search_tree(_TOP, finder.open_repository)
     # A directory comes from the hook's `args`. So does a mistyped path, which the check then reports.
     other_files = [name for name in names if os.path.isfile(name) and not _is_lock_file(name)]  # noqa: PTH113
     is_other_file = set(other_files).__contains__
     selected = list(filterfalse(is_other_file, names))
-    if base:
-        selected += (removed.path for removed in BaseFiles(finder, base).find_removed(tree))
-    if finder.model is not None and base:
-        affected = _open_commit(names, finder, base)
-        selected += (path for path in _iter_tracked(tree) if _has_new_requirements(path, affected, finder, base))
+    if finder.base:
+        selected += (removed.path for removed in BaseFiles(finder).find_removed(tree))
+    if finder.model is not None and finder.base:
+        affected = _open_commit(names, finder)
+        selected += (path for path in _iter_tracked(tree) if _has_new_requirements(path, affected, finder))
     if with_modules:
         selected += _list_module_arguments(other_files, finder.get_model())
     return _deduplicate(selected)
 
 
-def select_for_fix(names: Sequence[str], finder: ContextFinder, base: str) -> tuple[str, ...]:
+def select_for_fix(names: Sequence[str], finder: ContextFinder) -> tuple[str, ...]:
     """Return the lock files that the commit can affect, and the roots that it touches but that have none.
 
     A directory among `names` comes from the hook's `args`, and limits the selection.
     """
-    affected = _open_commit(names, finder, base)
+    affected = _open_commit(names, finder)
     present = [path for path in search_tree(_TOP, finder.open_repository).files if isinstance(path, str)]
     selected = [name for name in names if _is_lock_file(name)]
     selected += (path for path in present if affected.affects_lock_file(Path(path)))
@@ -60,10 +60,10 @@ def select_for_fix(names: Sequence[str], finder: ContextFinder, base: str) -> tu
     return _deduplicate(in_scope)
 
 
-def _open_commit(names: Sequence[str], finder: ContextFinder, base: str) -> AffectedRoots:
+def _open_commit(names: Sequence[str], finder: ContextFinder) -> AffectedRoots:
     finder.get_model().reads_all_roots = False
     edited_files = [resolve_parent(Path(name)) for name in names if not is_directory(name)]
-    return AffectedRoots(finder, base, edited_files=edited_files)
+    return AffectedRoots(finder, finder.base, edited_files=edited_files)
 
 
 def _is_lock_file(name: str) -> bool:
@@ -80,11 +80,11 @@ def _iter_tracked(tree: TrackedLockFiles) -> Iterator[str]:
             yield path
 
 
-def _has_new_requirements(path: str, affected: AffectedRoots, finder: ContextFinder, base: str) -> bool:
+def _has_new_requirements(path: str, affected: AffectedRoots, finder: ContextFinder) -> bool:
     """Most commits change only resources. Those should not wait for a registry."""
     if not affected.affects_lock_file(Path(path)):
         return False
-    loaded = attach_context(load_lock_file(path, finder.second_reader, client=finder.client), finder, base=base)
+    loaded = attach_context(load_lock_file(path, finder.second_reader, client=finder.client), finder)
     return may_change_result(loaded, affected, finder)
 
 

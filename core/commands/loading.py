@@ -87,7 +87,6 @@ def load_state(
     loaded = load_lock_files(
         selection.paths,
         finder,
-        base=selection.base,
         recursive=selection.recursive,
         client=finder.client,
         defer_comparison=True,
@@ -119,12 +118,12 @@ def open_change(selection: Selection, finder: ContextFinder) -> AffectedRoots | 
 def add_configurations(state: LoadedState, finder: ContextFinder) -> LoadedState:
     """Compare each lock file with its configuration, and look for roots that have no lock file."""
     selection = state.selection
-    state = replace(state, files=tuple(_compare(file, finder, selection.base) for file in state.files))
+    state = replace(state, files=tuple(_compare(file, finder) for file in state.files))
     if selection.recursive and finder.configurations is not None:
         from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 
         unlocked_roots = check_unlocked_roots(
-            selection.paths, state.list_lock_paths(), finder, base=selection.base, is_selected=state.is_selected
+            selection.paths, state.list_lock_paths(), finder, is_selected=state.is_selected
         )
         state = replace(state, unlocked_roots=unlocked_roots)
     if state.affected is None or selection.affected_only:
@@ -147,10 +146,10 @@ def _iter_unaffected(state: LoadedState, affected: AffectedRoots) -> Iterator[st
                 yield root.path
 
 
-def _compare(file: LoadedLockFile, finder: ContextFinder, base: str) -> LoadedLockFile:
+def _compare(file: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:
     if file.lock_file is None or not file.is_comparison_deferred:
         return file
-    context = finder.compare_with_configuration(file.lock_file, file.context, base=base)
+    context = finder.compare_with_configuration(file.lock_file, file.context)
     return replace(file, context=context, is_comparison_deferred=False)
 
 
@@ -221,7 +220,7 @@ def describe_change(state: LoadedState, finder: ContextFinder, *, shows_uncommit
 
     selection = state.selection
     if shows_uncommitted:
-        files = tuple(uncommitted.attach_head(file, finder, base=selection.base) for file in state.files)
+        files = tuple(uncommitted.attach_head(file, finder) for file in state.files)
         state = replace(state, files=files)
     elif not selection.base:
         return state
@@ -236,7 +235,7 @@ def describe_change(state: LoadedState, finder: ContextFinder, *, shows_uncommit
 
     # Without a base, there may be no repository or no commit. With one, `load_state` has reported any error.
     with suppress(LockwardenError):
-        state = replace(state, edited_files=find_edited_files(lock_paths, finder, selection.base or uncommitted.HEAD))
+        state = replace(state, edited_files=find_edited_files(lock_paths, finder))
     return state
 
 

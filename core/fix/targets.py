@@ -19,7 +19,6 @@ from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.tfconfig.requirements import merge_requirements
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import LockFileError, LockFileInvalidError
-from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory, read_lock_file_bytes
@@ -34,7 +33,7 @@ from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
 
 
 def load_targets(
-    paths: Sequence[str], finder: ContextFinder, *, recursive: bool, base: str, is_selected: Callable[[Path], bool]
+    paths: Sequence[str], finder: ContextFinder, *, recursive: bool, is_selected: Callable[[Path], bool]
 ) -> tuple[list[FixTarget], list[FileResult], tuple[SkippedPaths, ...]]:
     """Return the files to fix, the unusable files and notes on skipped paths. Raises InputError or ToolError."""
     search = search_lock_files(paths, finder, None, recursive=recursive)
@@ -58,7 +57,7 @@ def load_targets(
         if not is_mistyped and not is_selected(path):
             continue
         try:
-            target = _load_target(path, finder, checker, base)
+            target = _load_target(path, finder, checker)
         except LockFileError as error:
             errors.append(error)
             continue
@@ -78,7 +77,7 @@ def _merge_shared(first: FixTarget, second: FixTarget) -> FixTarget:
     return replace(main, context=replace(main.context, policy=policy))
 
 
-def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecker, base: str) -> FixTarget:
+def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecker) -> FixTarget:
     model = checker.model
     directory = resolve_path(path.parent)
     is_missing = path.name == LOCK_FILE_NAME and is_directory(str(path.parent)) and not os.path.lexists(path)
@@ -88,7 +87,7 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
         new_client = model.choose_client(directory)
         inherited = model.find_downloaded_lock_file(directory, new_client) if is_missing else None
         data = inherited or render_lock_file((), client=new_client)
-    lock_file = finder.apply_client_rules(_parse_leniently(data, path, finder))
+    lock_file = finder.with_base("").apply_client_rules(_parse_leniently(data, path, finder))
     client = model.get_client(lock_file)
     # A directory that the user names is a root, even if another configuration also calls it.
     use = LockFileUse(roots=(directory,)) if is_missing else model.find_use(path)
@@ -96,7 +95,7 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
     if is_missing and not requirements.has_configuration:
         read_lock_file_bytes(path)  # There is nothing to create it from, so raise the usual error for a missing file.
     # A base revision supplies only the policy and approvals.
-    context = replace(finder.load_context(lock_file, base=base), sides=(), proposed=None)
+    context = replace(finder.load_context(lock_file), sides=(), proposed=None)
     context = replace(context, backend_host=find_backend_host(lock_file, requirements))
     constraints = RootConstraints(required=requirements, client=client, directory=path.parent, real_directory=directory)
     context = replace(context, constraints=constraints)
@@ -109,7 +108,7 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
         requirements=requirements,
         is_leftover=use.caller is not None,
         exempt=frozenset(checker.list_exempt_providers(client)),
-        committed=finder.read_committed(lock_file, base or HEAD),
+        committed=finder.read_committed(lock_file),
     )
 
 

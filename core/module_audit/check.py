@@ -52,7 +52,6 @@ def load_modules(
     loaded: Sequence[LoadedLockFile],
     finder: ContextFinder,
     *,
-    base: str = "",
     recursive: bool = False,
     is_selected: Callable[[Path], bool] = lambda _: True,
 ) -> LoadedModules:
@@ -73,18 +72,18 @@ def load_modules(
     locks: dict[Path, LoadedModuleLock] = {}
     listing_locks = []
     for listing in listings:
-        if base and listing.path not in self_approval:
+        if finder.base and listing.path not in self_approval:
             empty = LockFile(
                 path=str(Path(listing.path, LOCK_FILE_NAME)), data=b"", providers=(), warnings=(), client=listing.client
             )
-            self_approval[listing.path] = _allows_self_approval(finder.load_context(empty, base=base))
+            self_approval[listing.path] = _allows_self_approval(finder.load_context(empty))
         loaded_lock = load_module_lock(
-            listing.path, finder, base=base, trust_changes=self_approval.get(listing.path, False), cache=cache
+            listing.path, finder, trust_changes=self_approval.get(listing.path, False), cache=cache
         )
         locks[loaded_lock.path] = loaded_lock
         listing_locks.append(loaded_lock)
     for directory in paths.module_locks:
-        loaded_lock = load_module_lock(directory, finder, base=base, cache=cache)
+        loaded_lock = load_module_lock(directory, finder, cache=cache)
         locks.setdefault(loaded_lock.path, loaded_lock)
     return LoadedModules(listings=listings, listing_locks=tuple(listing_locks), locks=tuple(locks.values()))
 

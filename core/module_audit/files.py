@@ -63,7 +63,7 @@ class ModuleFilesOnDisk:
         from lockwarden.core.modules.model.module_lock import ModuleLock
 
         (listing,) = list_modules([str(directory)], self._build_finder())
-        loaded_lock = load_module_lock(listing.path, self._finder, base=base)
+        loaded_lock = load_module_lock(listing.path, self._finder.with_base(base))
         if loaded_lock.lock is not None or loaded_lock.changes:
             listing = compare_with_module_lock(listing, loaded_lock.lock or ModuleLock(), loaded_lock.changes)
         return RootModuleState(listing=listing, lock=loaded_lock)

@@ -50,7 +50,6 @@ def load_module_lock(
     root_module: str,
     finder: ContextFinder,
     *,
-    base: str = "",
     trust_changes: bool = False,
     cache: dict[object, LoadedModuleLock] | None = None,
 ) -> LoadedModuleLock:
@@ -61,7 +60,7 @@ def load_module_lock(
     """
     cache = {} if cache is None else cache
     directory = Path(os.path.realpath(root_module))
-    if not base:
+    if not finder.base:
         path = (find_git_root(directory) or directory) / MODULE_LOCK
         if path not in cache:
             data = _read_from_disk(path)
@@ -69,7 +68,7 @@ def load_module_lock(
         return cache[path]
     lock_file_path = Path(root_module) / LOCK_FILE_NAME
     repository = finder.require_repository(lock_file_path)
-    baseline = finder.resolve_baselines(lock_file_path, repository, base)[0]
+    baseline = finder.resolve_baselines(lock_file_path, repository, finder.base)[0]
     key = (baseline.repository.root, baseline.tip.id, baseline.merge_base.id, trust_changes)
     if key not in cache:
         cache[key] = _load_with_baseline(baseline, trust_changes=trust_changes)

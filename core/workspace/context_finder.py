@@ -112,6 +112,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     now: Callable[[], datetime]
     second_reader: SecondReader
     """Independent parser that cross-checks lock files that are not in canonical format."""
+    base: str = ""
+    """The revision that the working tree is compared with. Empty if nothing is under review."""
     policy: str | None = None
     """An explicit policy path, or None to search for one."""
     client: Client | None = None
@@ -126,6 +128,10 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     allowed_removals: frozenset[ProviderAddress] = frozenset()
     _caches: _Caches = msgspec.field(default_factory=_Caches)
 
+    def with_base(self, base: str) -> ContextFinder:
+        """Return a finder for another base revision. It shares the files that this one has read."""
+        return replace(self, base=base)
+
     def get_model(self) -> RepositoryModel:
         """`--no-config` turns off the comparison with lock files, but other steps may still need to know the roots."""
         from lockwarden.core.workspace.roots import RepositoryModel
@@ -138,8 +144,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
 
     # Loading a context
 
-    def load_context(self, lock_file: LockFile, *, base: str = "") -> ReviewContext:
-        """Load a lock file's review context, comparing with `base` unless it is empty.
+    def load_context(self, lock_file: LockFile) -> ReviewContext:
+        """Load a lock file's review context, comparing with the base if there is one.
 
         Raises InputError for an unreadable policy, approvals file, base or repository, and ToolError if Git is missing.
         """
@@ -147,8 +153,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         now = self._get_utc_now()
 
         # 1. Load the policy and the approvals. With a base, also compare the lock file with its earlier version.
-        if base:
-            baselines = self.resolve_baselines(path, self.require_repository(path), base)
+        if self.base:
+            baselines = self.resolve_baselines(path, self.require_repository(path), self.base)
             context = self._load_base_rules(lock_file, baselines, now)
             context = self._compare_with_base(lock_file, baselines[-1], context)
         else:
@@ -165,16 +171,16 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         context = replace(context, problems=(*check_lock_file_name(path.name), *context.problems))
 
         # 4. Compare the lock file with the configurations of the roots that use it.
-        return self.compare_with_configuration(lock_file, context, base=base)
+        return self.compare_with_configuration(lock_file, context)
 
-    def compare_with_configuration(self, lock_file: LockFile, context: ReviewContext, *, base: str) -> ReviewContext:
+    def compare_with_configuration(self, lock_file: LockFile, context: ReviewContext) -> ReviewContext:
         """The last step of `load_context`. It is the slowest, and the audit does not depend on it."""
         if self.configurations is None:
             return context
         path = Path(lock_file.path)
         if self.configurations.model.find_use(path).has_unknown_name:
             return replace(context, problems=(*context.problems, report_unknown_name(path.name)))
-        repository = self.find_repository(path) if base else None
+        repository = self.find_repository(path) if self.base else None
         return self.configurations.add_problems(lock_file, context, repository)
 
     def load_merge_context(self, lock_file: LockFile, *, unfinished: bool) -> ReviewContext:
@@ -195,7 +201,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         context = self._load_base_rules(lock_file, self.resolve_baselines(path, repository, "HEAD"), now)
         return self._add_time_and_cached_releases(lock_file, context, now)
 
-    def apply_client_rules(self, lock_file: LockFile, *, base: str = "") -> LockFile:
+    def apply_client_rules(self, lock_file: LockFile) -> LockFile:
         """Reinterpret a lock file under the parsing rules of the client that reads it, and set its `client`.
 
         `RepositoryModel.get_client` answers a different question: which client runs the root.
@@ -207,8 +213,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         client = self.client
 
         # 2. Next is the header at the base. A change could otherwise edit the header to choose laxer rules.
-        if client is None and base:
-            baseline = self.resolve_baselines(path, self.require_repository(path), base)[-1]
+        if client is None and self.base:
+            baseline = self.resolve_baselines(path, self.require_repository(path), self.base)[-1]
             client = self._caches.base_lock_files.detect_client(baseline, lock_file)
             if client is Client.TERRAFORM and client_named_in(lock_file.data) is Client.OPENTOFU:
                 for_terraform = reinterpret_for_client(lock_file, self.second_reader, client=client)
@@ -327,14 +333,14 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         cwd = Path(os.path.realpath(self.directory))
         return resolve_baselines(repositories, base, path=path, directory=cwd, cache=self._caches.baselines)
 
-    def read_committed(self, lock_file: LockFile, base: str) -> LockFile | None:
-        """Return the lock file at a revision, or None if it has none or Git cannot say."""
+    def read_committed(self, lock_file: LockFile) -> LockFile | None:
+        """Return the lock file at the base, or else at HEAD. Return None if it has none or Git cannot say."""
         path = Path(lock_file.path)
         try:
             repository = self.find_repository(path)
             if repository is None:
                 return None
-            baseline = self.resolve_baselines(path, repository, base)[-1]
+            baseline = self.resolve_baselines(path, repository, self.base or "HEAD")[-1]
             sides = self._caches.base_lock_files.load_sides(baseline, lock_file, self.second_reader)
         except GitError:
             return None  # For example, there is no commit yet.

@@ -17,7 +17,7 @@ from lockwarden.core.policy.model import POLICY_FILE_NAME, TrustedKey
 from lockwarden.core.system.project_files import read_project_file, walk_up
 from lockwarden.core.values.errors import GitError, OwnFileError, PolicyError
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
-from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
 
@@ -47,7 +47,7 @@ class EditedFile(Struct, frozen=True, kw_only=True):
     """For a policy, the keys that it now pins for more providers."""
 
 
-def find_edited_files(lock_files: Iterable[Path], finder: ContextFinder, base: str) -> tuple[EditedFile, ...]:
+def find_edited_files(lock_files: Iterable[Path], finder: ContextFinder) -> tuple[EditedFile, ...]:
     """Return the edited files that govern these lock files, or did at the base. Raises GitError or ToolError."""
     directories_by_root: dict[Path, set[Path]] = {}
     baselines: dict[Path, Baseline] = {}
@@ -56,7 +56,7 @@ def find_edited_files(lock_files: Iterable[Path], finder: ContextFinder, base: s
         if repository is None:
             continue
         if repository.root not in baselines:
-            baselines[repository.root] = finder.resolve_baselines(lock_file, repository, base)[-1]
+            baselines[repository.root] = finder.resolve_baselines(lock_file, repository, finder.base or HEAD)[-1]
         directories = directories_by_root.setdefault(repository.root, set())
         directories.update(walk_up(Path(os.path.realpath(lock_file.parent)), repository.root))
 

@@ -103,7 +103,6 @@ def load_lock_files(
     paths: Iterable[str],
     finder: ContextFinder,
     *,
-    base: str = "",
     recursive: bool = False,
     client: Client | None = None,
     defer_comparison: bool = False,
@@ -117,7 +116,7 @@ def load_lock_files(
     Raises InputError for an unusable policy, approvals file or base, or too many hashes. Raises ToolError if Git is
     missing.
     """
-    base_files = _open_base_files(finder, base) if base else None
+    base_files = _open_base_files(finder) if finder.base else None
     result = search_lock_files(paths, finder, base_files, recursive=recursive)
     if is_selected is not None:
         result = replace(result, present=tuple(_select_entries(result.present, is_selected)))
@@ -126,7 +125,7 @@ def load_lock_files(
     present_finder = replace(finder, configurations=None) if defer_comparison else finder
     for entry in result.present:
         name = entry if isinstance(entry, str) else entry.path
-        file = attach_context(load_search_entry(entry, finder.second_reader, client=client), present_finder, base=base)
+        file = attach_context(load_search_entry(entry, finder.second_reader, client=client), present_finder)
         if file.lock_file is not None:
             counter.add(file.lock_file)
         loaded[name] = replace(file, is_comparison_deferred=defer_comparison)
@@ -195,10 +194,10 @@ def load_search_entry(
     )
 
 
-def _open_base_files(finder: ContextFinder, base: str) -> BaseFiles:
+def _open_base_files(finder: ContextFinder) -> BaseFiles:
     from lockwarden.core.workspace.removed_lock_files import BaseFiles
 
-    return BaseFiles(finder, base)
+    return BaseFiles(finder)
 
 
 class _HashCounter:
@@ -329,15 +328,15 @@ def load_lock_file(path: str, second_reader: SecondReader, *, client: Client | N
     return capture_load_errors(lambda: read_for_client(Path(path), second_reader, client=client))
 
 
-def attach_context(loaded: LoadedLockFile, finder: ContextFinder, *, base: str = "") -> LoadedLockFile:
+def attach_context(loaded: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:
     """Apply the client's rules to a loaded file and add its review context. Raises InputError or ToolError."""
     lock_file = loaded.lock_file
     if lock_file is None:
         return _name_obstacle(loaded, finder)
-    result = capture_load_errors(lambda: finder.apply_client_rules(lock_file, base=base))
+    result = capture_load_errors(lambda: finder.apply_client_rules(lock_file))
     if result.lock_file is None:
         return result
-    return replace(result, context=finder.load_context(result.lock_file, base=base))
+    return replace(result, context=finder.load_context(result.lock_file))
 
 
 def _name_obstacle(loaded: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:

@@ -85,9 +85,8 @@ class RemovedLockFile(Struct, frozen=True, kw_only=True):
 class BaseFiles:
     """The base revision's lock files, by repository. Methods block and may raise GitError or ToolError."""
 
-    def __init__(self, finder: ContextFinder, base: str) -> None:
+    def __init__(self, finder: ContextFinder) -> None:
         self._finder = finder
-        self._base = base
         self._indexes: dict[Path, RepositoryIndex | None] = {}
         self._entries: dict[Path, Mapping[bytes, ListedFile]] = {}
         """Index entries reused from earlier searches."""
@@ -165,9 +164,9 @@ class BaseFiles:
         """Return the context for comparing the base version with the file now at its path."""
         sides = self.load_sides(removed)
         try:
-            context = self._finder.load_context(lock_file, base=self._base)
-        except GitError:  # The symlink's target is outside this repository.
             context = self._finder.load_context(lock_file)
+        except GitError:  # The symlink's target is outside this repository.
+            context = self._finder.with_base("").load_context(lock_file)
         others = (problem for problem in context.problems if problem.code not in _PATH_DEPENDENT_CODES)
         removal_problems = self._iter_problems(removed, lock_file, sides, moved=moved)
         return replace(context, sides=sides, problems=(*removal_problems, *others))
@@ -304,7 +303,7 @@ class BaseFiles:
         if root not in self._indexes:
             lock_path = root / LOCK_FILE_NAME
             repository = self._finder.require_repository(lock_path)
-            baseline = self._finder.resolve_baselines(lock_path, repository, self._base)[-1]
+            baseline = self._finder.resolve_baselines(lock_path, repository, self._finder.base)[-1]
             if baseline.repository.root != repository.root:
                 self._indexes[root] = None
                 return None

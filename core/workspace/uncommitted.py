@@ -23,15 +23,15 @@ class BranchAhead(Struct, frozen=True, kw_only=True):
     commits: int
 
 
-def attach_head(file: LoadedLockFile, finder: ContextFinder, *, base: str) -> LoadedLockFile:
+def attach_head(file: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:
     """Add the context that `check --base HEAD` would use."""
     if file.lock_file is None:
         return file
     committed = file.context
-    if base != HEAD:
+    if finder.base != HEAD:
         try:
             # The configuration has been compared already, and HEAD does not change that result.
-            committed = replace(finder, configurations=None).load_context(file.lock_file, base=HEAD)
+            committed = replace(finder, base=HEAD, configurations=None).load_context(file.lock_file)
         except LockwardenError:
             return file  # There is no repository or no commit. The user did not ask for this comparison.
     return replace(file, context=file.context.with_committed(committed, file.lock_file.data))
@@ -46,7 +46,7 @@ def load_uncommitted_deletions(
     at_head = [replace(file, context=file.context.committed) for file in files if file.context.committed is not None]
     listed = {file.path for file in files}
     try:
-        base_files = BaseFiles(finder, HEAD)
+        base_files = BaseFiles(finder.with_base(HEAD))
         found = search_lock_files(paths, finder, base_files, recursive=recursive).removed
         unlisted = [removed for removed in found if removed.path not in listed]
         loaded = load_removed_lock_files(unlisted, base_files, at_head, finder.second_reader, client=finder.client)

@@ -148,7 +148,6 @@ def check_unlocked_roots(
     lock_files: Iterable[str],
     finder: ContextFinder,
     *,
-    base: str,
     is_selected: Callable[[Path], bool] = _select_all,
 ) -> tuple[FileResult, ...]:
     """Report each root that has no lock file. Raises InputError for an unusable policy."""
@@ -156,13 +155,13 @@ def check_unlocked_roots(
         return ()
     roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations.model, is_selected)
     policy_finder = replace(finder, configurations=None)
-    return tuple(report_unlocked_root(root, _load_policy(root, policy_finder, base)) for root in roots)
+    return tuple(report_unlocked_root(root, _load_policy(root, policy_finder)) for root in roots)
 
 
-def _load_policy(root: UnlockedRoot, finder: ContextFinder, base: str) -> Policy:
+def _load_policy(root: UnlockedRoot, finder: ContextFinder) -> Policy:
     path = str(root.file.with_name(LOCK_FILE_NAME))
     empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
-    return finder.load_context(empty, base=base).policy
+    return finder.load_context(empty).policy
 
 
 def report_unlocked_root(root: UnlockedRoot, policy: Policy) -> FileResult:

@@ -269,7 +269,7 @@ def exit_codes(lock_file: Path, root: Path, policy_path: str | None = None) -> t
     )
     try:
         parsed = read(lock_file)
-        context = finder.load_context(parsed, base="main")
+        context = finder.with_base("main").load_context(parsed)
     except LockwardenError:
         return (ExitCode.UNUSABLE_INPUT,) * len(AUDITS)
     review = Review.start(parsed, settings=ClientSettings(), platforms=[LINUX], context=context)

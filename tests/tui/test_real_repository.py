@@ -104,7 +104,7 @@ def test_approval_applies_once_committed_to_base(tmp_path: Path) -> None:
     git(tmp_path, "add", "--all")
     git(tmp_path, "commit", "--quiet", "--message", "Approve")
 
-    context = make_store(lock_file).load_context(read(lock_file), base="HEAD")
+    context = make_store(lock_file).with_base("HEAD").load_context(read(lock_file))
     anvil = changed().lock_file().provider(ANVIL.address)
     assert anvil is not None
     assert not context.problems, "the record is as it was at HEAD"
