@@ -24,9 +24,10 @@ from lockwarden.core.conflicts.loading import find_conflict, load_conflict_sides
 from lockwarden.core.conflicts.merge import MergeChoices, parse_merge_choices
 from lockwarden.core.conflicts.resolution import ResolvedFile, validate_merge_choices
 from lockwarden.core.conflicts.text_report import render_resolution_text
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.reports.model.limits import join_within_limit
-from lockwarden.core.reports.model.result import FileProblem, RunResult
+from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.report import MAX_SIZE
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.review import Review
@@ -46,7 +47,7 @@ class _File(Struct, kw_only=True):
     conflict: ConflictedLockFile | None = None
     resolution: ResolvedFile | None = None
     written: bool = False
-    problems: tuple[FileProblem, ...] = ()
+    problems: tuple[Problem, ...] = ()
 
     @property
     def exit_code(self) -> ExitCode:
@@ -172,7 +173,7 @@ def _write(file: _File) -> None:
 
 def _record_error(file: _File, error: LockwardenError) -> None:
     print_diagnostic(error.message, hint=error.hint)
-    problem = FileProblem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
+    problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
     file.problems = (*file.problems, problem)
 
 

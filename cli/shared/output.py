@@ -14,7 +14,8 @@ from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
     from lockwarden.core.audit.user_settings import UserSettings
-    from lockwarden.core.reports.model.result import FileProblem, SkippedPaths
+    from lockwarden.core.evidence.source_answers import Problem
+    from lockwarden.core.reports.model.result import SkippedPaths
     from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
     from lockwarden.core.reports.text.styling import Page
     from lockwarden.core.values.terminals import ColourMode, GlyphSet, OutputTarget
@@ -173,7 +174,7 @@ def print_load_errors(loaded: Iterable[LoadedLockFile], options: RepeatedOptions
             print_file_problems(file.path, file.problems, options)
 
 
-def print_file_problems(path: str, problems: Iterable[FileProblem], options: RepeatedOptions | None = None) -> None:
+def print_file_problems(path: str, problems: Iterable[Problem], options: RepeatedOptions | None = None) -> None:
     """Print each problem to stderr with its location, code and source line."""
     from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, complete_commands
 

@@ -11,6 +11,7 @@ import msgspec
 
 from lockwarden.core.backfill.metadata_files import MetadataPath, find_metadata_files, read_metadata_bytes
 from lockwarden.core.backfill.registry_keys import check_registry_keys
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.registry_metadata.canonical import find_key_anomalies, is_canonical
 from lockwarden.core.registry_metadata.checks import MetadataChecker, check_metadata_format, check_version_lists
 from lockwarden.core.registry_metadata.cross_checks import CrossFileChecker
@@ -20,7 +21,7 @@ from lockwarden.core.registry_metadata.model import compute_package_key, read_me
 from lockwarden.core.registry_metadata.plan import FillCounts, PlannedPackage
 from lockwarden.core.registry_metadata.sampling import CONFIDENCE, Sampler, SampleTarget, compute_error_bound
 from lockwarden.core.registry_metadata.spans import locate_metadata_spans
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
@@ -42,9 +43,9 @@ class MetadataAudit:
         self._root = _find_registry_root(directory, self._files)
         self._counts = FillCounts()
         self._sampler = sampler
-        self._problems: dict[str, list[FileProblem]] = {}
+        self._problems: dict[str, list[Problem]] = {}
         self._summaries: dict[str, str] = {}
-        self._registry_problems: list[FileProblem] = []
+        self._registry_problems: list[Problem] = []
 
     def check(self, verifier: SignatureVerifier | None) -> None:
         """Run the offline checks. Key contents are inspected only if a `verifier` is given."""
@@ -65,7 +66,7 @@ class MetadataAudit:
             data = read_metadata_bytes(file.path)
             metadata = read_metadata(data, name)
         except MetadataError as error:
-            problem = FileProblem(
+            problem = Problem(
                 code=ProblemCode.METADATA_UNREADABLE, severity=Severity.ERROR, message=error.message, hint=error.hint
             )
             self._add_problems(name, "", [problem])
@@ -85,7 +86,7 @@ class MetadataAudit:
         if self._sampler is not None:
             self._sampler.add(name, file.provider, metadata)
 
-    def _add_problems(self, name: str, summary: str, problems: Sequence[FileProblem]) -> None:
+    def _add_problems(self, name: str, summary: str, problems: Sequence[Problem]) -> None:
         self._problems.setdefault(name, []).extend(problems)
         self._summaries.setdefault(name, summary)
 
@@ -157,13 +158,11 @@ def plan_sample_downloads(sample: Iterable[SampleTarget]) -> tuple[PlannedPackag
     )
 
 
-def _report_sample(
-    matches: int, mismatches: int, unchecked: Sequence[str], seed: str, total: int
-) -> Iterator[FileProblem]:
+def _report_sample(matches: int, mismatches: int, unchecked: Sequence[str], seed: str, total: int) -> Iterator[Problem]:
     checked = matches + mismatches
     if checked:
         error_bound = compute_error_bound(mismatches, checked)
-        yield FileProblem(
+        yield Problem(
             code=ProblemCode.METADATA_SAMPLED,
             severity=Severity.NOTE,
             message=f"{matches:,} of {format_count(checked, 'sampled package')} matched the metadata (drawn from "
@@ -171,7 +170,7 @@ def _report_sample(
             "entries are wrong",
         )
     if not checked and not unchecked:
-        yield FileProblem(
+        yield Problem(
             code=ProblemCode.METADATA_SAMPLE_OPEN,
             severity=Severity.WARNING,
             message="no packages could be sampled, because no readable metadata file lists a package with `shasum`, "
@@ -180,7 +179,7 @@ def _report_sample(
         )
     if unchecked:
         more = f"; and {len(unchecked) - 1:,} more" if len(unchecked) > 1 else ""
-        yield FileProblem(
+        yield Problem(
             code=ProblemCode.METADATA_SAMPLE_OPEN,
             severity=Severity.WARNING,
             message=f"{format_count(len(unchecked), 'sampled package')} could not be checked: {unchecked[0]}{more}",
@@ -188,7 +187,7 @@ def _report_sample(
         )
 
 
-def _locate_findings(findings: Sequence[MetadataFinding], data: bytes, name: str) -> list[FileProblem]:
+def _locate_findings(findings: Sequence[MetadataFinding], data: bytes, name: str) -> list[Problem]:
     """Convert findings to problems, with line numbers if the file is unambiguous."""
     try:
         spans = locate_metadata_spans(data, name)
@@ -207,10 +206,8 @@ def _locate_findings(findings: Sequence[MetadataFinding], data: bytes, name: str
     return problems
 
 
-def _to_problem(finding: MetadataFinding, line: int | None) -> FileProblem:
-    return FileProblem(
-        code=finding.code, severity=finding.severity, message=finding.message, hint=finding.hint, line=line
-    )
+def _to_problem(finding: MetadataFinding, line: int | None) -> Problem:
+    return Problem(code=finding.code, severity=finding.severity, message=finding.message, hint=finding.hint, line=line)
 
 
 def _find_registry_root(directory: Path, files: Iterable[MetadataPath]) -> Path:

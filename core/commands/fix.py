@@ -16,6 +16,7 @@ from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.evidence.events import EventCallback, ignore_event
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.editing import write_entries
 from lockwarden.core.fix.hints import remove_fix_hints
 from lockwarden.core.fix.model import (
@@ -30,7 +31,7 @@ from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.targets import load_targets
 from lockwarden.core.fix.upgrades import match_upgrades
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.reports.model.result import FileProblem, FileResult
+from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.tfconfig.downloads import UnreadCause
@@ -222,7 +223,7 @@ def save_fixes(result: FixResult, is_interrupted: Callable[[], bool] = lambda: F
 
 
 def _report_not_written(path: str, error: LockwardenError) -> FixedFile:
-    problem = FileProblem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
+    problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
     return FixedFile(result=FileResult(path=path, problems=(problem,)))
 
 

@@ -26,10 +26,10 @@ from lockwarden.core.audit.requested_platforms import (
 from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.evidence.events import EventCallback, ignore_event
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.exit_codes import ExitCode, get_lock_exit_code
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
@@ -58,7 +58,7 @@ class LockedFile(Struct, frozen=True, kw_only=True):
     update: LockUpdate | None = None
     """None if there was nothing to add, or the file could not be read or written."""
     written: bool = False
-    write_error: FileProblem | None = None
+    write_error: Problem | None = None
     missing: tuple[UnlockedPlatform, ...] = ()
     """Requested platforms that are still not locked."""
 
@@ -194,9 +194,7 @@ def _update_file(
                 save_lock_file(Path(path), update.content, expected=review.lock_file.data)
             lock_file = read_for_client(Path(path), reader, client=client)
     except LockwardenError as error:
-        problem = FileProblem(
-            code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint
-        )
+        problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
         return LockedFile(result=replace(result, problems=(*result.problems, problem)), write_error=problem)
     (updated,) = annotate_misplaced_hashes([_review_again(review, lock_file, options, collect_audits(review))])
     return LockedFile(

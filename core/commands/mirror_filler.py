@@ -17,7 +17,7 @@ from lockwarden.core.evidence.events import EventCallback, PackageChecked
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
 from lockwarden.core.reports.filled_mirror import MirroredPackage
 from lockwarden.core.reports.mirror_platforms import PlatformStatus, check_platforms
-from lockwarden.core.reports.model.result import FileProblem, FileResult
+from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.mirrors.platforms import MirrorPlatforms
 from lockwarden.core.review.mirrors.selection import (
     FillStatus,
@@ -289,7 +289,7 @@ def _add_problems(file: FileResult, outcomes: Mapping[tuple[str, ProviderAddress
     if file.review is None:
         return file
     providers = []
-    write_errors: list[FileProblem] = []
+    write_errors: list[Problem] = []
     for provider in file.review.providers:
         problems = list(provider.problems)
         for outcome in outcomes[file.review.lock_file.path, provider.address]:
@@ -315,8 +315,8 @@ def _report_conflict(package: MirroredPackage) -> Problem:
     )
 
 
-def _report_write_error(package: MirroredPackage, line: int) -> FileProblem:
-    return FileProblem(
+def _report_write_error(package: MirroredPackage, line: int) -> Problem:
+    return Problem(
         code=ProblemCode.NOT_WRITTEN,
         severity=Severity.ERROR,
         message=f"cannot write {package.provider} {package.version} ({package.platform}) to the mirror: "

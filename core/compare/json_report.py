@@ -14,10 +14,9 @@ from lockwarden.core.compare.registry_comparison import (
     RegistryComparison,
     RegistryRelease,
 )
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import HexDigits, ProblemJson, ToolJson, encode_hashes, encode_platforms
-from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.verdicts.rules import Verdict
 
@@ -128,7 +127,7 @@ class ComparedFileJson(Struct, frozen=True, kw_only=True):
     problems: list[ProblemJson]
 
     @classmethod
-    def from_file(cls, file: ComparedFile, problems: Iterable[FileProblem] = ()) -> Self:
+    def from_file(cls, file: ComparedFile, problems: Iterable[Problem] = ()) -> Self:
         """Convert a compared file. `problems` are its read errors."""
         return cls(
             path=file.path,

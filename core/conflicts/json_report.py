@@ -8,6 +8,7 @@ from msgspec import Struct
 from lockwarden.core.conflicts.merge import Candidate, OmittedHash, ResolvedProvider
 from lockwarden.core.conflicts.resolution import ResolvedFile
 from lockwarden.core.conflicts.text_report import format_diff_line
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.conflict_markers import Hunk
 from lockwarden.core.lockfile.conflict_sides import ConflictKind, ConflictSide
 from lockwarden.core.reports.model.diffs import compute_diff
@@ -15,7 +16,7 @@ from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, ToolJson, encode_hashes, encode_platforms
 from lockwarden.core.reports.model.limits import SizeBudget, truncate_text
 from lockwarden.core.reports.model.reason_lines import format_reasons
-from lockwarden.core.reports.model.result import FileProblem, RunResult
+from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -185,7 +186,7 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
     problems: list[ProblemJson]
 
     @classmethod
-    def from_file(cls, resolved_file: ResolvedFile, *, written: bool, problems: Iterable[FileProblem] = ()) -> Self:
+    def from_file(cls, resolved_file: ResolvedFile, *, written: bool, problems: Iterable[Problem] = ()) -> Self:
         result = resolved_file.resolution
         lines = [] if resolved_file.after is None else compute_diff(result.conflict.data, resolved_file.after)
         errors = list(problems)
@@ -203,7 +204,7 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
         )
 
     @classmethod
-    def from_problems(cls, path: str, problems: Iterable[FileProblem]) -> Self:
+    def from_problems(cls, path: str, problems: Iterable[Problem]) -> Self:
         """Build the entry for a file that has no conflict or is unreadable."""
         errors = list(problems)
         return cls(

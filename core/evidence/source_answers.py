@@ -101,7 +101,7 @@ class SourceRef(Struct, frozen=True, kw_only=True):
 
 
 class Problem(Struct, frozen=True, kw_only=True):
-    """A finding about a source or lock file entry, separate from the hash verdicts."""
+    """A finding about a source, a file or a lock file entry, separate from the hash verdicts."""
 
     code: ProblemCode
     severity: Severity
@@ -116,10 +116,15 @@ class Problem(Struct, frozen=True, kw_only=True):
     path: str = ""
     """The file that `line` refers to, if it is not the lock file."""
     line: int | None = None
+    """The 1-based line number, if there is one."""
+    source_line: str = ""
+    """The text of that line, if the file could not be parsed."""
     unlocked_providers: tuple[ProviderAddress, ...] = ()
     """The providers that the problem is about, if the lock file has no entry for them."""
     facts: tuple[str, ...] = ()
     """The values that identify the problem in any root. Set if the message also names one root."""
+    short_message: str = ""
+    """Replaces the message in a diagnostic that covers several roots. Empty if the message fits there too."""
     is_relaxed: bool = False
     """Whether this warning about an uncommitted change would be an error if the base were enforced."""
 

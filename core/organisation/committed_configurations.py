@@ -7,6 +7,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.organisation.committed_context import RepositoryContextLoader
 from lockwarden.core.organisation.committed_tree import (
@@ -15,7 +16,7 @@ from lockwarden.core.organisation.committed_tree import (
     ConfigurationsTooLargeError,
 )
 from lockwarden.core.organisation.reports.result import RepositoryProblem
-from lockwarden.core.reports.model.result import FileProblem, FileResult
+from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
@@ -70,9 +71,7 @@ class CommittedConfigurations:
                 result = report_unlocked_root(root, context.policy)
                 # A policy that cannot be read may require the lock file.
                 unreadable = (
-                    FileProblem(
-                        code=problem.code, severity=problem.severity, message=problem.message, hint=problem.hint
-                    )
+                    Problem(code=problem.code, severity=problem.severity, message=problem.message, hint=problem.hint)
                     for problem in context.problems
                     if problem.code is ProblemCode.BASE_STANDARDS_UNREADABLE
                 )

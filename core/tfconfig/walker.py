@@ -1,7 +1,10 @@
 """Walk a root module and the modules that it calls.
 
-This is the only traversal of module calls. A visitor says where each call leads, and collects what it needs:
-`reading.py` the provider requirements, and `core/modules/model/reading.py` the calls themselves.
+A visitor says where each call leads, and collects what it needs. `reading.py` collects the provider requirements, and
+`core/modules/model/reading.py` the calls themselves.
+
+Two other traversals have their own rules. `core/workspace/call_scan.py` finds the directories that are called as
+modules, and `core/module_audit/nested.py` follows the calls inside downloaded packages.
 """
 
 from dataclasses import dataclass

@@ -11,12 +11,13 @@ from typing import TYPE_CHECKING, Final
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.reports.model.limits import shorten_source_line
-from lockwarden.core.reports.model.result import FileProblem, SkippedPaths
+from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.system.lock_file_search import FoundLockFile, find_lookalike_lock_files, walk_lock_files
@@ -44,7 +45,7 @@ class LoadedLockFile(Struct, frozen=True, kw_only=True):
 
     path: str
     lock_file: LockFile | None
-    problems: tuple[FileProblem, ...]
+    problems: tuple[Problem, ...]
     context: ReviewContext = EMPTY_CONTEXT
     is_comparison_deferred: bool = False
     """Whether `context` still lacks the problems that `ContextFinder.compare_with_configuration` adds."""
@@ -305,7 +306,7 @@ def _load_removed(
         lock_file = empty if loaded is None or loaded.lock_file is None else loaded.lock_file
         context = base_files.load_context(removed, lock_file, moved=moved)
     except GitError as error:
-        problem = FileProblem(
+        problem = Problem(
             code=ProblemCode.BASE_UNREADABLE, severity=Severity.ERROR, message=error.message, hint=error.hint
         )
         return LoadedLockFile(path=path, lock_file=None, problems=(problem,))
@@ -365,7 +366,7 @@ def _build_failed_result(error: LockFileError) -> LoadedLockFile:
     return LoadedLockFile(path=error.path, lock_file=None, problems=convert_lock_file_error(error))
 
 
-def convert_lock_file_error(error: LockFileError) -> tuple[FileProblem, ...]:
+def convert_lock_file_error(error: LockFileError) -> tuple[Problem, ...]:
     """Convert an error to problems, with line numbers where known."""
     if isinstance(error, LockFileInvalidError):
         lines = error.text.split("\n", max(diagnostic.line for diagnostic in error.diagnostics))
@@ -374,9 +375,7 @@ def convert_lock_file_error(error: LockFileError) -> tuple[FileProblem, ...]:
             for diagnostic in error.diagnostics
         )
     return (
-        FileProblem(
-            code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=error.message, hint=error.hint
-        ),
+        Problem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=error.message, hint=error.hint),
     )
 
 
@@ -388,8 +387,8 @@ def check_hash_limit(files: Iterable[LoadedLockFile]) -> None:
             counter.add(file.lock_file)
 
 
-def _convert_diagnostic(diagnostic: Diagnostic, source_line: str = "") -> FileProblem:
-    return FileProblem(
+def _convert_diagnostic(diagnostic: Diagnostic, source_line: str = "") -> Problem:
+    return Problem(
         code=LockFileSummary(diagnostic.summary).code,
         severity=Severity(diagnostic.severity.value),
         message=diagnostic.message,

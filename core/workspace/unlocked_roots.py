@@ -10,10 +10,11 @@ from pathlib import Path
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.reports.model.result import FileProblem, FileResult
+from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.checks.requirement_hints import find_obstacle
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
@@ -186,7 +187,7 @@ def report_unlocked_root(root: UnlockedRoot, policy: Policy) -> FileResult:
         hint = "run `terragrunt stack generate`, then check the generated units in .terragrunt-stack"
     if rule is not None:
         message += f" (a lock file is required by {rule})"
-    problem = FileProblem(
+    problem = Problem(
         code=ProblemCode.LOCK_FILE_MISSING,
         severity=Severity.WARNING if rule is None else Severity.ERROR,
         message=message,

@@ -10,7 +10,7 @@ from builders.reading import parse
 from builders.review_contexts import approval, make_review_context, side
 from builders.run_results import KEY, SIGNATURE, locked, make_run_result, review_entries
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
@@ -96,7 +96,7 @@ def partial_review() -> Review:
 
 def unreadable(path: str = "broken/.terraform.lock.hcl") -> FileResult:
     """A lock file that cannot be read."""
-    problem = FileProblem(
+    problem = Problem(
         code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.ERROR, message="no such thing", hint="go", line=7
     )
     return FileResult(path=path, problems=(problem,))
@@ -142,7 +142,7 @@ def attacked(attack: str = ATTACK) -> RunResult:
     broken = FileResult(
         path=attack,
         problems=(
-            FileProblem(
+            Problem(
                 code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=attack, hint=attack, line=1
             ),
         ),

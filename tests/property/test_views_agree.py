@@ -20,7 +20,7 @@ from lockwarden.core.fix.model import FixResult
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import summarize_entry
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, Severity
@@ -144,7 +144,7 @@ def build_error(code, subject):
 def build_file_result(path, session):
     if session.review is not None:
         return FileResult(path=str(path), review=session.review)
-    problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message="invalid")
+    problem = Problem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message="invalid")
     return FileResult(path=str(path), problems=(problem,))
 
 

@@ -4,9 +4,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE
 from lockwarden.core.reports.model.report import Conclusion
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.summary import summarize_run
 from lockwarden.core.reports.text.conclusion import build_conclusion, conclude
 from lockwarden.core.values import ProblemCode, Severity
@@ -35,7 +36,7 @@ def _build_file_result(path: Path, session: Session) -> FileResult | None:
     if session.placeholder is not None and not session.is_loaded:
         messages = (message for message, _ in session.placeholder.rows)
         reason = summarize_names(messages, 1) or "the lock file has not been read yet"
-        problem = FileProblem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=reason)
+        problem = Problem(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR, message=reason)
         return FileResult(path=str(path), problems=(problem,))
 
     result = session.get_lock_result(path)

@@ -6,9 +6,9 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
-from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import GitError, LockwardenError, OwnFileError
 
@@ -52,7 +52,7 @@ def build_loading_placeholder(path: str) -> Placeholder:
     return Placeholder(kind=PlaceholderKind.LOADING, title=f"Reading {path}")
 
 
-def build_unreadable_placeholder(path: str, problems: Sequence[FileProblem]) -> Placeholder:
+def build_unreadable_placeholder(path: str, problems: Sequence[Problem]) -> Placeholder:
     """Describe each problem that prevents loading a lock file."""
     rows = tuple((_locate_message(problem), problem.hint) for problem in problems)
     if any(problem.code in CONFLICT_CODES for problem in problems):
@@ -72,7 +72,7 @@ def build_unreadable_placeholder(path: str, problems: Sequence[FileProblem]) -> 
     )
 
 
-def _locate_message(problem: FileProblem) -> str:
+def _locate_message(problem: Problem) -> str:
     if problem.line:
         return f"line {problem.line}: {problem.message}"
     return problem.message

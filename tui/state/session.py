@@ -10,9 +10,9 @@ from msgspec.structs import replace
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.reports.model.file_results import build_file_result
-from lockwarden.core.reports.model.result import FileProblem, FileResult
+from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.editing.writing import (
     LastWrite,
@@ -44,7 +44,7 @@ class Session(Struct, frozen=True, kw_only=True):
     """Shown instead of the review, if set."""
     failure: LockwardenError | None = None
     """The error that aborted the last audit."""
-    load_problems: tuple[FileProblem, ...] = ()
+    load_problems: tuple[Problem, ...] = ()
     """The lock file's syntax errors and warnings."""
     planned_sources: Hashable = None
     """See `LoadResult.sources`."""

@@ -5,7 +5,6 @@ from typing import Literal, Self
 
 from msgspec import UNSET, Struct, UnsetType
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.organisation.reports.json_inventory import DriftingJson, KeyRelianceJson, ProviderUseJson
 from lockwarden.core.organisation.reports.result import RepositoryFile, RepositoryProblem
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow, RepositoryStatus
@@ -15,7 +14,6 @@ from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, ToolJson
 from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, SizeBudget, fit_json
-from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import Severity
 
@@ -59,7 +57,7 @@ class RepositoryFileJson(Struct, frozen=True, kw_only=True):
     @classmethod
     def from_file(cls, file: RepositoryFile) -> Self:
         review = file.result.review
-        problems: list[Problem | FileProblem] = [*file.result.problems, *(() if review is None else review.problems)]
+        problems = [*file.result.problems, *(() if review is None else review.problems)]
         return cls(
             path=file.path,
             exit_code=file.result.exit_code,

@@ -7,14 +7,12 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.organisation.reports.inventory import ProviderUse
 from lockwarden.core.organisation.reports.problems import list_problems
 from lockwarden.core.organisation.reports.result import OrganisationResult, RepositoryResult
 from lockwarden.core.organisation.reports.shared_findings import SharedFinding, merge_findings
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
 from lockwarden.core.reports.model.policy_lines import describe_context
-from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.checks.drift import Drift, DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
@@ -188,7 +186,7 @@ def _build_row(
     reviews = [file.result.review for file in repository.files if file.result.review is not None]
     numbers = [entries.count(provider) for review in reviews for provider in review.providers]
     disowned, unexplained, approved, unchecked, unsigned, errors = map(sum, zip(_ZERO_COUNTS, *numbers, strict=True))
-    file_problems: list[Problem | FileProblem] = [problem for review in reviews for problem in review.problems]
+    file_problems = [problem for review in reviews for problem in review.problems]
     file_problems += (problem for root in repository.unlocked_roots for problem in root.problems)
     file_errors = sum(problem.severity is Severity.ERROR for problem in file_problems)
     return RepositoryRow(

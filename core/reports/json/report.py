@@ -8,7 +8,6 @@ from typing import Literal, Self
 
 from msgspec import UNSET, Struct, UnsetType
 
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.json.context import BaseJson, LoudestJson, StandardsJson
 from lockwarden.core.reports.json.provider import CoverageCache, ProviderJson
 from lockwarden.core.reports.json.rereleases import RereleaseJson
@@ -24,7 +23,7 @@ from lockwarden.core.reports.model.headline import (
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import ProblemJson, SourceJson, ToolJson
 from lockwarden.core.reports.model.limits import MAX_JSON_SIZE, BudgetAllocator, SizeBudget, fit_json
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult, SkippedPaths
+from lockwarden.core.reports.model.result import FileResult, RunResult, SkippedPaths
 from lockwarden.core.reports.modules.json_check import ModuleCheckJson
 from lockwarden.core.review.checks.drift import BothRegistries, Drift, DriftKind, DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
@@ -57,7 +56,7 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
     @classmethod
     def from_model(cls, result: FileResult, shares: BudgetAllocator, coverage: CoverageCache) -> Self:
         review = result.review
-        problems: list[Problem | FileProblem] = [*result.problems, *(() if review is None else review.problems)]
+        problems = [*result.problems, *(() if review is None else review.problems)]
         return cls(
             path=result.path,
             answer=get_file_status(result),

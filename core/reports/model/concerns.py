@@ -10,7 +10,6 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.findings import convert_to_finding
 from lockwarden.core.reports.model.problems import ProblemKey, identify_file_finding
 from lockwarden.core.reports.model.report import Mark
-from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.review import INCOMPLETE_CODES
@@ -91,7 +90,7 @@ class Concern(Struct, frozen=True, kw_only=True, cache_hash=True):
         return self.attention, self.code, self.subject
 
 
-def rate_problem(problem: Problem | FileProblem) -> Attention:
+def rate_problem(problem: Problem) -> Attention:
     if problem.severity is Severity.ERROR:
         return Attention.FAILED
     # Some of these codes are only notes, but they still make the exit code 3.
@@ -102,7 +101,7 @@ def rate_problem(problem: Problem | FileProblem) -> Attention:
     return Attention.PASSED
 
 
-def convert_problem(problem: Problem | FileProblem) -> Concern:
+def convert_problem(problem: Problem) -> Concern:
     """Describe a problem of a file or a root with the title of its code and its own message."""
     finding = convert_to_finding(problem)
     return Concern(

@@ -1,20 +1,21 @@
 """Build the result of an audited lock file."""
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.reports.model.result import FileProblem, FileResult
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.recorded_evidence import TRUST_BUNDLE_HINT
 from lockwarden.core.values import ProblemCode, Severity
 
 
-def build_file_result(path: str, review: Review | None, load_problems: tuple[FileProblem, ...]) -> FileResult:
+def build_file_result(path: str, review: Review | None, load_problems: tuple[Problem, ...]) -> FileResult:
     """Combine a review with the problems from loading the file. `review` is None if the file is unreadable."""
     if review is None:
         return FileResult(path=path, problems=load_problems)
     return FileResult(path=path, review=review, problems=(*load_problems, *_check_evidence_signed(review)))
 
 
-def _check_evidence_signed(review: Review) -> tuple[FileProblem, ...]:
+def _check_evidence_signed(review: Review) -> tuple[Problem, ...]:
     """Return a warning if the review relies on an unauthenticated evidence bundle."""
     recorded = next((evidence for evidence in collect_evidence(review) if not evidence.vouched), None)
     if recorded is None:
@@ -24,7 +25,7 @@ def _check_evidence_signed(review: Review) -> tuple[FileProblem, ...]:
         "only if the policy pins that provider's signing key"
     )
     code = ProblemCode.EVIDENCE_UNSIGNED
-    return (FileProblem(code=code, severity=Severity.WARNING, message=message, hint=TRUST_BUNDLE_HINT),)
+    return (Problem(code=code, severity=Severity.WARNING, message=message, hint=TRUST_BUNDLE_HINT),)
 
 
 def collect_evidence(*reviews: Review) -> tuple[RecordedEvidence, ...]:

@@ -12,7 +12,7 @@ from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem, format_source
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.reports.model.reason_lines import format_reasons
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES, ProviderReview
 from lockwarden.core.review.review import Review
@@ -77,6 +77,8 @@ class Finding(Struct, frozen=True, kw_only=True):
     """The text of that line. Lock file lines are looked up automatically."""
     facts: tuple[str, ...] = ()
     """See `Problem.facts`."""
+    short_message: str = ""
+    """See `Problem.short_message`."""
 
     @property
     def key(self) -> Hashable:
@@ -195,16 +197,21 @@ def rank_finding(finding: Finding) -> tuple[int, int]:
     return (_SEVERITIES[finding.severity], 1 if is_urgent else _RANKS.get(finding.code, 4))
 
 
-def format_problem_message(problem: Problem | FileProblem, address: ProviderAddress | None = None) -> str:
+def format_problem_message(problem: Problem, address: ProviderAddress | None = None) -> str:
     """Return the message, appending the source unless it is already named."""
-    source = format_source(problem.source, address) if isinstance(problem, Problem) else ""
+    source = format_source(problem.source, address)
     names_source = not source or re.search(rf"(?<![\w.-]){re.escape(source)}(?!\.?[\w/-])", problem.message)
     return problem.message if names_source else f"{problem.message} ({source})"
 
 
-def convert_to_finding(
-    problem: Problem | FileProblem, line: int | None = None, address: ProviderAddress | None = None
-) -> Finding:
+def format_release_message(located: LocatedFinding, name: str, message: str) -> str:
+    """Return the message, starting with the release's name unless it is already named."""
+    if located.release in message:
+        return message
+    return f"{name}: {message}"
+
+
+def convert_to_finding(problem: Problem, line: int | None = None, address: ProviderAddress | None = None) -> Finding:
     return Finding(
         code=problem.code,
         severity=problem.severity,
@@ -212,11 +219,12 @@ def convert_to_finding(
         lines=(f"→ {problem.hint}",) if problem.hint else (),
         hint=problem.hint,
         line=line if problem.line is None else problem.line,
-        path=problem.path if isinstance(problem, Problem) else "",
-        subject=problem.subject if isinstance(problem, Problem) and problem.line else "",
-        source_line=problem.source_line if isinstance(problem, FileProblem) else "",
-        cause=problem.cause if isinstance(problem, Problem) else None,
+        path=problem.path,
+        subject=problem.subject if problem.line else "",
+        source_line=problem.source_line,
+        cause=problem.cause,
         facts=problem.facts,
+        short_message=problem.short_message,
     )
 
 

@@ -9,7 +9,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.findings import LocatedFinding, collect_file_findings, collect_run_findings
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.pending import shared_problems
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
@@ -97,13 +97,13 @@ def _describe_top_finding(file: FileResult) -> str:
     return f"{located.finding.name} in {located.release}" if located.release else located.finding.name
 
 
-def _format_problem_counts(problems: Sequence[Problem | FileProblem]) -> Iterator[str]:
+def _format_problem_counts(problems: Sequence[Problem]) -> Iterator[str]:
     for severity in (Severity.ERROR, Severity.WARNING):
         if number := sum(problem.severity is severity for problem in problems):
             yield f"{number} {severity}{'s' if number > 1 else ''}"
 
 
-def _summarize_read_errors(problems: Sequence[FileProblem]) -> Iterator[str]:
+def _summarize_read_errors(problems: Sequence[Problem]) -> Iterator[str]:
     """Yield the only error, or the number of errors. The caller prints the details."""
     if len(problems) == 1:
         yield problems[0].message

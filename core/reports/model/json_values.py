@@ -11,7 +11,6 @@ from msgspec import UNSET, Meta, Struct, UnsetType
 
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.evidence.source_answers import Problem, SourceKind, SourceRef
-from lockwarden.core.reports.model.result import FileProblem
 from lockwarden.core.values import Hash, Platform, Severity
 
 HexDigits = Annotated[str, Meta(pattern="^[0-9A-F]*$")]
@@ -57,15 +56,15 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
     """The configuration file that the problem is in. Absent for the lock file."""
 
     @classmethod
-    def from_problem(cls, problem: Problem | FileProblem, path: str = "") -> Self:
+    def from_problem(cls, problem: Problem, path: str = "") -> Self:
         return cls(
             code=problem.code,
             severity=problem.severity,
             message=problem.message,
             hint=problem.hint,
-            source=problem.source if isinstance(problem, Problem) else "",
+            source=problem.source,
             line=problem.line,
-            path=(problem.path if isinstance(problem, Problem) else path) or UNSET,
+            path=problem.path or path or UNSET,
         )
 
 

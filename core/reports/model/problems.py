@@ -1,7 +1,8 @@
 """Decide which findings are the same problem.
 
 One problem often causes many findings. An outage leaves hundreds of hashes unchecked, and a planted hash is copied to
-every root. The reports, the TUI and `organisation` all group and count findings by the `ProblemKey` from this module.
+every root. The text, Markdown and HTML reports, the TUI and `organisation` group and count findings by the `ProblemKey`
+from this module. SARIF, JUnit and JSON each have their own grouping, which is part of their released output.
 """
 
 from collections import Counter, defaultdict

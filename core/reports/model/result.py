@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.evidence.source_answers import SourceRef
+from lockwarden.core.evidence.source_answers import Problem, SourceRef
 from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions
 from lockwarden.core.review.checks.drift import (
     BothRegistries,
@@ -27,21 +27,6 @@ if TYPE_CHECKING:
     from lockwarden.core.modules.rules.review import ModuleReview
 
 
-class FileProblem(Struct, frozen=True, kw_only=True):
-    """A problem with a file itself, such as a syntax error."""
-
-    code: ProblemCode
-    severity: Severity
-    message: str
-    hint: str = ""
-    line: int | None = None
-    """The 1-based line number, if there is one."""
-    source_line: str = ""
-    """The text of that line, if the file could not be parsed."""
-    facts: tuple[str, ...] = ()
-    """See `Problem.facts`."""
-
-
 class FileResult(Struct, frozen=True, kw_only=True):
     """A lock file's review, or the problems that prevented it.
 
@@ -50,7 +35,7 @@ class FileResult(Struct, frozen=True, kw_only=True):
 
     path: str
     review: Review | None = None
-    problems: tuple[FileProblem, ...] = ()
+    problems: tuple[Problem, ...] = ()
     checked: str = ""
     """A short description of what was checked. Empty for lock files."""
     is_unaffected: bool = False

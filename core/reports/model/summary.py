@@ -1,6 +1,6 @@
 """The status and the first sentence of a root, a release and a run.
 
-The TUI, its previews and the reports all take their ticks from here, so that they cannot disagree.
+The TUI, its previews and the text reports take their ticks from here, so that they cannot disagree.
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence

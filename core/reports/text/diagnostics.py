@@ -11,7 +11,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.reports.model.findings import Finding, LocatedFinding
+from lockwarden.core.reports.model.findings import Finding, LocatedFinding, format_release_message
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames
 from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.pending import identify_reasons
@@ -102,8 +102,12 @@ def _is_old(located: LocatedFinding) -> bool:
 
 
 def _get_shared_message(located: LocatedFinding) -> str:
-    """Return the message without the lock file's path, which is added if the location does not show the root."""
-    return located.finding.message.removesuffix(f" ({located.file.path})")
+    return located.finding.short_message or located.finding.message
+
+
+def _hides_root(located: LocatedFinding) -> bool:
+    """A location in a module or a Terragrunt parent does not show which root has the problem."""
+    return Path(located.path).parent != Path(located.file.path).parent
 
 
 def _get_lock_path(located: LocatedFinding) -> str:
@@ -175,17 +179,18 @@ class _DiagnosticBuilder:
         messages = list(dict.fromkeys(map(_get_shared_message, findings)))
         locations = list(dict.fromkeys(Location(located.path, located.finding.line) for located in findings))
 
+        message = first.finding.name
         notes = []
         if len(messages) == 1:
             message = messages[0]
+        elif len(releases) == 1:  # The first line names the release, so the examples need not.
+            notes = _list_examples(messages, first.finding.severity)
         else:
-            message = first.finding.name
-            notes = _list_examples(diagnostics)
+            notes = _list_examples((diagnostic.message for diagnostic in diagnostics), first.finding.severity)
         if len(releases) > 1 and len(notes) < len(diagnostics):  # Otherwise the notes name them all.
-            notes.append(_describe_releases(releases, _limit_names(first)))
+            notes.append(_describe_releases(findings, releases, _limit_names(first)))
         elif len(releases) == 1:
             message = f"{releases[0]}: {message}"
-            notes = [note.removeprefix(f"{releases[0]}: ") for note in notes]
         if len(paths) > 1:
             notes.append(_name_roots(paths, _limit_names(first)))
         return replace(diagnostics[0], message=message, locations=tuple(locations[:_MAX_EXAMPLES]), notes=tuple(notes))
@@ -212,16 +217,17 @@ class _DiagnosticBuilder:
             effect = "not accepted because of this" if finding.code is ProblemCode.KEY_CHANGED else "left unchecked"
             notes = [f"{hash_count} {effect}"] if hashes else []
             if finding.code is ProblemCode.KEY_CHANGED:  # Each policy that rejects the key has its own message.
-                notes += (other.finding.message for other in problems[:limit] if other.finding.message != message)
+                message, *other_messages = dict.fromkeys(located.finding.message for located in problems[:limit])
+                notes += other_messages
         else:
             message = f"{hash_count} {_HASH_MESSAGES[ProblemCode.APPROVED if finding.approval else finding.code]}"
             notes = [*self._name_ambiguous_hashes(hashes[:limit]), *self._explain_verdict(finding, len(hashes))]
 
         releases = self._name_releases(group)
         if len(releases) > 1:
-            notes.append(_describe_releases(releases, limit))
-        elif releases and first.release not in message:
-            message = f"{releases[0]}: {message}"
+            notes.append(_describe_releases(group, releases, limit))
+        elif releases:
+            message = format_release_message(first, releases[0], message)
 
         locations = [*dict.fromkeys(map(self._locate, members))]
         if omitted := len(locations) - len(locations[:limit]):
@@ -229,7 +235,7 @@ class _DiagnosticBuilder:
             notes.append(f"occurs at {len(locations)} locations in {files} (`-v` shows {omitted} more)")
         # Every root with an error must be named.
         paths = list(dict.fromkeys(located.file.path for located in members))
-        has_hidden_roots = omitted > 0 or any(_get_shared_message(item) != item.finding.message for item in members)
+        has_hidden_roots = omitted > 0 or any(map(_hides_root, members))
         is_error = finding.severity is Severity.ERROR
         if len(paths) > 1 and has_hidden_roots and (is_error or not omitted):
             notes.append(_name_roots(paths, limit and _limit_names(first)))
@@ -262,8 +268,7 @@ class _DiagnosticBuilder:
         paths = list(dict.fromkeys(located.file.path for located in group))
         messages = list(dict.fromkeys(map(_get_shared_message, group)))
         if finding.code in _ROOT_MESSAGES and len(group) > 1:
-            reasons = [message.removeprefix("some provider requirements were not checked: ") for message in messages]
-            return _ROOT_MESSAGES[finding.code].format(len(group)), reasons[:limit]
+            return _ROOT_MESSAGES[finding.code].format(len(group)), messages[:limit]
         if len(paths) == 1:
             return finding.message, []
         if len(messages) == 1:
@@ -308,8 +313,8 @@ def _limit_names(located: LocatedFinding) -> int | None:
     return _MAX_EXAMPLES
 
 
-def _describe_releases(releases: Sequence[str], limit: int | None) -> str:
-    providers = {release.partition(" ")[0] for release in releases}
+def _describe_releases(findings: Iterable[LocatedFinding], releases: Sequence[str], limit: int | None) -> str:
+    providers = {located.provider.address for located in findings if located.provider is not None}
     noun = "providers"
     if len(providers) < len(releases):
         noun = "releases"
@@ -320,10 +325,10 @@ def _name_roots(paths: Sequence[str], limit: int | None) -> str:
     return f"affects {format_count(len(paths), 'root')}: {summarize_roots(paths, limit)}"
 
 
-def _list_examples(diagnostics: Sequence[ReportDiagnostic]) -> list[str]:
-    messages = list(dict.fromkeys(diagnostic.message for diagnostic in diagnostics))
+def _list_examples(texts: Iterable[str], severity: Severity) -> list[str]:
+    messages = list(dict.fromkeys(texts))
     omitted = len(messages) - _MAX_EXAMPLES
-    if diagnostics[0].severity is Severity.ERROR or omitted <= 1:
+    if severity is Severity.ERROR or omitted <= 1:
         return messages
     return [*messages[:_MAX_EXAMPLES], f"and {omitted} more (`-v` lists them)"]
 

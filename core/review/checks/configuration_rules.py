@@ -83,6 +83,7 @@ def check_configuration(
         hint = explain_conflict(locate_constraints(requirements, format_path)) or hint
         facts = (message, hint)  # A hint can name the files of one root.
         path = format_path(cause.path)
+        short_message = message
         if Path(path).parent != Path(lock_file.path).parent:
             message += f" ({lock_file.path})"
         yield Problem(
@@ -95,6 +96,7 @@ def check_configuration(
             line=cause.line,
             unlocked_providers=(address,) if entry is None else (),
             facts=facts,
+            short_message=short_message,
         )
     for entry in lock_file.providers:
         if entry.address in reported:
@@ -276,6 +278,9 @@ def _report_incomplete(
             line=file.line,
         )
     first, *others = list_unread_parts(required, format_path)
+    reason = first
+    if others:
+        reason += f" (and {len(others)} more)"
     causes = {unread.cause for unread in required.unread_calls}
     download_failed = UnreadCause.DOWNLOAD_FAILED in causes
     hint = ""
@@ -289,6 +294,7 @@ def _report_incomplete(
     return Problem(
         code=ProblemCode.REQUIREMENTS_INCOMPLETE,
         severity=Severity.WARNING if download_failed else Severity.NOTE,
-        message=f"some provider requirements were not checked: {first}{f' (and {len(others)} more)' if others else ''}",
+        message=f"some provider requirements were not checked: {reason}",
+        short_message=reason,
         hint=hint,
     )

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from lockwarden.core.conflicts import json_report as json_resolution_module
 from lockwarden.core.conflicts.json_report import ResolvedFileJson, render_resolution_json
 from lockwarden.core.conflicts.text_report import render_resolution_text
-from lockwarden.core.reports.model.result import FileProblem
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -82,7 +82,7 @@ def test_many_conflicts_and_other_versions_are_counted() -> None:
 
 def test_json_report_is_complete_and_matches_schema() -> None:
     resolved = make_resolved_file(TEXT, AUDIT)
-    problem = FileProblem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message="no room")
+    problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message="no room")
     files = {
         "one": ResolvedFileJson.from_file(resolved, written=True),
         "two": ResolvedFileJson.from_file(

@@ -29,7 +29,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.junit import render_junit
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -193,9 +193,7 @@ def test_file_level_problems_have_their_own_case() -> None:
     review = clean_review(
         make_review_context(side(locked(*GOOD_HASHES), locked(*GOOD_HASHES, address=GADGET)), problems=[changed])
     )
-    note = FileProblem(
-        code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark", line=1
-    )
+    note = Problem(code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark", line=1)
     (suite,) = render_suites(RunResult(sources=(), files=(FileResult(path=PATH, review=review, problems=(note,)),)))
     first, last = suite.iter("testcase")
     assert first.get("name") == widget_label(review)

@@ -39,7 +39,7 @@ from lockwarden.core.evidence.observations import ListShape
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.json.report import render_json_report
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -85,10 +85,8 @@ def make_full_run() -> RunResult:
     mirror = make_source_result(MIRROR, (zh("b"), listed(LINUX)), (h1("b"), trusted(LINUX)), platforms=None)
     folder = make_source_result(FOLDER, outcome=Outcome.NOT_THERE, detail="not in there", platforms=None)
     review = review_entries([locked(zh("a"), h1("a"), UNKNOWN_HASH)], audit(make_full_origin(), mirror, folder))
-    note = FileProblem(
-        code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark", line=1
-    )
-    broken = FileProblem(
+    note = Problem(code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark", line=1)
+    broken = Problem(
         code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.ERROR, message="no such thing", hint="no", line=3
     )
     return RunResult(
@@ -229,9 +227,7 @@ def test_hostile_text_is_escaped_and_round_trips() -> None:
         files=(
             FileResult(
                 path=hostile,
-                problems=(
-                    FileProblem(code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.ERROR, message=hostile),
-                ),
+                problems=(Problem(code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.ERROR, message=hostile),),
             ),
         ),
     )

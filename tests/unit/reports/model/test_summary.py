@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.reports.model.concerns import Attention
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.summary import summarize_root, summarize_run
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, Severity
@@ -23,7 +23,7 @@ def add_problem(review, **fields):
 
 
 def test_file_without_a_review_or_an_error_does_not_pass():
-    warning = FileProblem(code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.WARNING, message="")
+    warning = Problem(code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.WARNING, message="")
     file = FileResult(path="a", problems=(warning,))
     assert file.exit_code is ExitCode.UNUSABLE_INPUT
     assert summarize_root(file).attention is Attention.FAILED

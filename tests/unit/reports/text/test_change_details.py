@@ -13,7 +13,7 @@ from lockwarden.core.evidence.observations import ListShape
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.report import Mark
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.review_page import render_review_page
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.report import render_text_report
@@ -110,7 +110,7 @@ def test_headline_of_a_pass_mentions_skipped_providers():
 
 
 def test_failed_write_is_not_called_unreadable():
-    problem = FileProblem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message="the disk is full")
+    problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message="the disk is full")
     text = render_text_report(RunResult(sources=(), files=(FileResult(path="a", problems=(problem,)),)))
     assert "1 file could not be written" in text
     assert "be read" not in text

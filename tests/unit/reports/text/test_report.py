@@ -25,7 +25,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
 from lockwarden.core.reports.json.report import render_json_report
-from lockwarden.core.reports.model.result import FileProblem, FileResult, RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.problem_codes import ProblemCode
@@ -143,7 +143,7 @@ def test_several_files_get_one_line_per_release() -> None:
 
 
 def test_load_problems_are_shown_unless_already_printed() -> None:
-    problem = FileProblem(
+    problem = Problem(
         code=ProblemCode.UNSUPPORTED_ARGUMENT,
         severity=Severity.ERROR,
         message="a brace is missing",
@@ -163,7 +163,7 @@ def test_load_problems_are_shown_unless_already_printed() -> None:
 
 
 def test_file_warning_has_line_number() -> None:
-    note = FileProblem(
+    note = Problem(
         code=ProblemCode.UNSUPPORTED_ARGUMENT,
         severity=Severity.WARNING,
         message="it has a module",
@@ -176,7 +176,7 @@ def test_file_warning_has_line_number() -> None:
 
 
 def test_control_characters_are_escaped() -> None:
-    problem = FileProblem(
+    problem = Problem(
         code=ProblemCode.UNSUPPORTED_ARGUMENT, severity=Severity.ERROR, message="\x1b[31m\u202e\nfake line", line=4
     )
     text = render_text_report(RunResult(sources=(), files=(FileResult(path="a\x07b", problems=(problem,)),)))
@@ -232,7 +232,7 @@ def test_problem_without_a_hint_has_no_help_line() -> None:
     problem = Problem(code=ProblemCode.NO_ANSWER, severity=Severity.NOTE, message="the registry says hello")
     origin = replace(origin_with(LINUX), problems=(problem,))
     review = review_entries([locked(zh("linux_amd64"), h1("linux_amd64"))], audit(origin))
-    note = FileProblem(code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark")
+    note = Problem(code=ProblemCode.BYTE_ORDER_MARK, severity=Severity.NOTE, message="it begins with a mark")
     files = (FileResult(path=PATH, review=review, problems=(note,)),)
     assert render_text_report(RunResult(sources=(), files=files)).splitlines()[2:-2] == [
         f"note[no-answer]: {ADDRESS} 1.2.3: the registry says hello",
@@ -244,7 +244,7 @@ def test_problem_without_a_hint_has_no_help_line() -> None:
 
 
 def test_write_failure_fails_the_report() -> None:
-    problem = FileProblem(
+    problem = Problem(
         code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message="the disk is full", hint="make room"
     )
     result = RunResult(sources=(), files=(FileResult(path=PATH, review=GOOD, problems=(problem,)),))
