@@ -5,8 +5,8 @@ silently disable a rule.
 """
 
 import re
-from collections.abc import Iterable, Mapping
-from typing import Final, assert_never
+from collections.abc import Callable, Iterable, Mapping
+from typing import Final, TypeVar, assert_never
 
 from msgspec import Struct
 
@@ -22,11 +22,13 @@ from lockwarden.core.hcl.syntax import (
     Value,
     decode_config_text,
 )
+from lockwarden.core.values.errors import InputError
 
 MAX_BLOCKS: Final = 10_000
 MAX_INTEGER: Final = 10**15 - 1
 _MAX_DIGITS: Final = 16
 """Enough digits to detect that a number is too large."""
+_T = TypeVar("_T")
 
 
 class LocatedString(Struct, frozen=True):
@@ -55,6 +57,10 @@ class BlockReader:
         self.line = line
         self.diagnostics = diagnostics
         self._settings = settings
+
+    def has(self, name: str) -> bool:
+        """Return whether an argument is set, even to an invalid value."""
+        return name in self._settings
 
     def get_line(self, name: str) -> int:
         """Return the line of an argument, or of the block if the argument is not set."""
@@ -104,6 +110,21 @@ class BlockReader:
             self.diagnostics.add(value.line, f"{quote_name(name)} must be a whole number from 1 to {MAX_INTEGER}")
             return None
         return int(value.value[:_MAX_DIGITS])
+
+    def parse(self, text: LocatedString | None, parser: Callable[[str], _T]) -> _T | None:
+        """Parse a string that was read. If the parser raises InputError, add a diagnostic and return None."""
+        if text is None:
+            return None
+        try:
+            return parser(text.value)
+        except InputError as error:
+            self.diagnostics.add(text.line, error.message, hint=error.hint)
+            return None
+
+    def parse_each(self, texts: Iterable[LocatedString] | None, parser: Callable[[str], _T]) -> tuple[_T, ...]:
+        """Parse the strings as `parse` does, dropping the invalid ones."""
+        values = (self.parse(text, parser) for text in texts or ())
+        return tuple(value for value in values if value is not None)
 
     def _get_value(self, name: str, *, required: bool) -> Value | None:
         item = self._settings.get(name)

@@ -3,16 +3,26 @@
 The result is parsed again to verify that the new rule is the only change.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final
 
 from msgspec.structs import replace
 
 from lockwarden.core.hcl.writing import NamedValue, append_hcl_block, format_hcl_block
-from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy, Rule, SavedSources, TrustedKey, TrustedMirror
+from lockwarden.core.policy.deny_blocks import parse_for_both_registries
+from lockwarden.core.policy.model import (
+    POLICY_FILE_NAME,
+    DenyRule,
+    Policy,
+    Rule,
+    SavedSources,
+    TrustedKey,
+    TrustedMirror,
+)
 from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
-from lockwarden.core.policy.read import MIRROR, SIGNING_KEY, SOURCES, read_policy
+from lockwarden.core.policy.read import DENY, MIRROR, SIGNING_KEY, SOURCES, read_policy
+from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import OwnFileEditError, PolicyError
 from lockwarden.core.values.fingerprints import read_fingerprint
 from lockwarden.core.values.mirror_locations import mirror_location
@@ -25,7 +35,7 @@ HEADER: Final = """\
 """
 _PLACEHOLDER_DIRECTORY: Final = Path("/")
 """Base for relative paths when comparing the policy before and after an edit."""
-_NewRule = TrustedKey | TrustedMirror | SavedSources
+_NewRule = TrustedKey | TrustedMirror | SavedSources | DenyRule
 _NO_RULE: Final = Rule("", 0)
 
 
@@ -46,6 +56,10 @@ def with_signing_key(policy: Policy, fingerprint: str, owner: str, patterns: Ite
         owner=owner[:MAX_OWNER_LENGTH],
         providers=tuple(patterns),
     )
+    for denial in policy.denials:
+        is_unconditional = not denial.providers and not denial.exceptions and denial.versions is None
+        if denial.signing_key == key.fingerprint and is_unconditional:
+            raise OwnFileEditError(f"cannot pin the key, because {denial.rule} denies it: “{denial.reason}”")
     settings: list[NamedValue] = [("owner", key.owner)] if key.owner else []
     settings.append(("providers", tuple(provider.text for provider in key.providers)))
     return _append_rule(policy, format_hcl_block(SIGNING_KEY, key.fingerprint, settings), key)
@@ -90,6 +104,28 @@ def with_sources(
     return _append_rule(policy, format_hcl_block(SOURCES, "", settings), saved)
 
 
+def with_denial(
+    policy: Policy, reason: str, *, providers: Sequence[str] = (), versions: str = "", signing_key: str = ""
+) -> bytes:
+    """Return the policy's content with a `deny` block appended. Empty settings are omitted.
+
+    Raises InputError for an invalid setting, and OwnFileEditError if the result does not parse as expected.
+    """
+    patterns = tuple(pattern for text in providers for pattern in parse_for_both_registries(text))
+    denial = DenyRule(rule=_NO_RULE, reason=reason, providers=patterns)
+    settings: list[NamedValue] = []
+    if providers:
+        settings.append(("providers", providers))
+    if versions:
+        denial = replace(denial, versions=VersionConstraints.parse(versions))
+        settings.append(("versions", versions))
+    if signing_key:
+        denial = replace(denial, signing_key=read_fingerprint(signing_key))
+        settings.append(("signing_key", denial.signing_key))
+    settings.append(("reason", reason))
+    return _append_rule(policy, format_hcl_block(DENY, "", settings), denial)
+
+
 def _append_rule(policy: Policy, block: str, rule: _NewRule) -> bytes:
     path = policy.path or POLICY_FILE_NAME
     data = append_hcl_block(policy.data, block if policy.data else f"{HEADER}\n{block}")
@@ -101,15 +137,22 @@ def _append_rule(policy: Policy, block: str, rule: _NewRule) -> bytes:
             f"cannot add the rule to {path}: {error.diagnostics[0].message}",
             hint=error.hint or f"fix this error in {path}, then add the rule again",
         ) from error
-    keys, mirrors, sources = len(before.keys), len(before.mirrors), len(before.sources)
+    keys, mirrors = len(before.keys), len(before.mirrors)
+    sources, denials = len(before.sources), len(before.denials)
     existing = replace(
         after,
         data=before.data,
         keys=after.keys[:keys],
         mirrors=after.mirrors[:mirrors],
         sources=after.sources[:sources],
+        denials=after.denials[:denials],
     )
-    new: tuple[_NewRule, ...] = (*after.keys[keys:], *after.mirrors[mirrors:], *after.sources[sources:])
+    new: tuple[_NewRule, ...] = (
+        *after.keys[keys:],
+        *after.mirrors[mirrors:],
+        *after.sources[sources:],
+        *after.denials[denials:],
+    )
     added = [replace(new_rule, rule=_NO_RULE) for new_rule in new]
     if existing != before or added != [rule] or not data.startswith(policy.data):
         raise OwnFileEditError(

@@ -14,6 +14,7 @@ from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 if TYPE_CHECKING:
+    from lockwarden.core.values.constraints import VersionConstraints
     from lockwarden.core.values.provider_patterns import ProviderPattern
     from lockwarden.core.values.signing_keys import KeyValidity
 
@@ -154,6 +155,28 @@ class PolicyRequirement(Struct, frozen=True, kw_only=True):
         return self.min_age_days > 0 and AgeExemption(address, version) not in self.min_age_exemptions
 
 
+class DenyRule(Struct, frozen=True, kw_only=True):
+    """A `deny` block. It denies the releases that match all of its settings."""
+
+    rule: Rule
+    reason: str
+    providers: tuple[ProviderPattern, ...] = ()
+    """Empty for every provider. A pattern without a host appears once for each default registry."""
+    exceptions: tuple[ProviderPattern, ...] = ()
+    versions: VersionConstraints | None = None
+    """None for every version."""
+    signing_key: str = ""
+    """The full fingerprint of a GPG key or subkey. Empty for any signer."""
+
+    def covers_provider(self, address: ProviderAddress) -> bool:
+        is_named = not self.providers or _matches_any(self.providers, address)
+        return is_named and not _matches_any(self.exceptions, address)
+
+    def covers(self, address: ProviderAddress, version: Version) -> bool:
+        """Return whether the rule applies to the release, whoever signed it."""
+        return self.covers_provider(address) and (self.versions is None or self.versions.covers(version))
+
+
 class Policy(Struct, frozen=True, kw_only=True):
     """A parsed policy file, with rules in file order. The default policy is empty.
 
@@ -170,6 +193,7 @@ class Policy(Struct, frozen=True, kw_only=True):
     identities: tuple[TrustedIdentity, ...] = ()
     mirrors: tuple[TrustedMirror, ...] = ()
     requirements: tuple[PolicyRequirement, ...] = ()
+    denials: tuple[DenyRule, ...] = ()
     sources: tuple[SavedSources, ...] = ()
     approvals_from_change: bool = False
     """Whether approvals added by the change under review apply."""
@@ -195,7 +219,15 @@ class Policy(Struct, frozen=True, kw_only=True):
     @property
     def rules(self) -> Hashable:
         """The rules without their locations. Policies with equal `rules` give the same results."""
-        groups = (self.keys, self.other_keys, self.identities, self.mirrors, self.requirements, self.sources)
+        groups = (
+            self.keys,
+            self.other_keys,
+            self.identities,
+            self.mirrors,
+            self.requirements,
+            self.denials,
+            self.sources,
+        )
         approval_settings = (
             self.approvals_from_change,
             self.approvals_signed,
@@ -227,6 +259,26 @@ class Policy(Struct, frozen=True, kw_only=True):
         return tuple(
             rule for policy in self.layers for rule in policy.requirements if _matches_any(rule.providers, address)
         )
+
+    def denials_for(self, address: ProviderAddress, version: Version) -> tuple[DenyRule, ...]:
+        """Return the rules that cover a release. One with a `signing_key` denies it only if that key signed it."""
+        return tuple(rule for policy in self.layers for rule in policy.denials if rule.covers(address, version))
+
+    def find_denial(self, address: ProviderAddress, version: Version) -> DenyRule | None:
+        """Return a rule that denies the release, whoever signed it."""
+        return next((rule for rule in self.denials_for(address, version) if not rule.signing_key), None)
+
+    def find_key_denial(self, address: ProviderAddress, fingerprint: str) -> DenyRule | None:
+        """Return a rule that denies the key for every version of the provider."""
+        for policy in self.layers:
+            for rule in policy.denials:
+                if rule.signing_key == fingerprint and rule.versions is None and rule.covers_provider(address):
+                    return rule
+        return None
+
+    def denies_signers_of(self, address: ProviderAddress, version: Version) -> bool:
+        """Return whether the release's signer has to be known to tell if the release is denied."""
+        return any(rule.signing_key for rule in self.denials_for(address, version))
 
     def find_age_rule(self, address: ProviderAddress, version: Version) -> PolicyRequirement | None:
         """Return the block with the longest `min_age_days` that does not exempt the release."""

@@ -8,13 +8,15 @@ import codecs
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, LocatedString, read_blocks
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
 from lockwarden.core.policy.approval_rules import SETTINGS, ApprovalRules
+from lockwarden.core.policy.deny_blocks import DENY_SETTINGS, read_deny_block
 from lockwarden.core.policy.model import (
     MAX_BYTES,
+    DenyRule,
     OtherKey,
     Policy,
     PolicyRequirement,
@@ -37,6 +39,7 @@ SIGNING_KEY: Final = "signing_key"
 SIGNING_IDENTITY: Final = "signing_identity"
 MIRROR: Final = "mirror"
 REQUIRE: Final = "require"
+DENY: Final = "deny"
 SOURCES: Final = "sources"
 APPROVALS: Final = "approvals"
 _KINDS: Final[Mapping[str, BlockSchema]] = {
@@ -49,10 +52,10 @@ _KINDS: Final[Mapping[str, BlockSchema]] = {
     ),
     MIRROR: BlockSchema(label="the mirror's URL or directory", settings=("trusted", "providers")),
     REQUIRE: BlockSchema(label="", settings=("providers", *(setting.name for setting in REQUIRE_SETTINGS))),
+    DENY: BlockSchema(label="", settings=DENY_SETTINGS),
     SOURCES: BlockSchema(label="", settings=("providers", "mirrors", "with_origin", "trust_registry_hashes")),
     APPROVALS: BlockSchema(label="", settings=SETTINGS),
 }
-_T = TypeVar("_T")
 GpgKeyReader = Callable[[bytes], tuple[KeyValidity, ...]]
 """Verifies a GPG public key file. Raises InputError if the file is not usable."""
 
@@ -101,6 +104,7 @@ def read_policy(
         identities=tuple(reader.others.identities),
         mirrors=tuple(reader.mirrors),
         requirements=tuple(reader.requirements),
+        denials=tuple(reader.denials),
         sources=tuple(reader.sources),
         approvals_from_change=reader.approvals.from_change,
         approvals_signed=reader.approvals.signed,
@@ -132,6 +136,7 @@ class _PolicyParser:
         self.others = OtherSigners(path=path, files=files, diagnostics=diagnostics)
         self.mirrors: list[TrustedMirror] = []
         self.requirements: list[PolicyRequirement] = []
+        self.denials: list[DenyRule] = []
         self.sources: list[SavedSources] = []
         self.approvals = ApprovalRules(files=files, diagnostics=diagnostics)
 
@@ -141,7 +146,11 @@ class _PolicyParser:
         if block.name == APPROVALS:
             self.approvals.take(block)
             return
-        providers = self._parse_values(block.read_strings("providers", required=True), ProviderPattern.parse)
+        if block.name == DENY:
+            if denial := read_deny_block(block, self._path, self._known_fingerprints):
+                self.denials.append(denial)
+            return
+        providers = block.parse_each(block.read_strings("providers", required=True), ProviderPattern.parse)
         if block.name == SIGNING_IDENTITY:
             self.others.take_identity(block, providers, error_count)
         elif (
@@ -159,7 +168,7 @@ class _PolicyParser:
 
     def _add_key(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
         label = LocatedString(block.label, block.line)
-        fingerprints = self._parse_values((label,), lambda text: read_fingerprint(text, known=self._known_fingerprints))
+        fingerprints = block.parse_each((label,), lambda text: read_fingerprint(text, known=self._known_fingerprints))
         owner = read_owner(block)
         public_key = block.read_string("public_key")
         if block.read_string("not_after") is not None:
@@ -198,7 +207,7 @@ class _PolicyParser:
 
     def _add_mirror(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
         label = LocatedString(block.label, block.line)
-        locations = self._parse_values((label,), self._parse_mirror)
+        locations = block.parse_each((label,), self._parse_mirror)
         trusted = block.read_bool("trusted", required=True)
         if self._has_no_new_errors(error_count):
             self.mirrors.append(
@@ -208,7 +217,7 @@ class _PolicyParser:
             )
 
     def _add_sources(self, block: BlockReader, providers: tuple[ProviderPattern, ...], error_count: int) -> None:
-        mirrors = self._parse_values(block.read_strings("mirrors"), self._parse_mirror)
+        mirrors = block.parse_each(block.read_strings("mirrors"), self._parse_mirror)
         with_origin = block.read_bool("with_origin") or False
         trusts_registry = block.read_bool("trust_registry_hashes") or False
         if self._has_no_new_errors(error_count) and not (mirrors or with_origin or trusts_registry):
@@ -248,16 +257,6 @@ class _PolicyParser:
                     f"the exemption has no effect, because this block sets no `min_age_days` for {address}",
                     hint="put the exemption in the block that sets `min_age_days` for this provider",
                 )
-
-    def _parse_values(self, texts: tuple[LocatedString, ...] | None, read: Callable[[str], _T]) -> tuple[_T, ...]:
-        """Parse each value, recording a diagnostic for invalid ones."""
-        values: list[_T] = []
-        for text in texts or ():
-            try:
-                values.append(read(text.value))
-            except InputError as error:
-                self._diagnostics.add(text.line, error.message, hint=error.hint)
-        return tuple(values)
 
     def _has_no_new_errors(self, error_count: int) -> bool:
         return len(self._diagnostics.diagnostics) == error_count

@@ -36,11 +36,14 @@ def restrict_rows(
     evidence: Evidence,
     requirements: Sequence[PolicyRequirement],
     approved: ApprovalLookup,
+    denials: Sequence[Problem],
 ) -> Iterator[HashRow]:
     """Mark the restricted rows. A restricted `new` hash becomes `offered`, so that nothing suggests it."""
     unmatched = _find_unmatched_hashes(entry, evidence)
     for row in rows:
-        if violation := next(_find_violations(row.hash, evidence, requirements, approved), ""):
+        if denials:
+            yield _restrict(row, Restriction(RestrictionKind.DENIAL, denials[0].message, denials[0].hint))
+        elif violation := next(_find_violations(row.hash, evidence, requirements, approved), ""):
             yield _restrict(row, Restriction(RestrictionKind.POLICY, violation))
         elif (
             row.hash in unmatched
@@ -141,7 +144,8 @@ def report_withheld(
     hints: dict[Restriction, str] = {}
     for row, restriction in withheld:
         hints.setdefault(restriction, explain_withheld(row))
-        if not any(row.hash in package.hashes for package in matching):
+        has_own_problem = restriction.kind is RestrictionKind.DENIAL
+        if not has_own_problem and not any(row.hash in package.hashes for package in matching):
             platforms.setdefault(restriction, set()).update(map(str, row.platforms))
     warnings = (
         Problem(

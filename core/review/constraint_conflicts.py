@@ -62,8 +62,7 @@ def locate_constraints(
 
 def select_allowed(constraints: Iterable[LocatedConstraint], versions: Iterable[Version]) -> list[Version]:
     """Return the versions that `init` could select, newest first."""
-    combined = VersionConstraints.from_terms(term for located in constraints for term in located.constraints.terms)
-    return sorted(filter(combined.allows, versions), reverse=True)
+    return sorted(filter(_combine(constraints).allows, versions), reverse=True)
 
 
 def is_contradictory(constraints: Sequence[LocatedConstraint]) -> bool:
@@ -104,13 +103,11 @@ def suggest_editing(descriptions: Sequence[str]) -> str:
 
 
 def _list_boundary_versions(constraints: Iterable[LocatedConstraint]) -> set[Version]:
-    """The lowest version that satisfies some terms is always at or just above one of their boundaries."""
-    versions = {Version(0, 0, 1)}
-    for located in constraints:
-        for term in located.constraints.terms:
-            major, minor, patch = term.boundary.major, term.boundary.minor, term.boundary.patch
-            versions |= {term.boundary, Version(major, minor, patch), Version(major, minor, patch + 1)}
-    return versions
+    return _combine(constraints).list_boundary_versions()
+
+
+def _combine(constraints: Iterable[LocatedConstraint]) -> VersionConstraints:
+    return VersionConstraints.from_terms(term for located in constraints for term in located.constraints.terms)
 
 
 def _select_candidates(constraints: Iterable[LocatedConstraint], versions: Iterable[Version]) -> list[Version]:

@@ -21,6 +21,7 @@ from lockwarden.core.review.changes.other_versions import (
 )
 from lockwarden.core.review.changes.registry_moves import check_implicit_migration
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
+from lockwarden.core.review.checks.denials import check_denied_release, check_denied_signers, remove_advice_to_pin
 from lockwarden.core.review.checks.install_rules import check_required_platforms
 from lockwarden.core.review.checks.mirror_checks import (
     check_manifest_only,
@@ -96,6 +97,7 @@ def _evaluate_with_policy(
 ) -> ProviderReview:
     locked = index_hash_lines(entry)
     requirements = context.policy.requirements_for(entry.address)
+    denials = tuple(check_denied_release(entry.address, entry.version, context.policy))
     static_problems = (
         *_check_entry(entry),
         *check_allowed_address(entry.address, requirements),
@@ -105,7 +107,12 @@ def _evaluate_with_policy(
     if audit is None:
         changes = context.classify_changes(entry, None)
         rows = build_pending_rows(locked)
-        problems = (*_check_other_versions(entry, foreign), *(change.problem for change in changes), *static_problems)
+        problems = (
+            *denials,
+            *_check_other_versions(entry, foreign),
+            *(change.problem for change in changes),
+            *static_problems,
+        )
         key_changed = False
     else:
         applied_policy = context.apply_policy_to(audit)
@@ -120,10 +127,12 @@ def _evaluate_with_policy(
         def find_approval(hash_: Hash) -> Approval | None:
             return context.find_approval(entry, hash_, evidence.get_platforms(hash_))
 
-        rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval))
+        denials += tuple(check_denied_signers(applied_policy.audit, context.policy))
+        rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval, denials))
         rows = tuple(advise_on_own_builds(rows, evidence, context.policy))
         violations = check_entry_requirements(entry, evidence, requirements, approved=find_approval)
         problems = (
+            *denials,
             *applied_policy.problems,
             *_check_other_versions(entry, foreign),
             *(change.problem for change in changes),
@@ -141,7 +150,7 @@ def _evaluate_with_policy(
         )
         if settings.is_moving_to_opentofu:
             problems = tuple(reject_unsigned_additions(problems, entry, context.sides, evidence))
-        problems = report_withheld(problems, rows, entry, evidence)
+        problems = report_withheld(remove_advice_to_pin(problems), rows, entry, evidence)
         required = _select_required_platforms(audit, context, problems)
         problems = (*problems, *check_required_platforms(entry, audit, rows, settings, required))
         key_changed = applied_policy.alarmed

@@ -18,7 +18,9 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 
-UNCHECKED_REQUIREMENT_CODES: Final = frozenset({ProblemCode.PLATFORM_UNCHECKED, ProblemCode.RELEASE_AGE_UNKNOWN})
+UNCHECKED_REQUIREMENT_CODES: Final = frozenset(
+    {ProblemCode.PLATFORM_UNCHECKED, ProblemCode.RELEASE_AGE_UNKNOWN, ProblemCode.DENIED_KEY_UNCHECKED}
+)
 """Warnings that make the result incomplete, because a policy requirement could not be checked."""
 
 

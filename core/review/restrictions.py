@@ -11,6 +11,8 @@ class RestrictionKind(StrEnum):
     """The rule that restricts a hash."""
 
     POLICY = "policy"
+    DENIAL = "denial"
+    """The release is denied, or may be signed by a denied key."""
     UNMATCHED_MIRROR = "unmatched-mirror"
 
 
@@ -19,10 +21,14 @@ class Restriction(Struct, frozen=True):
 
     kind: RestrictionKind
     reason: str
+    advice: str = ""
+    """For a denial, the hint of the problem that reports it."""
 
     @property
     def hint(self) -> str:
         """What the user can do about the restriction."""
+        if self.kind is RestrictionKind.DENIAL:
+            return self.advice
         if self.kind is RestrictionKind.POLICY:
             return (
                 "get the provider from a registry or mirror that meets the policy's requirements, or change the policy"

@@ -124,6 +124,22 @@ class VersionConstraints(Struct, frozen=True):
             return any(term.operator is Operator.EQUAL and term.boundary == version for term in self.terms)
         return not version.unspecified
 
+    def covers(self, version: Version) -> bool:
+        """Check whether the version is in the range. Unlike `allows`, this includes pre-releases and other builds."""
+        without_metadata = Version(version.major, version.minor, version.patch, version.prerelease)
+        return any(all(term.allows(form) for term in self.terms) for form in (version, without_metadata))
+
+    def list_boundary_versions(self) -> set[Version]:
+        """Return versions of which one satisfies the terms, unless they contradict each other.
+
+        The lowest version that satisfies some terms is always at or just above one of their boundaries.
+        """
+        versions = {Version(0, 0, 1)}
+        for term in self.terms:
+            major, minor, patch = term.boundary.major, term.boundary.minor, term.boundary.patch
+            versions |= {term.boundary, Version(major, minor, patch), Version(major, minor, patch + 1)}
+        return versions
+
     def __str__(self) -> str:
         return ", ".join(map(str, self.terms))
 

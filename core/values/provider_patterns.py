@@ -80,6 +80,10 @@ class ProviderPattern(Struct, frozen=True, eq=False):
         )
         return all(expected in (WILDCARD, actual) for expected, actual in pairs)
 
+    def includes(self, other: "ProviderPattern") -> bool:
+        """Return whether this pattern matches every address that the other one matches."""
+        return all(own in (WILDCARD, part) for own, part in zip(self._parts, other._parts, strict=True))
+
     def __str__(self) -> str:
         return self.text
 

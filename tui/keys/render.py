@@ -41,6 +41,7 @@ _KEY_ID_WIDTH: Final = 16
 _MIN_NAME_WIDTH: Final = 12
 _MAX_NAME_WIDTH: Final = 34
 _KINDS_WORST_FIRST: Final = (
+    KeyKind.DENIED,
     KeyKind.NOT_PINNED,
     KeyKind.NOT_OFFICIAL,
     KeyKind.REGISTRY_ONLY,
@@ -88,7 +89,7 @@ def render_key_row(use: KeyUse, scopes: Sequence[PolicyScope], width: int) -> Co
     key = use.key
     kinds = {_summarize_standing(scope) for scope in scopes}
     kind = min(kinds, key=_KINDS_WORST_FIRST.index)
-    is_unexpected = kind in {KeyKind.NOT_PINNED, KeyKind.NOT_OFFICIAL}
+    is_unexpected = kind in {KeyKind.DENIED, KeyKind.NOT_PINNED, KeyKind.NOT_OFFICIAL}
     indicator = KEY_KINDS[kind] if is_unexpected or key.state is KeyState.VALID else KEYS[key.state]
 
     labels = [] if key.state is KeyState.VALID else [key.state.label]
@@ -105,6 +106,8 @@ def render_key_row(use: KeyUse, scopes: Sequence[PolicyScope], width: int) -> Co
 def _summarize_standing(scope: PolicyScope) -> KeyKind:
     """Return the key's most important standing. A key that signed nothing unexpected raises no alarm."""
     policy, use = scope.policy, scope.use
+    if any(policy.find_key_denial(signing.address, use.key.fingerprint) for signing in use.signings):
+        return KeyKind.DENIED
     if scope.awaits_merge:
         return KeyKind.PROPOSED
     if is_distrusted(policy, use):
@@ -214,7 +217,7 @@ def _collect_trust_messages(scope: PolicyScope) -> dict[str, Indicator]:
         trust = get_key_trust(policy, signing.address, use.key.fingerprint)
         name = format_provider_name(signing.address)
         standing = get_key_standing(policy, signing.address, use.key.fingerprint, scope.proposed)
-        if standing.kind is KeyKind.PROPOSED:
+        if standing.kind in {KeyKind.DENIED, KeyKind.PROPOSED}:
             messages[f"{name}: {standing.text}"] = KEY_KINDS[standing.kind]
         elif standing.kind in {KeyKind.OFFICIAL, KeyKind.NOT_OFFICIAL}:
             is_relevant = signing.is_issuer or standing.kind is KeyKind.OFFICIAL

@@ -22,6 +22,7 @@ _LABEL_WIDTH: Final = max(map(len, _LABELS)) + 2
 _HALF_FINGERPRINT: Final = 24
 """Five groups of four digits, which is how GnuPG breaks a fingerprint."""
 _STANDINGS: Final = {
+    KeyKind.DENIED: "denied",
     KeyKind.PINNED: "pinned",
     KeyKind.PROPOSED: "pinned in this change",
     KeyKind.NOT_PINNED: "not the pinned key",

@@ -153,6 +153,7 @@ def render_glyph(indicator: Indicator) -> Content:
 
 
 KEY_KINDS: Final[Mapping[KeyKind, Indicator]] = {
+    KeyKind.DENIED: Indicator("✗", ColorRole.ERROR),
     KeyKind.PINNED: Indicator("✓", ColorRole.SUCCESS),
     KeyKind.NOT_PINNED: Indicator("✗", ColorRole.ERROR),
     KeyKind.PROPOSED: SEVERITIES[Severity.WARNING],

@@ -32,7 +32,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.PATTERN_MISSES_HOST: ProblemDescription(
         "rule does not apply",
         "A policy rule does not apply to this provider because its `providers` pattern has no hostname. Such "
-        "patterns match only registry.opentofu.org.",
+        "patterns match only registry.opentofu.org. In a `deny` block, they also match registry.terraform.io.",
         "Add the hostname to the rule's `providers` pattern, for example `registry.terraform.io/acme/widget`.",
     ),
     ProblemCode.NOT_SIGNED: ProblemDescription(
@@ -81,6 +81,33 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "The policy sets `min_age_days`, but the release's date could not be determined. The result is incomplete.",
         "Make sure that the origin registry is among the sources and is reachable. If the release has no date and no "
         "signature, add it to `min_age_exemptions`.",
+    ),
+    ProblemCode.PROVIDER_DENIED: ProblemDescription(
+        "provider denied",
+        "A `deny` block in the policy bans every version of this provider. The message quotes the block's reason.",
+        "Remove the provider from the configuration. After `apply`, run `lockwarden fix --prune` to remove its entry. "
+        "To allow the provider instead, add it to the block's `except` in a separate pull request.",
+        severity=Severity.ERROR,
+    ),
+    ProblemCode.VERSION_DENIED: ProblemDescription(
+        "version denied",
+        "A `deny` block in the policy bans the locked version. The message quotes the block's reason.",
+        "Run `lockwarden fix`, which moves to the newest allowed version that is not denied.",
+        severity=Severity.ERROR,
+    ),
+    ProblemCode.KEY_DENIED: ProblemDescription(
+        "signing key denied",
+        "The release is signed by a key, or a subkey of a key, that a `deny` block in the policy bans. A pin does not "
+        "override the ban.",
+        "Run `lockwarden fix`, which moves to the newest allowed version that no denied key signed.",
+        severity=Severity.ERROR,
+    ),
+    ProblemCode.DENIED_KEY_UNCHECKED: ProblemDescription(
+        "signer not checked",
+        "The policy denies a signing key, but Lockwarden could not find out who signed this release. Only the origin "
+        "registry serves GPG signatures.",
+        "Add `--with-origin`, or use an evidence bundle. If you built the provider yourself, add it to `except` in "
+        "the `deny` block.",
     ),
     ProblemCode.HOST_NOT_ALLOWED: ProblemDescription(
         "host not allowed",

@@ -16,14 +16,16 @@ from lockwarden.core.values.official_keys import find_official_key
 AWAITS_MERGE: Final = "pinned in this change; applies once merged"
 
 KeyTrust = str | Literal[False] | None
-"""The location of the pinning rule, False if only other keys are pinned, or None if no key is pinned."""
+"""The location of the pinning rule, False if the key is denied or only others are pinned, or None if no key is pinned."""
 
 
 def get_key_trust(policy: Policy, address: ProviderAddress, fingerprint: str) -> KeyTrust:
     """Look up a primary key's full fingerprint. Trust does not prove who owns the key.
 
-    Every applicable policy that pins keys for the provider must pin this one.
+    Every applicable policy that pins keys for the provider must pin this one, and none may deny it.
     """
+    if policy.find_key_denial(address, fingerprint):
+        return False
     results = [
         trust
         for trust in (_get_layer_trust(layer, address, fingerprint) for layer in policy.layers)
@@ -63,6 +65,7 @@ def is_trusted(policy: Policy, use: KeyUse) -> bool:
 class KeyKind(StrEnum):
     """The reason to trust or distrust a key, besides the registry that serves it."""
 
+    DENIED = "denied"
     PINNED = "pinned"
     NOT_PINNED = "not pinned"
     """The policy pins only other keys."""
@@ -83,6 +86,8 @@ def get_key_standing(
     policy: Policy, address: ProviderAddress, fingerprint: str, proposed: Policy | None = None
 ) -> KeyStanding:
     """Classify a primary key's full fingerprint for one provider. The policy takes precedence."""
+    if denial := policy.find_key_denial(address, fingerprint):
+        return KeyStanding(KeyKind.DENIED, f"denied by {denial.rule}")
     trust = get_key_trust(policy, address, fingerprint)
     if not trust and proposed is not None and get_key_trust(proposed, address, fingerprint):
         return KeyStanding(KeyKind.PROPOSED, AWAITS_MERGE)

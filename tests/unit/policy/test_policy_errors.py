@@ -52,13 +52,13 @@ INVALID_POLICIES: dict[str, tuple[str | bytes, int, str, str]] = {
         "provider {\n}\n",
         1,
         "block “provider”",
-        "signing_key, signing_identity, mirror, require, sources and approvals",
+        "signing_key, signing_identity, mirror, require, deny, sources",
     ),
     "a very long name": (
         "x" * 5000 + " {}",
         1,
         "x…”",
-        "signing_key, signing_identity, mirror, require, sources and approvals",
+        "signing_key, signing_identity, mirror, require, deny, sources",
     ),
     "a setting outside of all blocks": ("signed = true\n", 1, "argument “signed”", "signing_key"),
     "a misspelt setting": (

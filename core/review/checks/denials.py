@@ -1,0 +1,127 @@
+"""Apply the policy's `deny` rules. No pin, approval or trusted mirror overrides them."""
+
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.observations import SignedBy
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
+from lockwarden.core.policy.model import DenyRule, Policy
+from lockwarden.core.policy.pins import has_checksum_documents
+from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, suggest_origin_check
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
+from lockwarden.core.values.hints import suggest_fix
+
+DENIAL_CODES: Final = frozenset({ProblemCode.PROVIDER_DENIED, ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED})
+LEAVE_HINT: Final = suggest_fix("move to a version that is not denied")
+REMOVE_HINT: Final = "remove the provider from the configuration. After `apply`, " + suggest_fix(
+    "remove its entry", "--prune"
+)
+
+
+def check_denials(audit: Audit, policy: Policy) -> Iterator[Problem]:
+    """Apply every rule to an audited release. The audit needs no package."""
+    yield from check_denied_release(audit.address, audit.version, policy)
+    yield from check_denied_signers(audit, policy)
+
+
+def check_denied_release(address: ProviderAddress, version: Version, policy: Policy) -> Iterator[Problem]:
+    """Apply the rules about providers and versions, which need no source."""
+    for rule in policy.denials_for(address, version):
+        if rule.signing_key:
+            continue
+        if rule.versions is None:
+            yield _report_denial(ProblemCode.PROVIDER_DENIED, "this provider is denied", rule, REMOVE_HINT)
+        else:
+            yield _report_denial(ProblemCode.VERSION_DENIED, f"version {version} is denied", rule, LEAVE_HINT)
+
+
+def check_denied_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
+    """Apply the rules about keys. A release whose signer is unknown makes the result incomplete."""
+    rules = [rule for rule in policy.denials_for(audit.address, audit.version) if rule.signing_key]
+    if not rules:
+        return
+
+    # A signature counts even if it is not accepted, for example because the key has since been revoked.
+    signers = {key for signature in _iter_signatures(audit) for key in _list_fingerprints(signature)}
+    broken = [rule for rule in rules if rule.signing_key in signers]
+    for rule in broken:
+        finding = f"the release is signed by key {rule.signing_key}, which is denied"
+        yield _report_denial(ProblemCode.KEY_DENIED, finding, rule, LEAVE_HINT)
+    if broken:
+        return
+
+    if gap := _explain_unknown_signer(audit, policy, rules[0]):
+        reason, hint = gap
+        yield Problem(
+            code=ProblemCode.DENIED_KEY_UNCHECKED,
+            severity=Severity.WARNING,
+            message=f"{rules[0].rule} denies a signing key, but the signer is unknown because {reason}",
+            hint=hint,
+            # Behind a mirror this applies to every release, so reports show it once.
+            cause=Cause(code=ProblemCode.DENIED_KEY_UNCHECKED, subject=f"{rules[0].rule} {reason}"),
+        )
+
+
+def _report_denial(code: ProblemCode, finding: str, rule: DenyRule, hint: str) -> Problem:
+    return Problem(
+        code=code,
+        severity=Severity.ERROR,
+        message=f"{finding} by {rule.rule}: “{rule.reason}”",
+        hint=hint,
+        subject=rule.signing_key,
+    )
+
+
+def _iter_signatures(audit: Audit) -> Iterator[SignedBy]:
+    for result in audit.source_answers:
+        for _, observation in result.observations:
+            if isinstance(observation, SignedBy):
+                yield observation
+
+
+def _list_fingerprints(signature: SignedBy) -> tuple[str, str]:
+    """A rule may name the primary key, which includes its subkeys, or only the subkey that signed."""
+    return signature.fingerprint, signature.signing_fingerprint
+
+
+def _explain_unknown_signer(audit: Audit, policy: Policy, rule: DenyRule) -> tuple[str, str] | None:
+    """Return the reason and a hint, or None if the release is known to be unsigned or signed by another key."""
+    origin, host = audit.origin, audit.address.hostname.ascii
+    add_exception = f"add it to `except` in {rule.rule}"
+    if is_placeholder_host(host):
+        return "the provider has no registry", f"if you built this provider yourself, {add_exception}"
+    if origin is None:
+        return "mirrors serve no GPG signatures", suggest_origin_check(audit)
+    if origin.outcome is Outcome.NOT_THERE:
+        return "the registry does not have the release", f"if you built this provider yourself, {add_exception}"
+    if not has_checksum_documents(origin):
+        return "the release's signature was not fetched", origin.hint
+
+    # An unknown or bad signature is normally an error of its own, but some settings let `init` accept the release.
+    is_unverified = any(signature.issuers for signature in origin.signatures) and not any(_iter_signatures(audit))
+    if is_unverified and all(problem.severity is not Severity.ERROR for problem in origin.problems):
+        return "the release's signature could not be verified", "ask the publisher to add their key to the registry"
+
+    # A proxy can sign a release again with its own key. With a pin, that key would be an error of its own.
+    if origin.proxy and host in DEFAULT_REGISTRIES and not policy.keys_for(audit.address):
+        return "a proxy can replace the signature", WITH_ORIGIN_HINT + ", or pin the provider's signing key"
+    return None
+
+
+def remove_advice_to_pin(problems: Iterable[Problem]) -> tuple[Problem, ...]:
+    """Replace the advice to pin the signer of a denied release. A pin would not make the release pass."""
+    found = tuple(problems)
+    denial = next((problem for problem in found if problem.code in DENIAL_CODES), None)
+    if denial is None:
+        return found
+    corrected = []
+    for problem in found:
+        if problem.code in {ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER}:
+            corrected.append(replace(problem, hint=denial.hint))
+        elif problem.code is not ProblemCode.UNOFFICIAL_KEY:
+            corrected.append(problem)
+    return tuple(corrected)
