@@ -16,7 +16,7 @@ from lockwarden.core.values.official_keys import find_official_key
 AWAITS_MERGE: Final = "pinned in this change; applies once merged"
 
 KeyTrust = str | Literal[False] | None
-"""The location of the pinning rule, False if the key is denied or only others are pinned, or None if no key is pinned."""
+"""The location of the pinning rule. False if the key is denied or only others are pinned. None without pins."""
 
 
 def get_key_trust(policy: Policy, address: ProviderAddress, fingerprint: str) -> KeyTrust:
