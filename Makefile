@@ -177,4 +177,4 @@ release: $(VENV)/.installed sbom ## build a release in build/release; KEY=FILE s
 	$(if $(KEY),ssh-keygen -Y sign -q -f "$(KEY)" -n lockwarden-release build/release/SHA256SUMS)
 
 clean: ## remove the virtual environment and build output
-	rm -rf $(VENV) build dist *.egg-info
+	rm -rf $(VENV) build dist src/*.egg-info

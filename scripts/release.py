@@ -23,6 +23,7 @@ from typing import Final
 
 ROOT: Final = Path(__file__).parents[1]
 _UMASK: Final = 0o022
+_PACKAGE: Final = "src/lockwarden"
 
 
 def main(folder: Path, commit: str = "HEAD", repository_url: str = "") -> None:
@@ -40,7 +41,9 @@ def main(folder: Path, commit: str = "HEAD", repository_url: str = "") -> None:
                 make_links_absolute((tree / "README.md").read_text("utf-8"), repository_url, name), "utf-8"
             )
         (sdist,) = _build("--sdist", tree, work_dir / "made", timestamp)
-        archive = repack_reproducibly(sdist, folder / sdist.name, timestamp)
+        (unpacked,) = _extract(sdist.read_bytes(), work_dir / "unpacked").iterdir()
+        _restore_symlinks(tree, unpacked)
+        archive = pack_reproducibly(unpacked, folder / sdist.name, timestamp)
         (sources,) = _extract(archive.read_bytes(), work_dir / "sources").iterdir()
         (wheel,) = _build("--wheel", sources, work_dir / "wheel", timestamp)
         shutil.copyfile(wheel, folder / wheel.name)
@@ -85,21 +88,31 @@ def _build(kind: str, sources: Path, folder: Path, timestamp: int) -> list[Path]
     return list(folder.iterdir())
 
 
-def repack_reproducibly(archive: Path, target: Path, timestamp: int) -> Path:
-    """Repack an archive with sorted members and no machine-specific metadata."""
-    # Decompress first: members are read out of order, and each backward seek in gzip restarts from the beginning.
-    plain = io.BytesIO(gzip.decompress(archive.read_bytes()))
-    with tarfile.open(fileobj=plain) as old, target.open("wb") as raw:
-        members = sorted((info for info in old if info.isfile()), key=lambda info: info.name)
-        with (
-            gzip.GzipFile(filename="", fileobj=raw, mode="wb", mtime=timestamp) as compressed,
-            tarfile.open(fileobj=compressed, mode="w", format=tarfile.PAX_FORMAT) as new,
-        ):
-            for info in members:
-                member = tarfile.TarInfo(info.name)
-                member.size, member.mtime = info.size, timestamp
-                member.mode = 0o755 if info.mode & 0o100 else 0o644
-                new.addfile(member, old.extractfile(info))
+def _restore_symlinks(tree: Path, unpacked: Path) -> None:
+    """Give the source archive the repository's layout. setuptools replaces each symlink with a copy of its target."""
+    for link in (tree / _PACKAGE).iterdir():
+        if link.is_symlink():
+            copy = unpacked / _PACKAGE / link.name
+            copy.rename(copy.parent / link.readlink())
+            copy.symlink_to(link.readlink())
+
+
+def pack_reproducibly(directory: Path, target: Path, timestamp: int) -> Path:
+    """Pack a directory with sorted members and no machine-specific metadata."""
+
+    def normalize(info: tarfile.TarInfo) -> tarfile.TarInfo:
+        member = tarfile.TarInfo(info.name)
+        member.type, member.linkname = info.type, info.linkname
+        member.size, member.mtime = info.size, timestamp
+        member.mode = 0o755 if info.mode & 0o100 else 0o644
+        return member
+
+    with (
+        target.open("wb") as raw,
+        gzip.GzipFile(filename="", fileobj=raw, mode="wb", mtime=timestamp) as compressed,
+        tarfile.open(fileobj=compressed, mode="w", format=tarfile.PAX_FORMAT) as archive,
+    ):
+        archive.add(directory, arcname=directory.name, filter=normalize)  # `add` sorts each directory.
     return target
 
 

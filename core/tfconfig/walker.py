@@ -3,8 +3,8 @@
 A visitor says where each call leads, and collects what it needs. `reading.py` collects the provider requirements, and
 `core/modules/model/reading.py` the calls themselves.
 
-Two other traversals have their own rules. `core/workspace/call_scan.py` finds the directories that are called as
-modules, and `core/module_audit/nested.py` follows the calls inside downloaded packages.
+Two other traversals have their own rules. `core/workspace/call_scan.py` estimates the directories that a root
+reads, and `core/module_audit/nested.py` follows the calls inside downloaded packages.
 """
 
 from dataclasses import dataclass

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import re
 import subprocess
+import sys
+import sysconfig
 import tarfile
 import zipfile
 from fnmatch import fnmatch
@@ -19,7 +22,7 @@ import site_pages
 from lockwarden.core import __version__
 
 ROOT: Final = Path(__file__).parents[2]
-GENERATED_FILES: Final = re.compile(r"PKG-INFO|setup\.cfg|lockwarden\.egg-info/.*")
+GENERATED_FILES: Final = re.compile(r"PKG-INFO|setup\.cfg|src/lockwarden\.egg-info/.*")
 
 
 @pytest.fixture(scope="module")
@@ -31,31 +34,36 @@ def release_dir(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return directory
 
 
+def list_committed_files(*directories: str) -> list[str]:
+    command = ["git", "ls-tree", "-r", "--name-only", "HEAD", *directories]
+    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout.splitlines()
+
+
 def test_manifest_names_every_top_level_path() -> None:
-    """A quick guard for the source archive, which only thorough runs build."""
+    """A quick guard for the source archive, which plain `make test` does not build."""
     listing = subprocess.run(["git", "ls-files"], cwd=ROOT, capture_output=True, text=True, check=False)
     if listing.returncode:
         pytest.skip("not a Git checkout")
     patterns = [*(ROOT / "MANIFEST.in").read_text(encoding="utf-8").split(), "MANIFEST.in", "pyproject.toml"]
+    patterns += [path.name for path in (ROOT / "src/lockwarden").iterdir() if path.is_symlink()]
     tracked = {path.partition("/")[0] for path in listing.stdout.splitlines()}
     assert {name for name in tracked if not any(fnmatch(name, pattern) for pattern in patterns)} == set()
 
 
-@pytest.mark.thorough
+@pytest.mark.integration
 def test_source_archive_matches_the_commit(release_dir: Path) -> None:
     (archive,) = release_dir.glob("*.tar.gz")
     with tarfile.open(archive) as packed:
         members = packed.getmembers()
-    names = [member.name.partition("/")[2] for member in members]
-    tracked = subprocess.run(
-        ["git", "ls-tree", "-r", "--name-only", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=True
-    ).stdout.splitlines()
-    assert sorted(name for name in names if not GENERATED_FILES.fullmatch(name)) == sorted(tracked)
+    names = [member.name.partition("/")[2] for member in members if not member.isdir()]
+    assert sorted(name for name in names if not GENERATED_FILES.fullmatch(name)) == sorted(list_committed_files())
+    links = {member.name.partition("/")[2]: member.linkname for member in members if member.issym()}
+    assert links == {f"src/lockwarden/{name}": f"../../{name}" for name in ("cli", "core", "demo", "tui")}
     assert len({member.mtime for member in members}) == 1
     assert {(member.uid, member.gid, member.uname, member.gname) for member in members} == {(0, 0, "", "")}
 
 
-@pytest.mark.thorough
+@pytest.mark.integration
 def test_wheel_has_the_command_man_page_and_fixed_timestamps(release_dir: Path) -> None:
     (wheel,) = release_dir.glob("*.whl")
     with zipfile.ZipFile(wheel) as packed:
@@ -66,7 +74,32 @@ def test_wheel_has_the_command_man_page_and_fixed_timestamps(release_dir: Path) 
     assert not any(name.startswith("tests/") for name in names)
 
 
-@pytest.mark.thorough
+@pytest.mark.integration
+def test_installed_wheel_is_complete_and_runs_outside_the_checkout(release_dir: Path, tmp_path: Path) -> None:
+    (wheel,) = release_dir.glob("*.whl")
+    environment = tmp_path / "environment"
+    subprocess.run([sys.executable, "-I", "-m", "venv", "--without-pip", environment], check=True)
+    pip = [sys.executable, "-I", "-m", "pip", "--python", environment / "bin/python"]
+    subprocess.run([*pip, "install", "--quiet", "--no-compile", "--no-deps", "--no-index", wheel], check=True)
+    (site,) = environment.glob("lib/*/site-packages")
+    # This shares the dependencies, but not the editable install, which is a .pth file among them.
+    (site / "dependencies.pth").write_text(sysconfig.get_path("purelib"), encoding="utf-8")
+
+    package = site / "lockwarden"
+    installed = {path.relative_to(package).as_posix() for path in package.rglob("*") if path.is_file()}
+    subpackages = {"cli", "core", "demo", "tui"}
+    tracked = {path.removeprefix("src/lockwarden/") for path in list_committed_files("src", *subpackages)}
+    assert installed == tracked - subpackages
+
+    variables = {"PATH": os.environ["PATH"], "HOME": str(tmp_path)}
+    demo = subprocess.run(
+        [environment / "bin/lockwarden", "demo"], cwd=tmp_path, env=variables, capture_output=True, text=True
+    )
+    assert demo.returncode == 1, demo.stderr
+    assert "error[disowned]" in demo.stdout
+
+
+@pytest.mark.integration
 def test_checksums_match_the_files(release_dir: Path) -> None:
     lines = (release_dir / "SHA256SUMS").read_text(encoding="ascii").splitlines()
     checksums = {name: digest for digest, name in (line.split("  ") for line in lines)}
@@ -77,19 +110,21 @@ def test_checksums_match_the_files(release_dir: Path) -> None:
     }
 
 
-def test_archive_is_independent_of_time_owner_and_order(tmp_path: Path) -> None:
+def test_archive_is_independent_of_time_permissions_and_order(tmp_path: Path) -> None:
     packed = []
-    for time, owner in ((1, "ann"), (2_000_000_000, "ben")):
-        archive = tmp_path / f"{owner}.tar.gz"
-        with tarfile.open(archive, "w:gz") as tar:
-            for name in ("a/two", "a/one") if owner == "ann" else ("a/one", "a/two"):
-                (tmp_path / "file").write_text(name)
-                member = tar.gettarinfo(str(tmp_path / "file"), name)
-                member.mtime, member.uname, member.uid = time, owner, time % 1000
-                with (tmp_path / "file").open("rb") as content:
-                    tar.addfile(member, content)
-        packed.append(release.repack_reproducibly(archive, tmp_path / "again", 1_700_000_000).read_bytes())
+    for time, mode, names in ((1, 0o600, ("two", "one")), (2_000_000_000, 0o664, ("one", "two"))):
+        directory = tmp_path / str(time) / "sources"
+        directory.mkdir(parents=True)
+        for name in names:
+            (directory / name).write_text(name)
+            (directory / name).chmod(mode)
+            os.utime(directory / name, (time, time))
+        packed.append(release.pack_reproducibly(directory, tmp_path / "packed", 1_700_000_000).read_bytes())
     assert packed[0] == packed[1]
+
+    with tarfile.open(tmp_path / "packed") as archive:
+        members = [(member.name, member.uid, member.uname) for member in archive]
+    assert members == [("sources", 0, ""), ("sources/one", 0, ""), ("sources/two", 0, "")]
 
 
 def test_version_matches_the_changelog() -> None:
