@@ -20,7 +20,7 @@ from lockwarden.core.signatures.ssh_signing import sign
 from lockwarden.core.system.output_files import write_output_file
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.workspace.lock_files import implies_recursive_check, load_lock_files
+from lockwarden.core.workspace.lock_files import load_lock_files
 
 
 def run_bundle(
@@ -41,7 +41,6 @@ def run_bundle(
             f"the signature {signature_path} already exists and would not match the new bundle",
             hint="sign the new bundle with `--sign-key`, or delete the old signature",
         )
-    recursive = recursive or implies_recursive_check(paths, with_modules=False)
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     runtime = replace(runtime, recorder=(recorder := create_recorder(options, runtime, Path.cwd())))

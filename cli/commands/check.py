@@ -24,7 +24,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.workspace.lock_files import LoadedFiles, implies_recursive_check
+from lockwarden.core.workspace.lock_files import LoadedFiles
 
 if TYPE_CHECKING:
     from lockwarden.core.registry_metadata.journal_lines import JournalLine
@@ -55,8 +55,6 @@ def run_check_command(
     Raises InputError for invalid options, policy, approvals, base or journal, and SaveError if a report file cannot be
     written.
     """
-    if not recursive and not is_hook:  # A hook checks only what the commit affects.
-        recursive = implies_recursive_check(paths, with_modules=with_modules)
     options = load_options(raw_options, paths, recursive=recursive)
     report_files = tuple(parse_report_option(report, CHECK_REPORTS) for report in reports)
     if explain is not None:

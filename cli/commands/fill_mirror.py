@@ -10,14 +10,13 @@ from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.commands.fill_mirror import fill_mirror
 from lockwarden.core.reports.filled_mirror import render_mirror_json, summarize_mirror, summarize_platforms
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
-from lockwarden.core.workspace.lock_files import LoadedFiles, implies_recursive_check
+from lockwarden.core.workspace.lock_files import LoadedFiles
 
 
 def run_fill_mirror(
     paths: tuple[str, ...], raw_options: RawOptions, *, output: str, output_format: str, recursive: bool, dry_run: bool
 ) -> int:
     """Fill the mirror, print the result and return the exit code."""
-    recursive = recursive or implies_recursive_check(paths, with_modules=False)
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
 

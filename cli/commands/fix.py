@@ -35,6 +35,7 @@ def run_fix(
     *,
     recursive: bool,
     dry_run: bool,
+    quiet: bool,
     verbose: bool,
     changed_only: bool,
     upgrade: tuple[str, ...],
@@ -76,7 +77,7 @@ def run_fix(
         if signals or len(result.changed) < len(planned.changed):
             write_stdout(join_escaped(_list_written(result, planned, is_interrupted=bool(signals))))
         if not signals:
-            _print_result(result, dry_run=dry_run, verbose=verbose)
+            _print_result(result, dry_run=dry_run, quiet=quiet, verbose=verbose)
     return int(result.run.exit_code)
 
 
@@ -86,10 +87,12 @@ def _list_written(result: FixResult, planned: FixResult, *, is_interrupted: bool
     yield from (f"  {file.result.path}" for file in result.changed)
 
 
-def _print_result(result: FixResult, *, dry_run: bool, verbose: bool) -> None:
+def _print_result(result: FixResult, *, dry_run: bool, quiet: bool, verbose: bool) -> None:
     """Print the changes, then the check of the fixed files, then what happened."""
     changed, names = result.changed, abbreviate_providers(result.run)
-    if dry_run or verbose or len(changed) == 1:
+    if quiet:
+        lines = []
+    elif dry_run or verbose or len(changed) == 1:
         lines = [line for file in changed for line in _format_file(file)]
     else:
         lines = [*summarize_fixes(changed, names), ""] if changed else []
@@ -103,9 +106,9 @@ def _print_result(result: FixResult, *, dry_run: bool, verbose: bool) -> None:
     write_stdout(join_escaped(lines))
     if result.files or result.run.unlocked_roots:
         run = replace(result.run, left_out=())  # The skipped paths were reported on stderr.
-        print_styled(render_text_report(run, every_hash=verbose))
+        print_styled(render_text_report(run, every_hash=verbose, quiet=quiet))
     write_stdout(f"{_describe_outcome(result, dry_run=dry_run)}\n")
-    if not dry_run:
+    if not dry_run and not quiet:
         write_stdout(join_escaped(describe_next_steps(changed)))
 
 

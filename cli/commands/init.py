@@ -30,7 +30,6 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.policy_files import FoundPolicy, find_policy
 from lockwarden.core.workspace.lock_files import (
     LoadedLockFile,
-    has_only_nested_lock_files,
     load_search_entry,
     search_lock_files,
 )
@@ -41,7 +40,6 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
 
     Raises InputError if writing would replace or shadow an existing policy, and SaveError if the write fails.
     """
-    recursive = recursive or has_only_nested_lock_files(paths)
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     finder = create_context_loader(options, runtime)

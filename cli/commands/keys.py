@@ -32,7 +32,7 @@ from lockwarden.core.review.signers.other_signatures import collect_run_signings
 from lockwarden.core.review.signers.trusted_keys import list_key_standings
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.fingerprints import read_fingerprint
-from lockwarden.core.workspace.lock_files import implies_recursive_check, load_lock_files
+from lockwarden.core.workspace.lock_files import load_lock_files
 from lockwarden.core.workspace.named_releases import substitute_releases
 
 
@@ -51,14 +51,12 @@ def run_keys(
     `releases` replace the locked ones.
     """
     fingerprint = None if armor is None else read_fingerprint(armor)
-    if not recursive and not releases:  # A named release needs no lock file.
-        recursive = implies_recursive_check(paths, with_modules=False)
     parsed_options = load_options(raw_options, paths, recursive=recursive)
     # Keys come from release metadata, so no packages need to be downloaded.
     options = replace(parsed_options, platforms=PlatformChoice(requested=frozenset()))
     runtime = build_command_runtime(options, paths, recursive=recursive)
     finder = create_context_loader(options, runtime)
-    loaded = load_lock_files(paths, finder, recursive=recursive)
+    loaded = load_lock_files(paths, finder, recursive=recursive, client=options.client)
     if releases:
         loaded = replace(loaded, files=tuple(substitute_releases(loaded.files, releases, finder)))
     print_load_errors(loaded.files, options.repeated)

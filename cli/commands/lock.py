@@ -1,7 +1,7 @@
 """`lockwarden lock`: add verified hashes without prompting. Never removes a hash."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -37,6 +37,7 @@ def run_lock(
     *,
     recursive: bool = False,
     dry_run: bool = False,
+    quiet: bool = False,
     diff: bool = False,
     accept_unmatched_mirror: bool = False,
 ) -> int:
@@ -56,17 +57,42 @@ def run_lock(
             )
         )
     result = replace(result, run=replace(result.run, left_out=loaded.skipped))
-    complete_count = sum(map(_is_complete, result.files))
-    for file in result.files:
-        if complete_count == 1 or not _is_complete(file):
-            _print_update(file, diff=diff)
-    if complete_count > 1:
-        write_stdout(f"{complete_count} lock files: nothing to add\n")
-    print_styled(render_text_report(result.run, exit_code=result.exit_code, omit_load_problems=True))
+    if quiet:
+        _print_failed_updates(result.files)
+    else:
+        _print_updates(result.files, diff=diff)
+    print_styled(render_text_report(result.run, quiet=quiet, exit_code=result.exit_code, omit_load_problems=True))
+    if quiet:
+        write_stdout(f"{_describe_outcome(result.files, dry_run=dry_run)}\n")
     for file in result.files:
         _print_missing_platforms(file, options.repeated)
         _print_unmatched_mirrors(file)
     return int(result.exit_code)
+
+
+def _print_updates(files: Sequence[LockedFile], *, diff: bool) -> None:
+    complete_count = sum(map(_is_complete, files))
+    for file in files:
+        if complete_count == 1 or not _is_complete(file):
+            _print_update(file, diff=diff)
+    if complete_count > 1:
+        write_stdout(f"{complete_count} lock files: nothing to add\n")
+
+
+def _print_failed_updates(files: Iterable[LockedFile]) -> None:
+    for file in files:
+        is_refused = file.update is None and file.refused
+        if is_refused or file.write_error is not None:
+            _print_update(file, diff=False)
+
+
+def _describe_outcome(files: Iterable[LockedFile], *, dry_run: bool) -> str:
+    count = sum(file.update is not None and file.write_error is None for file in files)
+    if not count:
+        return "No lock file was changed."
+    if dry_run:
+        return f"Would change {format_count(count, 'lock file')}. Nothing was written."
+    return f"Changed {format_count(count, 'lock file')}."
 
 
 def _is_complete(file: LockedFile) -> bool:

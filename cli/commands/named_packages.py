@@ -23,7 +23,8 @@ from lockwarden.core.review.verified_packages import (
     list_verified_packages,
 )
 from lockwarden.core.values import Platform
-from lockwarden.core.workspace.lock_files import implies_recursive_check, load_lock_files
+from lockwarden.core.workspace.lock_files import load_lock_files
+from lockwarden.core.workspace.recursion import should_recurse
 
 
 class FetchedPackage(Struct, frozen=True, kw_only=True):
@@ -34,7 +35,7 @@ class FetchedPackage(Struct, frozen=True, kw_only=True):
 
 def fetch_releases(arguments: Sequence[str], raw_options: RawOptions) -> list[FetchedPackage | UnavailablePackage]:
     """Return one package of each release, all for the same platform. Raises InputError or ToolError."""
-    recursive = implies_recursive_check((), with_modules=False)
+    recursive = should_recurse(())
     options = load_options(raw_options, recursive=recursive)
     runtime = build_command_runtime(options, recursive=recursive)
     finder = create_context_loader(options, runtime)

@@ -32,6 +32,7 @@ from lockwarden.core.reports.text.report import MAX_SIZE
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockFileEditError, LockFileError, LockwardenError
 from lockwarden.core.values.printable import escape_log_line
 from lockwarden.core.workspace.baseline.baselines import HEAD
@@ -53,6 +54,10 @@ class _File(Struct, kw_only=True):
     def exit_code(self) -> ExitCode:
         unusable = select_exit_code(unusable=bool(self.problems))
         return unusable if self.resolution is None else combine_exit_codes((unusable, self.resolution.exit_code))
+
+    @property
+    def has_nothing_to_resolve(self) -> bool:
+        return self.resolution is None and not self.problems
 
 
 def run_resolve(
@@ -177,20 +182,30 @@ def _record_error(file: _File, error: LockwardenError) -> None:
     file.problems = (*file.problems, problem)
 
 
-def _format_files(files: Iterable[_File], *, write: bool) -> Iterator[str]:
-    for number, file in enumerate(files):
+def _format_files(files: Sequence[_File], *, write: bool) -> Iterator[str]:
+    paragraphs = [list(_format_file(file)) for file in files if not file.has_nothing_to_resolve]
+    others = [file for file in files if file.has_nothing_to_resolve]
+    if len(others) == 1:
+        paragraphs.append([f"{others[0].path}: nothing to resolve"])
+    elif others:
+        paragraphs.append([f"{format_count(len(others), 'lock file')}: nothing to resolve"])
+    can_write = any(file.resolution is not None and file.resolution.after is not None for file in files)
+    if can_write and not write:
+        paragraphs.append(["Nothing was written. Run again with `--write` to apply the changes."])
+    for number, paragraph in enumerate(paragraphs):
         if number:
             yield ""
-        if file.resolution is None:
-            yield f"{file.path}: {'cannot be resolved' if file.problems else 'nothing to resolve'}"
-            continue
-        yield from render_resolution_text(file.resolution)
-        if file.written:
-            yield ""
-            yield f"{file.path}: written. Run `git add` to mark it as resolved."
-        elif not write and file.resolution.after is not None:
-            yield ""
-            yield "Nothing was written. Run again with `--write` to apply the changes."
+        yield from paragraph
+
+
+def _format_file(file: _File) -> Iterator[str]:
+    if file.resolution is None:
+        yield f"{file.path}: cannot be resolved"
+        return
+    yield from render_resolution_text(file.resolution)
+    if file.written:
+        yield ""
+        yield f"{file.path}: written. Run `git add` to mark it as resolved."
 
 
 def _render_json(files: Iterable[_File], result: RunResult, code: ExitCode) -> str:

@@ -6,6 +6,7 @@ from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import (
     audit_options,
     change_options,
+    client_option,
     cluster_options,
     compared_format_option,
     format_option,
@@ -110,6 +111,7 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
 @recursive_option
 @policy_option
 @source_options
+@client_option
 @format_option
 @click.option(
     "--armor",

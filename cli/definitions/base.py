@@ -61,7 +61,24 @@ class Command(click.Command):
         # Commands compare the paths with those that a search finds, so both need the same spelling.
         if "paths" in ctx.params:
             ctx.params["paths"] = tuple(map(spell_as_on_disk, ctx.params["paths"]))
+        if "recursive" in ctx.params:
+            ctx.params["recursive"] = ctx.params["recursive"] or self.implies_recursion(ctx)
         return super().invoke(ctx)
+
+    def implies_recursion(self, ctx: click.Context) -> bool:
+        """Return whether the command searches subdirectories without `--recursive`."""
+        from lockwarden.core.workspace.recursion import WithoutLockFile, should_recurse
+
+        paths, without_lock_file = ctx.params["paths"], WithoutLockFile.FAIL
+        if self.name == "modules":
+            from lockwarden.core.module_audit.pin import is_module_address
+
+            paths = [path for path in paths if not is_module_address(path)]
+        if self.name == "modules" or ctx.params.get("with_modules"):
+            without_lock_file = WithoutLockFile.READ_CONFIGURATION
+        if self.name in {"init", "review"}:
+            without_lock_file = WithoutLockFile.SEARCH
+        return should_recurse(paths, without_lock_file=without_lock_file)
 
 
 class Group(click.Group, Command):

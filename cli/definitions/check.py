@@ -12,6 +12,7 @@ from lockwarden.cli.shared.options import (
     evidence_options,
     lock_file_arguments,
     names_follow_option,
+    quiet_option,
     recursive_option,
 )
 
@@ -30,12 +31,12 @@ from lockwarden.cli.shared.options import (
 @click.option(
     "--affected-only",
     is_flag=True,
-    help="Like `--changed-only`, but also leave out the roots that the change since `--base` does not affect.",
+    help="Check only the roots and providers that the change since `--base` (default: HEAD) affects.",
 )
 @audit_options
 @evidence_options
 @check_report_options
-@click.option("-q", "--quiet", is_flag=True, help="Print only errors, warnings and the result.")
+@quiet_option
 @click.option(
     "-v",
     "--verbose",
@@ -91,7 +92,8 @@ def check(
         raise click.UsageError("`--changed-only` cannot be combined with `--explain`")
     if raw_options["affected_only"] and explain is not None:
         raise click.UsageError("`--affected-only` cannot be combined with `--explain`")
-    if is_hook_run() and raw_options["base"] == "HEAD":
+    has_default_base = raw_options["affected_only"] and raw_options["base"] is None
+    if has_default_base or (is_hook_run() and raw_options["base"] == "HEAD"):
         from lockwarden.cli.shared.hook_base import select_hook_base
 
         raw_options["base"] = base = select_hook_base(paths)

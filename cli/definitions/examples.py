@@ -16,7 +16,7 @@ _EXAMPLES: Final = {
     "fix": {
         "fix --dry-run": "Preview the repairs",
         "fix -r --upgrade hashicorp/aws": "Upgrade one provider in every root module",
-        "fix -r --changed-only --base origin/main": "Repair the roots that a bot's branch affects",
+        "fix -r --affected-only --base origin/main": "Repair the roots that a bot's branch affects",
     },
     "lock": {
         "lock --platform linux_amd64 --platform darwin_arm64": "Lock for Linux and Apple silicon",

@@ -29,6 +29,10 @@ class HookCommand(Command):
                     )
         return super().parse_args(ctx, args)
 
+    def implies_recursion(self, ctx: click.Context) -> bool:
+        # A hook works only on what the commit affects.
+        return not ctx.meta[NAMES_FOLLOW] and super().implies_recursion(ctx)
+
 
 def is_hook_run() -> bool:
     return bool(click.get_current_context().meta[NAMES_FOLLOW])

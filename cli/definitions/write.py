@@ -12,6 +12,7 @@ from lockwarden.cli.shared.options import (
     lock_file_arguments,
     names_follow_option,
     policy_option,
+    quiet_option,
     recursive_option,
 )
 
@@ -35,10 +36,11 @@ from lockwarden.cli.shared.options import (
     "needs a provider to destroy its resources.",
 )
 @click.option(
-    "--changed-only",
+    "--affected-only",
     is_flag=True,
     help="Repair only the roots that read a file that has changed since `--base`, as the pre-commit hook does.",
 )
+@click.option("--changed-only", is_flag=True, help="The same as `--affected-only`.")
 @click.option(
     "--base",
     metavar="REV",
@@ -59,6 +61,7 @@ from lockwarden.cli.shared.options import (
     "failed download gives exit code 3 if the call is new or changed, or if you pass `--fetch-modules`.",
 )
 @click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
+@quiet_option
 @click.option("-v", "--verbose", is_flag=True, help="Show the diff and the hashes of every lock file.")
 @policy_option
 @audit_options
@@ -68,9 +71,11 @@ def fix(
     upgrade: tuple[str, ...],
     upgrade_all: bool,
     prune: bool,
+    affected_only: bool,
     changed_only: bool,
     drop_platforms: tuple[str, ...],
     dry_run: bool,
+    quiet: bool,
     verbose: bool,
     **raw_options: object,
 ) -> int:
@@ -82,15 +87,23 @@ def fix(
     """
     from lockwarden.cli.commands.fix import run_fix
     from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.workspace.recursion import add_own_lock_files
 
-    fetch_modules_source = click.get_current_context().get_parameter_source("fetch_modules")
+    if quiet and verbose:
+        raise click.UsageError("`--quiet` cannot be combined with `--verbose`")
+    context = click.get_current_context()
+    is_recursion_implied = recursive and context.get_parameter_source("recursive") is ParameterSource.DEFAULT
+    if is_recursion_implied:
+        paths = add_own_lock_files(paths)
+    fetch_modules_source = context.get_parameter_source("fetch_modules")
     return run_fix(
         paths,
         build_raw_options(raw_options),
         recursive=recursive,
         dry_run=dry_run,
+        quiet=quiet,
         verbose=verbose,
-        changed_only=changed_only,
+        changed_only=affected_only or changed_only,
         upgrade=upgrade,
         upgrade_all=upgrade_all,
         prune=prune,
@@ -106,6 +119,7 @@ def fix(
 @policy_option
 @audit_options
 @click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
+@quiet_option
 @click.option("--diff", is_flag=True, help="Also show a diff of each lock file.")
 @click.option(
     "--accept-unmatched-mirror",
@@ -117,6 +131,7 @@ def lock(
     paths: tuple[str, ...],
     recursive: bool,
     dry_run: bool,
+    quiet: bool,
     diff: bool,
     accept_unmatched_mirror: bool,
     **raw_options: object,
@@ -129,11 +144,14 @@ def lock(
     from lockwarden.cli.commands.lock import run_lock
     from lockwarden.core.audit.options import build_raw_options
 
+    if quiet and diff:
+        raise click.UsageError("`--quiet` cannot be combined with `--diff`")
     return run_lock(
         paths,
         build_raw_options(raw_options),
         recursive=recursive,
         dry_run=dry_run,
+        quiet=quiet,
         diff=diff,
         accept_unmatched_mirror=accept_unmatched_mirror,
     )

@@ -27,7 +27,8 @@ from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.lock_files import LoadProgress, implies_recursive_check
+from lockwarden.core.workspace.lock_files import LoadProgress
+from lockwarden.core.workspace.recursion import should_recurse
 from lockwarden.tui.state.ports import LoadRequest, LoadResult
 
 _PROGRESS_SECONDS: Final = 0.25
@@ -108,7 +109,7 @@ class _Load:
 
     def _load_state(self, is_cancelled: Callable[[], bool], *, defer_configurations: bool = False) -> LoadedState:
         paths = self._loader.paths
-        recursive = self._loader.recursive or implies_recursive_check(paths, with_modules=False)
+        recursive = self._loader.recursive or should_recurse(paths)
         selection = Selection(paths=paths, recursive=recursive, base=self._options.base)
         on_progress = partial(self._continue_after, is_cancelled)
         return load_state(selection, self._finder, defer_configurations=defer_configurations, on_progress=on_progress)

@@ -22,8 +22,6 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.terminals import GlyphSet
 from lockwarden.core.workspace.lock_files import (
     LoadedLockFile,
-    has_only_nested_lock_files,
-    implies_recursive_check,
 )
 
 if TYPE_CHECKING:
@@ -44,9 +42,6 @@ def run_review(
     in_browser: bool = False,
 ) -> int:
     """Review the lock files and return the exit code. `in_browser` is set by `lockwarden serve`."""
-    # `check` rejects a root that has no lock file but has some in its subdirectories. The TUI lists them all.
-    if not recursive and has_only_nested_lock_files(paths):
-        recursive = not implies_recursive_check(paths, with_modules=False)
     if not is_interactive() and not in_browser:
         from lockwarden.cli.commands.check import run_check_command
 
@@ -65,17 +60,16 @@ def run_review(
         )
         return code
     targets = tuple(paths) or (".",)
-    searches = recursive or implies_recursive_check(paths, with_modules=False)
-    settings = load_settings(paths, recursive=searches, insecure_http=raw_options.insecure_http)
+    settings = load_settings(paths, recursive=recursive, insecure_http=raw_options.insecure_http)
     options = merge_options(settings, raw_options)
-    runtime = build_command_runtime(options, paths, recursive=searches)
+    runtime = build_command_runtime(options, paths, recursive=recursive)
     evidence, options, runtime = apply_evidence(raw_options, options, runtime)
     journal = _load_journals(journals)
 
     # Read up to the first usable lock file, so that bad input is reported here. The TUI loads all of them while it is
     # already on the screen. A bundle must match every lock file, which is also bad input.
     state = load_state(
-        Selection(paths=targets, recursive=searches, base=options.base),
+        Selection(paths=targets, recursive=recursive, base=options.base),
         create_checking_loader(options, runtime),
         defer_configurations=True,
         on_progress=lambda progress: progress.latest.lock_file is None or evidence is not None,
@@ -90,7 +84,7 @@ def run_review(
     # An evidence bundle only covers the base it was created with.
     runtime_factory = None
     if evidence is None:
-        runtime_factory = partial(build_guarded_runtime, paths=targets, recursive=searches)
+        runtime_factory = partial(build_guarded_runtime, paths=targets, recursive=recursive)
     return run_app(
         LaunchOptions(
             paths=tuple(map(Path, targets)),

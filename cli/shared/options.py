@@ -171,6 +171,10 @@ def evidence_options(command: _Command) -> _Command:
     return _add_options(command, _EVIDENCE)
 
 
+def client_option(command: _Command) -> _Command:
+    return _CLIENT(command)
+
+
 def policy_option(command: _Command) -> _Command:
     return _POLICY(command)
 
@@ -297,6 +301,10 @@ def recursive_option(command: _Command) -> _Command:
         "-r", "--recursive", is_flag=True, help="Include subdirectories, except files ignored by Git."
     )
     return option(command)
+
+
+def quiet_option(command: _Command) -> _Command:
+    return click.option("-q", "--quiet", is_flag=True, help="Print only errors, warnings and the result.")(command)
 
 
 def add_color_option(commands: Iterable[click.Command]) -> None:

@@ -116,7 +116,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
     Relative paths are resolved against `directory`. `current` is this machine's platform.
     """
     if raw_options.affected_only and raw_options.base is None:
-        raise InputError("`--affected-only` requires `--base`", hint="add a revision, for example `--base origin/main`")
+        raw_options = replace(raw_options, base="HEAD")
     if raw_options.changed_only and raw_options.base is None:
         raise InputError("`--changed-only` requires `--base`", hint="add a revision, for example `--base origin/main`")
     if raw_options.fetch_modules and raw_options.no_config:

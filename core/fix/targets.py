@@ -44,11 +44,10 @@ def load_targets(
     assert checker is not None  # noqa: S101 - `fix` always reads the configuration
     finder = replace(finder, configurations=None)  # The files are checked after the fix.
     if recursive:
-        for root in tuple(find_unlocked_roots(paths, map(str, files), finder, checker.model)):
-            if root.may_get_lock_file:
-                # The search may have reported that this tree has no lock files.
-                errors = [error for error in errors if Path(error.path) not in root.file.parents]
-                files.append(root.file.with_name(LOCK_FILE_NAME))
+        roots = tuple(find_unlocked_roots(paths, map(str, files), finder, checker.model))
+        files += [root.file.with_name(LOCK_FILE_NAME) for root in roots if root.may_get_lock_file]
+        # The search may have reported that a tree has no lock files, where `fix` is about to create some.
+        errors = [error for error in errors if not any(Path(error.path) in file.parents for file in files)]
 
     by_real_path: dict[str, FixTarget] = {}
     for path in files:

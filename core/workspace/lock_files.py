@@ -12,7 +12,6 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.lockfile.summaries import LockFileSummary
@@ -20,14 +19,14 @@ from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.system.lock_file_search import FoundLockFile, find_lookalike_lock_files, walk_lock_files
+from lockwarden.core.system.lock_file_search import find_lookalike_lock_files
 from lockwarden.core.values import Action, Client, ProblemCode, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import GitError, InputError, LockFileError, LockFileInvalidError
 from lockwarden.core.values.hints import suggests
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
-from lockwarden.core.workspace.files.lock_file_reading import has_configuration_files, is_directory
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
 
 if TYPE_CHECKING:
     from lockwarden.core.workspace.removed_lock_files import BaseFiles, RemovedLockFile  # Only needed with --base.
@@ -157,35 +156,6 @@ def _select_entries(
             yield entry
 
 
-def has_only_nested_lock_files(paths: Iterable[str]) -> bool:
-    """Return whether each path is a directory in a Git repository whose lock files are all in subdirectories."""
-    return all(
-        is_directory(path)
-        and not os.path.lexists(Path(path, LOCK_FILE_NAME))
-        and find_git_root(Path(path, LOCK_FILE_NAME)) is not None
-        and any(isinstance(entry, FoundLockFile) and not entry.cache for entry in walk_lock_files(Path(path)))
-        for path in tuple(paths) or (".",)
-    )
-
-
-def implies_recursive_check(paths: Iterable[str], *, with_modules: bool) -> bool:
-    """Return whether a check of these paths should search their subdirectories without `--recursive`."""
-    paths = tuple(paths) or (".",)
-    if not has_only_nested_lock_files(paths):
-        return False
-    for directory in map(Path, paths):
-        if not has_configuration_files(directory):
-            continue
-        # `--modules` accepts a root without a lock file, and then checks only that root.
-        if with_modules:
-            return False
-        # A root that lost its lock file must not pass on the strength of the lock files in its modules.
-        is_repository_top = os.path.lexists(directory / ".git")
-        if not is_repository_top:
-            return False
-    return True
-
-
 def load_search_entry(
     entry: str | LockFileError, second_reader: SecondReader, *, client: Client | None
 ) -> LoadedLockFile:
@@ -263,13 +233,23 @@ def _search_path(
             outside = find_lock_files_used_from(Path(path), finder, finder.model)
         yield from outside
         if tree.empty_error is not None and not hidden and not outside:
-            yield tree.empty_error
+            yield _explain_empty_tree(tree.empty_error, finder)
         return
     removed = None if base_files is None else base_files.find_removed_file(path)
     missing = () if base_files is None or not recursive else base_files.find_in_deleted_directory(path)
     yield from missing or (removed or _follow_inheritance(path, finder),)
     if "\0" not in path:
         yield from map(str, find_lookalike_lock_files(Path(path)))
+
+
+def _explain_empty_tree(error: LockFileError, finder: ContextFinder) -> LockFileError:
+    """Advise `fix` rather than `init`, which does nothing in a directory that is not a root."""
+    from lockwarden.core.workspace.unlocked_roots import suggest_first_lock_files
+
+    if suggests(error.hint, Action.TRACK_LOCK_FILE):
+        return error
+    hint = suggest_first_lock_files(Path(error.path), finder)
+    return LockFileError(error.message, path=error.path, hint=hint or error.hint)
 
 
 def _follow_inheritance(path: str, finder: ContextFinder) -> str:

@@ -1,6 +1,7 @@
 """Resolve the providers that the user names on the command line."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -8,6 +9,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockF
 from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.errors import InputError, InvalidVersionError
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 
@@ -25,12 +27,11 @@ def substitute_releases(
     """
     readable = [file for file in files if file.lock_file is not None]
     if not readable:  # The user may be about to create the first lock file.
-        empty = LockFile(
-            path=files[0].path if files else LOCK_FILE_NAME, data=b"", providers=(), warnings=(), client=Client.OPENTOFU
-        )
+        path = locate_lock_file(Path(files[0].path if files else LOCK_FILE_NAME))
+        empty = LockFile(path=str(path), data=b"", providers=(), warnings=(), client=finder.client or Client.OPENTOFU)
         readable = [LoadedLockFile(path=empty.path, lock_file=empty, problems=(), context=finder.load_context(empty))]
     lock_files = [file.lock_file for file in readable if file.lock_file is not None]
-    releases = [entry for argument in arguments for entry in _parse_release(argument, lock_files)]
+    releases = [entry for argument in arguments for entry in _parse_release(argument, lock_files, finder.client)]
 
     substituted = []
     for entry in releases:
@@ -41,7 +42,7 @@ def substitute_releases(
     return substituted
 
 
-def _parse_release(argument: str, lock_files: Collection[LockFile]) -> Iterator[LockedProvider]:
+def _parse_release(argument: str, lock_files: Collection[LockFile], client: Client | None) -> Iterator[LockedProvider]:
     name, _, version_text = argument.replace("@", "=").partition("=")
     try:
         version = Version.parse(version_text)
@@ -52,7 +53,7 @@ def _parse_release(argument: str, lock_files: Collection[LockFile]) -> Iterator[
     addresses = match_providers(name, (entry.address for file in lock_files for entry in file.entries))
     if not addresses:
         # Without a lock file, nothing says which client's registry is meant.
-        registries = {file.client.default_registry for file in lock_files if file.data}
+        registries = {file.client.default_registry for file in lock_files if file.data or client is not None}
         if name.count("/") < (1 if registries else 2):
             raise InputError(f"no provider named “{name}” is locked", hint="use its full address, HOST/NAMESPACE/TYPE")
         hosts = registries or {Client.OPENTOFU.default_registry}

@@ -121,6 +121,19 @@ def find_root_obstacle(directory: Path, model: RepositoryModel) -> str:
     return find_obstacle(model.inspect(path), model.guess_client(path), partial(model.format_path, directory))
 
 
+def suggest_first_lock_files(top: Path, finder: ContextFinder) -> str:
+    """Return the hint for a search that found no lock file, or an empty string if it has no configuration either."""
+    model = finder.get_model()
+    if any(root.may_get_lock_file for root in find_unlocked_roots([str(top)], (), finder, model)):
+        return suggest_fix("create the lock file of each root module", "-r")
+    for path in model.list_directories(top):
+        if model.find_caller(path) is None:
+            # Without a backend or a `provider` block, only the user knows that a directory is a root.
+            example = model.format_path(top, path)
+            return f"run `fix` in each root module, such as {example}, to create its lock file"
+    return ""
+
+
 def find_lock_files_used_from(top: Path, finder: ContextFinder, model: RepositoryModel) -> list[str]:
     """Return the lock files outside `top` that Terragrunt copies for the units and stacks under it."""
     used = set()

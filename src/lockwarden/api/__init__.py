@@ -52,7 +52,8 @@ from lockwarden.core.values.errors import ArchiveError, InputError, LockwardenEr
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
-from lockwarden.core.workspace.lock_files import implies_recursive_check, load_lock_files
+from lockwarden.core.workspace.lock_files import load_lock_files
+from lockwarden.core.workspace.recursion import WithoutLockFile, add_own_lock_files, should_recurse
 
 __all__ = [
     "AddedHash",
@@ -157,8 +158,7 @@ def check(
     configuration, policy, approvals or base, and ToolError if git or gpg is needed but missing.
     """
     names = _to_paths(paths)
-    if not options.recursive and implies_recursive_check(names, with_modules=modules):
-        options = replace(options, recursive=True)
+    options = _imply_recursion(names, options, with_modules=modules)
     parsed, runtime, notices = _prepare(
         names,
         options,
@@ -184,6 +184,7 @@ def add_hashes(
     A file that cannot be written is reported in the result and does not stop the others. Raises as `check` does.
     """
     names = _to_paths(paths)
+    options = _imply_recursion(names, options)
     parsed, runtime, notices = _prepare(names, options)
     loaded = load_lock_files(
         names, create_context_loader(parsed, runtime), recursive=options.recursive, client=parsed.client
@@ -208,12 +209,17 @@ def fix(
     prune: bool = False,
     base: str | None = None,
     changed_only: bool = False,
+    affected_only: bool = False,
 ) -> FixResult:
     """Repair, create or upgrade lock files, like `lockwarden fix`.
 
     Entries that need a review are reported in the result. Raises as `check` does, or InputError for a bad `upgrade`.
     """
     names = _to_paths(paths)
+    is_requested = options.recursive
+    options = _imply_recursion(names, options)
+    if options.recursive and not is_requested:
+        names = add_own_lock_files(names)
     # Unlike in `check`, `changed_only` needs no base, because the default is HEAD.
     parsed, runtime, notices = _prepare(names, options, base, fetch_modules=fetch_modules)
     work = fix_lock_files(
@@ -221,7 +227,7 @@ def fix(
         parsed,
         runtime,
         recursive=options.recursive,
-        changed_only=changed_only,
+        changed_only=changed_only or affected_only,
         upgrade=_to_strings(upgrade),
         upgrade_all=upgrade_all,
         prune=prune,
@@ -239,14 +245,20 @@ def fill_mirror(
     Packages that are left out are reported in the result. Raises as `check` does, or InputError for a bad `output`.
     """
     names = _to_paths(paths)
-    if not options.recursive and implies_recursive_check(names, with_modules=False):
-        options = replace(options, recursive=True)
+    options = _imply_recursion(names, options)
     parsed, runtime, notices = _prepare(names, options)
     work = mirroring.fill_mirror(
         names, os.fspath(output), parsed, runtime, recursive=options.recursive, dry_run=dry_run
     )
     mirror = asyncio.run(work)
     return convert_mirror_result(mirror, (*notices, *(skipped.message for skipped in mirror.run.left_out)))
+
+
+def _imply_recursion(paths: tuple[str, ...], options: Options, *, with_modules: bool = False) -> Options:
+    if options.recursive or not paths:
+        return options
+    without_lock_file = WithoutLockFile.READ_CONFIGURATION if with_modules else WithoutLockFile.FAIL
+    return replace(options, recursive=should_recurse(paths, without_lock_file=without_lock_file))
 
 
 def _prepare(

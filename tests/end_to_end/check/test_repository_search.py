@@ -28,12 +28,6 @@ def audit_organisation(project: Project, *arguments: str, expected: int) -> dict
     return project.run("organisation", "--platform=auto", "--format=json", *arguments, expected=expected).report
 
 
-def move_root(project: Project, directory: str) -> None:
-    (project.directory / directory).mkdir(parents=True)
-    for name in ("main.tf", LOCK_FILE):
-        (project.directory / name).rename(project.directory / directory / name)
-
-
 class TestDotDirectories:
     def test_tracked_roots_are_found_but_tool_caches_are_not(self, project: Project) -> None:
         tracked = (".infra/prod", "a/.b/.c", ".terraform/modules/vpc", ".infra/.terragrunt-cache/x")
@@ -97,32 +91,6 @@ class TestOtherNames:
         project.require("1.1.0")
         project.commit()
         assert list_codes(project.check("locks/shared.hcl", expected=1).out) == ["version-not-allowed"]
-
-
-class TestRepositoryTop:
-    def test_check_searches_subdirectories_but_fix_asks_first(self, project: Project) -> None:
-        move_root(project, "envs/prod")
-        project.write({"envs/dev/main.tf": ROOT, **REQUIRE_LOCK_FILE})
-        project.commit()
-        assert list_codes(project.check(expected=1).out) == ["lock-file-missing"]
-        assert "--recursive" in project.run("fix", expected=2).out
-
-    @pytest.mark.parametrize(
-        "command", [("keys",), ("bundle", "--output=evidence.tar"), ("fill-mirror", "--output=providers")]
-    )
-    def test_other_commands_search_as_check_does(self, project: Project, command: tuple[str, ...]) -> None:
-        move_root(project, "prod/modules/app")
-        project.write({"prod/main.tf": require_widget()})
-        project.commit()
-        project.lockwarden.run(*command, folder=project.directory, expected=0)
-        # This root has lost its lock file, and the one in its module must not stand in for it.
-        project.lockwarden.run(*command, "prod", folder=project.directory, expected=2)
-
-    def test_root_that_lost_its_lock_file_does_not_pass(self, project: Project) -> None:
-        move_root(project, "prod/modules/app")
-        project.write({"prod/main.tf": require_widget()})
-        project.commit()
-        project.check("prod", expected=2)
 
 
 class TestModuleRoots:

@@ -324,7 +324,6 @@ def test_ignored_override_file_gives_no_value_to_a_source(repository: Project) -
 
 
 def test_option_needs_a_base_and_is_in_the_api(repository: Project, monkeypatch) -> None:
-    repository.check("-r", "--affected-only", expected=2)
     check(repository, "--affected-only", "--explain", "acme/widget", expected=2)
     monkeypatch.chdir(repository.directory)
     for name, value in repository.lockwarden.environment.items():

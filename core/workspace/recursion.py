@@ -1,0 +1,89 @@
+"""Decide whether a command searches the subdirectories of its paths. The CLI, the TUI and the API share this rule."""
+
+import os
+from collections.abc import Iterable
+from enum import Enum, auto
+from pathlib import Path
+
+from lockwarden.core.git.paths import find_git_root
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.system.lock_file_search import FoundLockFile, walk_lock_files
+from lockwarden.core.system.walking import walk_directory
+from lockwarden.core.tfconfig.names import TERRAGRUNT_FILES, UNIT_FILE, may_define_root
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
+from lockwarden.core.workspace.roots import LIBRARY_DIRECTORIES
+
+
+class WithoutLockFile(Enum):
+    """What a command does with a root that has no lock file."""
+
+    FAIL = auto()
+    READ_CONFIGURATION = auto()
+    """The module commands need no lock file."""
+    SEARCH = auto()
+    """The TUI and `init` work on the lock files below the root."""
+
+
+def should_recurse(paths: Iterable[str], *, without_lock_file: WithoutLockFile = WithoutLockFile.FAIL) -> bool:
+    """Return whether `paths`, by default the current directory, imply `--recursive`."""
+    return all(_stands_for_subdirectories(path, without_lock_file) for path in tuple(paths) or (".",))
+
+
+def add_own_lock_files(paths: Iterable[str]) -> tuple[str, ...]:
+    """Add the missing lock file of each directory that has `.tf` files, for a `fix` without `--recursive`.
+
+    `fix` takes such a directory for a root because the user named it. A search would also require a backend or a
+    `provider` block.
+    """
+    paths = tuple(paths) or (".",)
+    directories = [Path(path) for path in paths if _has_terraform_files(path)]
+    return (*paths, *(str(directory / LOCK_FILE_NAME) for directory in directories))
+
+
+def _stands_for_subdirectories(path: str, without_lock_file: WithoutLockFile) -> bool:
+    directory = Path(path)
+    if not is_directory(path) or os.path.lexists(directory / LOCK_FILE_NAME):
+        return False
+
+    # Outside a repository, such as in a home directory, a search could reach unrelated projects.
+    if find_git_root(directory / LOCK_FILE_NAME) is None:
+        return False
+
+    # A directory without a configuration can only mean the roots below it.
+    has_terraform_files = _has_terraform_files(path)
+    if not has_terraform_files and not os.path.lexists(directory / UNIT_FILE):
+        return True
+
+    if has_terraform_files and without_lock_file is WithoutLockFile.READ_CONFIGURATION:
+        return False
+
+    # The top of a repository often has files that its roots share, such as a parent `terragrunt.hcl`.
+    is_repository_top = os.path.lexists(directory / ".git")
+    if is_repository_top:
+        return _has_nested_lock_file(directory) or _has_nested_root(directory)
+
+    # A root that lost its lock file must not pass because its modules have lock files.
+    return without_lock_file is WithoutLockFile.SEARCH and _has_nested_lock_file(directory)
+
+
+def _has_terraform_files(path: str) -> bool:
+    try:
+        names = os.listdir(path)  # noqa: PTH208 - only names are needed
+    except (OSError, ValueError):
+        return False  # The error is reported when the path is read.
+    return any(may_define_root(name) and name not in TERRAGRUNT_FILES for name in names)
+
+
+def _has_nested_lock_file(top: Path) -> bool:
+    return any(isinstance(entry, FoundLockFile) and not entry.cache for entry in walk_lock_files(top))
+
+
+def _has_nested_root(top: Path) -> bool:
+    """Return whether a subdirectory has a configuration, other than the usual child modules and examples."""
+    for directory, subdirectories, names in walk_directory(top):
+        if directory != str(top) and any(map(may_define_root, names)):
+            return True
+        subdirectories[:] = [
+            name for name in subdirectories if not name.startswith(".") and name not in LIBRARY_DIRECTORIES
+        ]
+    return False

@@ -1,0 +1,138 @@
+"""Every command finds the same roots at the top of a repository, with and without `--recursive`."""
+
+import click
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from command_docs import walk_commands
+from end_to_end.fix_project import UPGRADE, Project, list_codes, list_commands, list_hints, require_widget
+
+from lockwarden.cli.definitions.review import review_
+
+ROOT = 'terraform {\n  backend "local" {}\n}\n' + require_widget()
+ROOTS = ("envs/dev", "envs/prod")
+ARGUMENTS = {
+    "review": [()],
+    "check": [("check",), ("check", "--modules")],
+    "fix": [("fix", "--dry-run", *UPGRADE)],
+    "lock": [("lock", "--dry-run")],
+    "keys": [("keys",), ("keys", "--release=widget=1.1.0")],
+    "resolve": [("resolve",)],
+    "init": [("init",)],
+    "bundle": [("bundle", "--output=../evidence.tar")],
+    "fill-mirror": [("fill-mirror", "--output=../providers", "--dry-run")],
+    "modules": [("modules",), ("modules", "--pin")],
+    "compare-registries": [("compare-registries",)],
+}
+
+
+def run(project: Project, *arguments: str, expected: int | None = 0):
+    return project.lockwarden.run(*arguments, folder=project.directory, expected=expected)
+
+
+@pytest.fixture
+def repository(project: Project) -> Project:
+    """Two roots, and no configuration at the top."""
+    project.publish("old", "new", "old for tofu")
+    project.lock_file.unlink()
+    (project.directory / "main.tf").unlink()
+    for root in ROOTS:
+        project.write({f"{root}/main.tf": ROOT, f"{root}/{LOCK_FILE}": project.render("old")})
+    project.commit()
+    return project
+
+
+def remove_lock_files(project: Project) -> None:
+    for root in ROOTS:
+        (project.directory / root / LOCK_FILE).unlink()
+    project.commit()
+
+
+def test_every_command_that_takes_paths_is_covered() -> None:
+    commands: list[click.Command] = [review_, *dict(walk_commands()).values()]
+    names = {command.name for command in commands if any(param.name == "paths" for param in command.params)}
+    assert names == set(ARGUMENTS)
+
+
+@pytest.mark.parametrize("arguments", [item for items in ARGUMENTS.values() for item in items], ids=" ".join)
+def test_recursive_changes_nothing_at_the_top(repository: Project, arguments: tuple[str, ...]) -> None:
+    run(repository, *arguments, "-r", expected=None)  # Reports say whether a package came from the cache.
+    explicit = run(repository, *arguments, "-r", expected=None)
+    assert explicit.code != 2
+    assert run(repository, *arguments, expected=explicit.code).out == explicit.out
+
+
+@pytest.mark.parametrize("command", ["check", "lock", "keys", "resolve"])
+def test_lock_file_of_a_module_does_not_stand_in_for_a_lost_one(repository: Project, command: str) -> None:
+    repository.write({"envs/main.tf": require_widget()})
+    run(repository, command, "envs", expected=2)
+
+
+def test_directory_outside_a_repository_is_not_searched(project: Project) -> None:
+    project.write({"all/dev/main.tf": ROOT, f"all/dev/{LOCK_FILE}": project.render("old")})
+    assert "--recursive" in project.run("fix", "all", expected=2).out
+
+
+def test_parent_terragrunt_file_does_not_hide_the_roots(repository: Project) -> None:
+    repository.write({"terragrunt.hcl": "locals {}\n"})
+    assert "envs/dev" in run(repository, "modules").out
+
+
+def test_fix_still_creates_the_lock_file_of_a_root_at_the_top(repository: Project) -> None:
+    repository.write({"main.tf": require_widget("1.0.0")})
+    run(repository, "fix")
+    assert repository.lock_file.exists()
+
+
+class TestWithoutAnyLockFile:
+    @pytest.mark.parametrize("top", [{}, {"versions.tf": require_widget()}])
+    def test_check_suggests_a_command_that_creates_them(self, repository: Project, top: dict[str, str]) -> None:
+        repository.write(top)
+        remove_lock_files(repository)
+        result = run(repository, "check", expected=2)
+        assert list_codes(result.out) == ["lock-file-missing"]
+        assert "terraform init" not in result.out + result.err
+        (command,) = list_commands(result.err)
+        run(repository, *command)
+        assert list_codes(run(repository, "check").out) == []
+
+    def test_check_names_a_directory_that_may_be_a_root(self, repository: Project) -> None:
+        repository.write({f"{root}/main.tf": require_widget() for root in ROOTS})
+        remove_lock_files(repository)
+        (hint,) = list_hints(run(repository, "check", expected=2).err)
+        assert "envs/dev" in hint
+
+    def test_fix_creates_the_lock_file_at_the_top_if_no_root_is_recognised(self, repository: Project) -> None:
+        repository.write({f"{root}/main.tf": require_widget() for root in (*ROOTS, ".")})
+        remove_lock_files(repository)
+        run(repository, "fix")
+        assert [path.parent for path in repository.directory.rglob(LOCK_FILE)] == [repository.directory]
+
+    def test_client_selects_the_registry_of_a_named_release(self, repository: Project) -> None:
+        remove_lock_files(repository)
+        output = run(repository, "keys", "--client=terraform", "--release=acme/widget=1.1.0").out
+        assert "registry.terraform.io/acme/widget" in output
+
+
+class TestSharedOptions:
+    def test_affected_only_compares_with_head_by_default(self, repository: Project) -> None:
+        repository.write({"envs/prod/main.tf": require_widget("1.1.0")})
+        repository.commit()
+        assert list_codes(run(repository, "check", "--affected-only").out) == []
+        repository.write({"envs/dev/main.tf": require_widget("1.1.0")})
+        assert list_codes(run(repository, "check", "--affected-only", expected=1).out) == ["version-not-allowed"]
+        run(repository, "fix", "--affected-only")
+        assert repository.read_lock("envs/dev") == repository.render("new", constraints="1.1.0")
+        assert repository.read_lock("envs/prod") == repository.render("old")
+
+    @pytest.mark.parametrize("arguments", [("fix", *UPGRADE), ("lock", "--platform=all")], ids=" ".join)
+    def test_quiet_prints_only_the_result(self, repository: Project, arguments: tuple[str, ...]) -> None:
+        result, outcome = run(repository, *arguments, "-q").out.splitlines()
+        assert result.startswith("Passed")
+        assert outcome.startswith("Changed 2 lock files")
+
+    @pytest.mark.parametrize("arguments", [("fix", "-v"), ("lock", "--diff")], ids=" ".join)
+    def test_quiet_excludes_details(self, repository: Project, arguments: tuple[str, ...]) -> None:
+        run(repository, *arguments, "-q", expected=2)
+
+    def test_resolve_counts_the_files_without_a_conflict(self, repository: Project) -> None:
+        assert run(repository, "resolve").out == "2 lock files: nothing to resolve\n"
