@@ -23,11 +23,12 @@ errors. Signing metadata goes in a single `document` block::
 
 import re
 from collections.abc import Callable, Iterable, Mapping
-from datetime import UTC, date, datetime
+from datetime import UTC, datetime
 from typing import Final, TypeVar
 
 from lockwarden.core.approvals.model import MAX_BYTES, Approval, Approvals
 from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, LocatedString, read_blocks
+from lockwarden.core.hcl.dates import parse_last_day
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import ApprovalsError, InputError
@@ -46,7 +47,6 @@ _KINDS: Final[Mapping[str, BlockSchema]] = {
     DOCUMENT: BlockSchema(label="", settings=("serial", "signer")),
 }
 _TIME: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(?:Z|[+-][0-9]{2}:[0-9]{2})")
-_DAY: Final = re.compile(r"[0-9]{4}-[0-9]{2}-[0-9]{2}")
 _T = TypeVar("_T")
 
 
@@ -104,7 +104,7 @@ class _ApprovalParser:
         by = block.read_string("by", required=True)
         at = self._parse_value(block.read_string("at", required=True), _parse_timestamp)
         reason = block.read_string("reason", required=True)
-        until = self._parse_value(block.read_string("until"), _parse_date)
+        until = self._parse_value(block.read_string("until"), parse_last_day)
         platform = self._parse_value(block.read_string("platform"), read_platform)
         if at is not None and until is not None and until < at.date():
             block.diagnostics.add(
@@ -167,16 +167,4 @@ def _parse_timestamp(text: str) -> datetime:
         pass
     raise InputError(
         f"{quote_name(text)} is not a valid timestamp", hint="use RFC 3339 format, for example 2026-11-28T05:00:00Z"
-    )
-
-
-def _parse_date(text: str) -> date:
-    try:
-        if _DAY.fullmatch(text):
-            return date.fromisoformat(text)
-    except ValueError:
-        pass
-    raise InputError(
-        f"{quote_name(text)} is not a valid date",
-        hint="give the last valid day (UTC) as YYYY-MM-DD, for example 2027-01-31",
     )

@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Mapping
-from datetime import datetime
+from datetime import date, datetime
 from functools import cached_property
 from typing import Final
 
@@ -100,6 +100,20 @@ class SourceRef(Struct, frozen=True, kw_only=True):
         return self.id
 
 
+class Suppression(Struct, frozen=True, kw_only=True):
+    """The `ignore` block that hides a finding."""
+
+    reason: str
+    rule: str
+    """The location of the block."""
+    until: date | None = None
+
+    def __str__(self) -> str:
+        if self.until is None:
+            return f"ignored by {self.rule}: {self.reason}"
+        return f"ignored by {self.rule} until {self.until}: {self.reason}"
+
+
 class Problem(Struct, frozen=True, kw_only=True):
     """A finding about a source, a file or a lock file entry, separate from the hash verdicts."""
 
@@ -127,6 +141,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     """Replaces the message in a diagnostic that covers several roots. Empty if the message fits there too."""
     is_relaxed: bool = False
     """Whether this warning about an uncommitted change would be an error if the base were enforced."""
+    ignored_by: Suppression | None = None
 
 
 class Outcome(LabelledEnum):

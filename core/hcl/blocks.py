@@ -197,7 +197,12 @@ def _read_block(item: HclItem, kinds: Mapping[str, BlockSchema], diagnostics: Bl
     kind = kinds.get(item.name)
     if kind is None:
         item_type = "argument" if item.assigned else "block"
-        _report_unknown_name(item, f"unsupported {item_type} {quote_name(item.name)}", kinds, diagnostics)
+        message = f"unsupported {item_type} {quote_name(item.name)}"
+        owners = [f"`{name}`" for name, schema in kinds.items() if item.name in schema.settings]
+        if item.assigned and owners:
+            diagnostics.add(item.line, message, hint=f"move the argument into a block: {' or '.join(owners)}")
+        else:
+            _report_unknown_name(item, message, kinds, diagnostics)
         return None
     if item.assigned or not isinstance(item.value, HclBody):
         diagnostics.add(

@@ -1,7 +1,7 @@
 """Parse the policy's `deny` blocks. A ban must not miss by accident, so a block that could do so is an error."""
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from functools import partial
 from typing import Final
 
@@ -24,26 +24,19 @@ def read_deny_block(block: BlockReader, path: str, known_fingerprints: Iterable[
     error_count = len(diagnostics.diagnostics)
 
     # A leaked key is unsafe for every provider, so only a rule without a key has to name providers.
-    providers = block.read_strings("providers", required=not block.has("signing_key"))
-    patterns = block.parse_each(providers, parse_for_both_registries)
-    exceptions = block.parse_each(block.read_strings("except"), parse_for_both_registries)
+    providers = read_patterns(block, "providers", required=not block.has("signing_key"))
+    exceptions = read_patterns(block, "except")
     versions = block.parse(block.read_string("versions"), _parse_versions)
     signing_key = block.parse(block.read_string("signing_key"), partial(read_fingerprint, known=known_fingerprints))
-    reason = block.read_string("reason", required=True)
-    if reason is not None and len(reason.value) > MAX_REASON_LENGTH:
-        diagnostics.add(
-            reason.line,
-            f"`reason` is longer than the limit of {MAX_REASON_LENGTH} characters",
-            hint="shorten the reason, or replace it with a link",
-        )
-    if reason is None or len(diagnostics.diagnostics) > error_count:
+    reason = read_reason(block)
+    if len(diagnostics.diagnostics) > error_count:
         return None
 
     rule = DenyRule(
         rule=Rule(path, block.line),
-        reason=reason.value,
-        providers=tuple(_flatten(patterns)),
-        exceptions=tuple(_flatten(exceptions)),
+        reason=reason,
+        providers=providers,
+        exceptions=exceptions,
         versions=versions,
         signing_key=signing_key or "",
     )
@@ -62,9 +55,23 @@ def parse_for_both_registries(text: str) -> tuple[ProviderPattern, ...]:
     return ProviderPattern.parse_for(text, Client)
 
 
-def _flatten(groups: Iterable[tuple[ProviderPattern, ...]]) -> Iterator[ProviderPattern]:
-    for group in groups:
-        yield from group
+def read_patterns(block: BlockReader, name: str, *, required: bool = False) -> tuple[ProviderPattern, ...]:
+    groups = block.parse_each(block.read_strings(name, required=required), parse_for_both_registries)
+    return tuple(pattern for group in groups for pattern in group)
+
+
+def read_reason(block: BlockReader) -> str:
+    """Return the required `reason`, after adding a diagnostic if it is missing or too long."""
+    reason = block.read_string("reason", required=True)
+    if reason is None:
+        return ""
+    if len(reason.value) > MAX_REASON_LENGTH:
+        block.diagnostics.add(
+            reason.line,
+            f"`reason` is longer than the limit of {MAX_REASON_LENGTH} characters",
+            hint="shorten the reason, or replace it with a link",
+        )
+    return reason.value
 
 
 def _parse_versions(text: str) -> VersionConstraints:

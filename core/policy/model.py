@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable
-from datetime import datetime
+from collections.abc import Collection, Hashable, Iterable
+from datetime import date, datetime
 from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.signing.ssh.allowed_signers import NO_SIGNERS, AllowedSigners
-from lockwarden.core.values import Platform, ProviderAddress, Version
+from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 if TYPE_CHECKING:
+    from pathlib import Path
+
     from lockwarden.core.values.constraints import VersionConstraints
+    from lockwarden.core.values.path_patterns import PathPattern
     from lockwarden.core.values.provider_patterns import ProviderPattern
     from lockwarden.core.values.signing_keys import KeyValidity
 
@@ -177,6 +180,41 @@ class DenyRule(Struct, frozen=True, kw_only=True):
         return self.covers_provider(address) and (self.versions is None or self.versions.covers(version))
 
 
+class IgnoreRule(Struct, frozen=True, kw_only=True):
+    """An `ignore` block. It hides the warnings and notes that match all of its settings."""
+
+    rule: Rule
+    codes: frozenset[ProblemCode]
+    reason: str
+    directory: Path
+    """The policy's directory, to which `paths` are relative."""
+    providers: tuple[ProviderPattern, ...] = ()
+    """Empty for every finding. A pattern without a host appears once for each default registry."""
+    paths: tuple[PathPattern, ...] = ()
+    """Empty for every root."""
+    until: date | None = None
+    """The last valid day in UTC."""
+
+    def is_valid_on(self, today: date) -> bool:
+        return self.until is None or today <= self.until
+
+    def covers_path(self, lock_file: Path) -> bool:
+        if not self.paths:
+            return True
+        if not lock_file.is_relative_to(self.directory):
+            return False
+        names = lock_file.relative_to(self.directory).parts
+        return any(pattern.matches(names) for pattern in self.paths)
+
+    def covers(self, code: ProblemCode, providers: Collection[ProviderAddress]) -> bool:
+        """Return whether the rule matches a finding about these providers. A finding about a file has none."""
+        if code not in self.codes:
+            return False
+        if not self.providers:
+            return True
+        return bool(providers) and all(_matches_any(self.providers, address) for address in providers)
+
+
 class Policy(Struct, frozen=True, kw_only=True):
     """A parsed policy file, with rules in file order. The default policy is empty.
 
@@ -194,6 +232,7 @@ class Policy(Struct, frozen=True, kw_only=True):
     mirrors: tuple[TrustedMirror, ...] = ()
     requirements: tuple[PolicyRequirement, ...] = ()
     denials: tuple[DenyRule, ...] = ()
+    ignores: tuple[IgnoreRule, ...] = ()
     sources: tuple[SavedSources, ...] = ()
     approvals_from_change: bool = False
     """Whether approvals added by the change under review apply."""
@@ -226,6 +265,7 @@ class Policy(Struct, frozen=True, kw_only=True):
             self.mirrors,
             self.requirements,
             self.denials,
+            self.ignores,
             self.sources,
         )
         approval_settings = (

@@ -14,9 +14,11 @@ from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, LocatedString, 
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
 from lockwarden.core.policy.approval_rules import SETTINGS, ApprovalRules
 from lockwarden.core.policy.deny_blocks import DENY_SETTINGS, read_deny_block
+from lockwarden.core.policy.ignore_blocks import IGNORE_SETTINGS, read_ignore_block
 from lockwarden.core.policy.model import (
     MAX_BYTES,
     DenyRule,
+    IgnoreRule,
     OtherKey,
     Policy,
     PolicyRequirement,
@@ -40,6 +42,7 @@ SIGNING_IDENTITY: Final = "signing_identity"
 MIRROR: Final = "mirror"
 REQUIRE: Final = "require"
 DENY: Final = "deny"
+IGNORE: Final = "ignore"
 SOURCES: Final = "sources"
 APPROVALS: Final = "approvals"
 _KINDS: Final[Mapping[str, BlockSchema]] = {
@@ -53,6 +56,7 @@ _KINDS: Final[Mapping[str, BlockSchema]] = {
     MIRROR: BlockSchema(label="the mirror's URL or directory", settings=("trusted", "providers")),
     REQUIRE: BlockSchema(label="", settings=("providers", *(setting.name for setting in REQUIRE_SETTINGS))),
     DENY: BlockSchema(label="", settings=DENY_SETTINGS),
+    IGNORE: BlockSchema(label="", settings=IGNORE_SETTINGS),
     SOURCES: BlockSchema(label="", settings=("providers", "mirrors", "with_origin", "trust_registry_hashes")),
     APPROVALS: BlockSchema(label="", settings=SETTINGS),
 }
@@ -81,6 +85,7 @@ def read_policy(
     diagnostics = BlockDiagnostics()
     reader = _PolicyParser(
         path=path,
+        directory=folder,
         parse_mirror=partial(mirror_location, directory=folder, folder_of=folder_of),
         known_fingerprints=frozenset(known),
         files=named_file,
@@ -105,6 +110,7 @@ def read_policy(
         mirrors=tuple(reader.mirrors),
         requirements=tuple(reader.requirements),
         denials=tuple(reader.denials),
+        ignores=tuple(reader.ignores),
         sources=tuple(reader.sources),
         approvals_from_change=reader.approvals.from_change,
         approvals_signed=reader.approvals.signed,
@@ -120,6 +126,7 @@ class _PolicyParser:
         self,
         *,
         path: str,
+        directory: Path,
         parse_mirror: Callable[[str], str],
         known_fingerprints: frozenset[str],
         files: NamedFile | None,
@@ -127,6 +134,7 @@ class _PolicyParser:
         diagnostics: BlockDiagnostics,
     ) -> None:
         self._path = path
+        self._directory = directory
         self._parse_mirror = parse_mirror
         self._known_fingerprints = known_fingerprints
         self._files = files
@@ -137,6 +145,7 @@ class _PolicyParser:
         self.mirrors: list[TrustedMirror] = []
         self.requirements: list[PolicyRequirement] = []
         self.denials: list[DenyRule] = []
+        self.ignores: list[IgnoreRule] = []
         self.sources: list[SavedSources] = []
         self.approvals = ApprovalRules(files=files, diagnostics=diagnostics)
 
@@ -149,6 +158,10 @@ class _PolicyParser:
         if block.name == DENY:
             if denial := read_deny_block(block, self._path, self._known_fingerprints):
                 self.denials.append(denial)
+            return
+        if block.name == IGNORE:
+            if ignore := read_ignore_block(block, self._path, self._directory):
+                self.ignores.append(ignore)
             return
         providers = block.parse_each(block.read_strings("providers", required=True), ProviderPattern.parse)
         if block.name == SIGNING_IDENTITY:

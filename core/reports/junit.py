@@ -238,5 +238,9 @@ def _format_finding(finding: Finding) -> Iterator[str]:
     location = "" if finding.line is None else f" (line {finding.line})"
     if finding.path:
         location = f" ({finding.path}:{finding.line or 1})"
+    if finding.ignored_by is not None:
+        yield f"ignored: {finding.name}: {finding.message}{location}"
+        yield f"  {finding.ignored_by}"
+        return
     yield f"{finding.severity}: {finding.name}: {finding.message}{location}"
     yield from (f"  {line}" for line in finding.lines)

@@ -1,7 +1,7 @@
 """Render SARIF 2.1.0 (OASIS, errata 01).
 
-Most viewers hide notifications, so incomplete checks are also reported as warning results. An approved finding is both
-suppressed and lowered to a note, for viewers that ignore suppressions.
+Most viewers hide notifications, so incomplete checks are also reported as warning results. An approved or ignored
+finding is both suppressed and lowered to a note, for viewers that ignore suppressions.
 """
 
 import hashlib
@@ -70,7 +70,10 @@ def build_sarif_result(located: Located, *, rule_index: int, limit: int = MAX_TE
         "partialFingerprints": {FINGERPRINT: _compute_fingerprint(located)},
     }
     if finding.approval is not None:
-        result["suppressions"] = [_build_suppression(finding.approval)]
+        result["suppressions"] = [_build_suppression(_describe_approval(finding.approval))]
+    elif finding.ignored_by is not None:
+        result["suppressions"] = [_build_suppression(str(finding.ignored_by))]
+        result["level"] = Severity.NOTE.value
     return result
 
 
@@ -121,10 +124,13 @@ def _compute_fingerprint(located: Located) -> str:
     return hashlib.sha256(parts.encode("utf-8", "surrogatepass")).hexdigest()
 
 
-def _build_suppression(approval: Approval) -> Json:
+def _describe_approval(approval: Approval) -> str:
     until = f", until {approval.expires_on}"
     signed = "" if approval.signature is None else f"; signed by {approval.signature.signer_label}"
-    text = f"approved by {approval.by} on {approval.at:%Y-%m-%d}{until}: {approval.reason} ({approval}){signed}"
+    return f"approved by {approval.by} on {approval.at:%Y-%m-%d}{until}: {approval.reason} ({approval}){signed}"
+
+
+def _build_suppression(text: str) -> Json:
     return {"kind": "external", "status": "accepted", "justification": truncate_text(escape_controls(text), MAX_TEXT)}
 
 

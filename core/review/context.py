@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping
 from datetime import date, datetime
 from functools import cached_property
 from itertools import chain
+from pathlib import Path
 from types import MappingProxyType
 from typing import Final
 
@@ -29,6 +30,7 @@ from lockwarden.core.review.changes.other_versions import VersionHashes, find_ot
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.changes.rules import classify_change
 from lockwarden.core.review.constraint_conflicts import RootConstraints
+from lockwarden.core.review.ignores import NO_IGNORES, Ignores, select_ignores
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.recorded_evidence import restrict_untrusted_bundle
 from lockwarden.core.values import Hash, Platform, ProviderAddress
@@ -94,6 +96,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """The readable version constraints of the roots. They affect only hints."""
     installed_providers: str = ""
     """The root's `.terraform/providers`, which may not exist. Empty if the lock file is not on disk."""
+    real_path: Path | None = None
+    """The lock file's absolute path. None if no `ignore` block applies, as in the audit of an organisation."""
     problems: tuple[Problem, ...] = ()
     """Problems found while loading the policy, approvals and base."""
     policy_files: tuple[ContextFile, ...] = ()
@@ -118,6 +122,12 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     def can_compare(self) -> bool:
         """Whether the lock file is readable or absent on at least one side."""
         return bool(filter_comparable_sides(self.sides))
+
+    @cached_property
+    def ignores(self) -> Ignores:
+        if self.real_path is None:
+            return NO_IGNORES
+        return select_ignores(self.policy, self.real_path, self.now.date())
 
     def is_unchanged(self, entry: LockedProvider) -> bool:
         """Return whether the entry is identical on every side, with no relevant history or proposed context.

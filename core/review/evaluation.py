@@ -34,6 +34,7 @@ from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.checks.requirements import check_allowed_address, check_entry_requirements
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
+from lockwarden.core.review.ignores import Ignores
 from lockwarden.core.review.installed_copies import report_installed_copy
 from lockwarden.core.review.own_builds import advise_on_own_builds
 from lockwarden.core.review.provider_review import ProviderReview
@@ -84,7 +85,21 @@ def review_provider(
 def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Add what depends on one root's directory and configuration. It changes no verdict, so roots share the rest."""
     provider = report_installed_copy(provider, context.installed_providers)
-    return advise_on_missing_platforms(provider, context.constraints)
+    provider = advise_on_missing_platforms(provider, context.constraints)
+    return _mark_ignored(provider, context.ignores)
+
+
+def _mark_ignored(provider: ProviderReview, ignores: Ignores) -> ProviderReview:
+    if not ignores:
+        return provider
+    problems = []
+    for problem in provider.problems:
+        explains_exit_code = provider.incomplete and problem.cause is not None
+        if explains_exit_code:
+            problems.append(problem)
+        else:
+            problems.append(ignores.mark(problem, (provider.address,)))
+    return replace(provider, problems=tuple(problems), ignores=ignores)
 
 
 def _evaluate_with_policy(

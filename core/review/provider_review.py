@@ -4,24 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import cached_property
-from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, Suppression
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.bulk_exclusions import suggest_decision
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
+from lockwarden.core.review.ignores import NO_IGNORES, Ignores
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
-
-UNCHECKED_REQUIREMENT_CODES: Final = frozenset(
-    {ProblemCode.PLATFORM_UNCHECKED, ProblemCode.RELEASE_AGE_UNKNOWN, ProblemCode.DENIED_KEY_UNCHECKED}
-)
-"""Warnings that make the result incomplete, because a policy requirement could not be checked."""
 
 
 class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
@@ -41,6 +37,8 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
     """The review under the proposed policy and approvals, if any. Does not affect the result."""
     key_changed: bool = False
     """Whether the signer is not a pinned key. Disables bulk approval for the provider."""
+    ignores: Ignores = NO_IGNORES
+    """The `ignore` blocks for the entry's lock file. `problems` are already marked."""
 
     @property
     def address(self) -> ProviderAddress:
@@ -49,6 +47,12 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
     @property
     def is_pending(self) -> bool:
         return self.audit is None
+
+    def find_suppression(self, code: ProblemCode, severity: Severity) -> Suppression | None:
+        """Return why a finding about this entry is ignored, or None if it is reported."""
+        if not self.ignores:
+            return None
+        return self.ignores.find(code, severity, (self.address,))
 
     @cached_property
     def has_failed(self) -> bool:

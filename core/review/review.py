@@ -104,7 +104,15 @@ class Review(Struct, frozen=True, kw_only=True):
 
     def get_configuration_problems(self, provider: ProviderReview) -> tuple[Problem, ...]:
         """Return the file's problems that concern this entry, such as a version that its constraint excludes."""
-        return tuple(map(self._add_advice, self.context.get_entry_problems(provider.address)))
+        return tuple(map(self._prepare, self.context.get_entry_problems(provider.address)))
+
+    def _prepare(self, problem: Problem) -> Problem:
+        """Add the advice to a problem of the context, and mark it if the policy ignores it."""
+        problem = self._add_advice(problem)
+        if not self.context.ignores:
+            return problem
+        locked = [entry.address for entry in self.lock_file.entries if str(entry.address) == problem.subject]
+        return self.context.ignores.mark(problem, locked or problem.unlocked_providers)
 
     def _add_advice(self, problem: Problem) -> Problem:
         """The configuration is compared without the audit, which shows whether `fix` has a version to lock."""
@@ -165,7 +173,7 @@ class Review(Struct, frozen=True, kw_only=True):
     def problems(self) -> tuple[Problem, ...]:
         """Problems with the policy, approvals and base."""
         proposed = self._proposed_note
-        problems = tuple(map(self._add_advice, self.context.problems))
+        problems = tuple(map(self._prepare, self.context.problems))
         return problems if proposed is None else (*problems, proposed)
 
     @property

@@ -163,6 +163,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         # 2. Add the other inputs of the audit: the time, cached releases, required platforms and the backend's host.
         context = self._add_time_and_cached_releases(lock_file, context, now)
         context = _update_with_proposal(context, required_platforms=self.required_platforms)
+        context = replace(context, real_path=Path(os.path.realpath(path.parent), path.name))
         context = replace(context, installed_providers=str(locate_installed_providers(path.parent, self.environ)))
         if self.model is not None:
             context = _update_with_proposal(context, backend_host=self.model.find_backend_host(lock_file))

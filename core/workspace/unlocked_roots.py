@@ -16,6 +16,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.checks.requirement_hints import find_obstacle
+from lockwarden.core.review.ignores import NO_IGNORES, Ignores
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
@@ -169,16 +170,17 @@ def check_unlocked_roots(
         return ()
     roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations.model, is_selected)
     policy_finder = replace(finder, configurations=None)
-    return tuple(report_unlocked_root(root, _load_policy(root, policy_finder)) for root in roots)
+    return tuple(_check_root(root, policy_finder) for root in roots)
 
 
-def _load_policy(root: UnlockedRoot, finder: ContextFinder) -> Policy:
+def _check_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult:
     path = str(root.file.with_name(LOCK_FILE_NAME))
     empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
-    return finder.load_context(empty).policy
+    context = finder.load_context(empty)
+    return report_unlocked_root(root, context.policy, context.ignores)
 
 
-def report_unlocked_root(root: UnlockedRoot, policy: Policy) -> FileResult:
+def report_unlocked_root(root: UnlockedRoot, policy: Policy, ignores: Ignores = NO_IGNORES) -> FileResult:
     """Report the missing lock file as an error if the policy requires one, and otherwise as a warning."""
     addresses = {address for requirement in root.required.requirements for address in requirement.addresses}
     matching = {block for address in addresses for block in policy.requirements_for(address)}
@@ -207,7 +209,7 @@ def report_unlocked_root(root: UnlockedRoot, policy: Policy) -> FileResult:
         hint=root.obstacle or hint,
         facts=(root.obstacle,) if root.obstacle else (),
     )
-    return FileResult(path=str(root.file), problems=(problem,), checked="no lock file")
+    return FileResult(path=str(root.file), problems=(ignores.mark(problem, addresses),), checked="no lock file")
 
 
 def find_ignored(paths: Iterable[Path], finder: ContextFinder) -> set[Path]:

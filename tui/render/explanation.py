@@ -158,7 +158,7 @@ def list_facts(
         yield from render_next_steps(upgrade, can_compare=can_compare)
         shown_by_row.update((ChangeKind.CONSTRAINTS_CHANGED.code, ChangeKind.PLATFORMS_ADDED.code))
     for problem in (*provider.problems, *review.problems):
-        if problem.severity is Severity.NOTE and problem.code not in shown_by_row:
+        if problem.severity is Severity.NOTE and problem.code not in shown_by_row and problem.ignored_by is None:
             texts = (render_hint_text(problem.message), render_hint_text(problem.hint))
             yield " ".join(format_sentence(text) for text in texts if text)
     for warning in review.lock_file.warnings:

@@ -78,7 +78,8 @@ def collect_file_notes(review: Review) -> tuple[FileNote, ...]:
     context_note = FileNote(
         indicator=SEVERITIES[Severity.NOTE], text=f"checked against: {describe_context(review.context)}"
     )
-    return (*_build_notes([*review.problems, *review.lock_file.warnings]), *removed, context_note)
+    problems = (problem for problem in review.problems if problem.ignored_by is None)
+    return (*_build_notes([*problems, *review.lock_file.warnings]), *removed, context_note)
 
 
 def collect_configuration_notes(configuration: UsedConfiguration | None, notes: Iterable[str]) -> tuple[FileNote, ...]:
@@ -136,6 +137,9 @@ def render_entry_line(provider: ProviderReview) -> Content:
 
 def render_provider_problems(provider: ProviderReview, width: int) -> Iterator[Content]:
     for problem in provider.problems:
+        if problem.ignored_by is not None:
+            yield from render_message(SEVERITIES[Severity.NOTE], f"{problem.message} ({problem.ignored_by})", width)
+            continue
         yield from render_message(SEVERITIES[problem.severity], problem.message, width)
         yield from render_hint(problem.hint, width, prefix="  ")
 

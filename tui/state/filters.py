@@ -184,7 +184,8 @@ def _iter_signers(provider: ProviderReview) -> Iterator[str]:
 
 
 def _iter_problem_codes(provider: ProviderReview) -> Iterator[str]:
-    return (problem.code for problem in provider.problems if problem.severity is not Severity.NOTE)
+    reported = (problem for problem in provider.problems if problem.ignored_by is None)
+    return (problem.code for problem in reported if problem.severity is not Severity.NOTE)
 
 
 def _get_alias(code: str) -> str:

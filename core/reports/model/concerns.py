@@ -11,8 +11,8 @@ from lockwarden.core.reports.model.findings import convert_to_finding
 from lockwarden.core.reports.model.problems import ProblemKey, identify_file_finding
 from lockwarden.core.reports.model.report import Mark
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.review import INCOMPLETE_CODES
+from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.values import Hash, ProblemCode, Severity
 
 WOULD_FAIL: Final = "`lockwarden check --base HEAD` would fail on this change"
@@ -96,7 +96,7 @@ def rate_problem(problem: Problem) -> Attention:
     # Some of these codes are only notes, but they still make the exit code 3.
     if problem.code in INCOMPLETE_CODES or problem.code in UNCHECKED_REQUIREMENT_CODES:
         return Attention.INCOMPLETE
-    if problem.severity is Severity.WARNING:
+    if problem.severity is Severity.WARNING and problem.ignored_by is None:
         return Attention.WARNING
     return Attention.PASSED
 

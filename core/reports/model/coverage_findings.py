@@ -61,4 +61,5 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
             hint=hint,
             line=entry.line,
             subject=str(platform),
+            ignored_by=provider.find_suppression(code, Severity.WARNING),
         )

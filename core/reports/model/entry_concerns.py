@@ -62,7 +62,7 @@ def list_entry_concerns(
     lost = find_lost_platforms(provider, bumps)
     problems = list(_describe_problems(provider, names_lost_platforms=bool(lost.all)))
     # Among equally urgent concerns, a cause comes before its effects.
-    return sort_concerns(
+    concerns = sort_concerns(
         (
             *(concern for concern in problems if concern.code is ProblemCode.KEY_CHANGED),
             *describe_bad_hashes(provider, findings.own),
@@ -73,6 +73,14 @@ def list_entry_concerns(
             *describe_coverage(lost, findings.coverage),
         )
     )
+    return tuple(concern for concern in concerns if not _is_ignored(concern, provider))
+
+
+def _is_ignored(concern: Concern, provider: ProviderReview) -> bool:
+    """Some warnings, such as those about platforms, do not come from a problem that could be marked."""
+    if concern.attention is not Attention.WARNING or concern.consequence == WOULD_FAIL:
+        return False
+    return provider.find_suppression(concern.code, Severity.WARNING) is not None
 
 
 def _rephrase(concern: Concern) -> Concern:

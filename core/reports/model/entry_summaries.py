@@ -85,6 +85,8 @@ class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):
     """None unless the version changed."""
     is_fixable: bool = False
     """Whether `fix` repairs one of the concerns, and no other error stops it."""
+    rests_on_mirror: bool = False
+    """Whether only a mirror that the policy does not trust confirmed the hashes."""
     rests_on_proxy: bool = False
     """Whether the checksums and keys came from a proxy, and the origin registry was not contacted."""
     inputs: Hashable = None
@@ -116,6 +118,7 @@ def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:
         old_versions=tuple(dict.fromkeys(_iter_old_versions(review, provider))),
         signer_change=max((bump.signer_change for bump in bumps), default=None),
         is_fixable=bool(concerns) and _is_fixable(review, provider),
+        rests_on_mirror=any(problem.code is ProblemCode.MIRROR_ONLY for problem in provider.problems),
         rests_on_proxy=any(problem.code is ProblemCode.REGISTRY_PROXIED for problem in provider.problems),
         inputs=(review.settings, rules, verdicts),
     )
@@ -132,7 +135,7 @@ def _list_findings(review: Review, provider: ProviderReview) -> EntryFindings:
 def _is_counted(finding: Finding, review: Review) -> bool:
     # Without a base, the TUI also shows the uncommitted changes, which `check` does not look at.
     is_only_shown = review.context.view_only and finding.is_change
-    return finding.severity is not Severity.NOTE and not is_only_shown
+    return finding.severity is not Severity.NOTE and not is_only_shown and finding.ignored_by is None
 
 
 def count_hashes(provider: ProviderReview) -> HashCounts:
@@ -182,6 +185,7 @@ class EntrySummarizer:
             context.view_only,
             review.get_configuration_problems(provider),
             provider.problems,  # A few of them depend on the root.
+            provider.ignores,
             context.policy_files,
             context.approval_files,
         )

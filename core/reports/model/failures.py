@@ -42,6 +42,7 @@ def find_shared_failures(files: Iterable[FileResult]) -> Mapping[Problem, tuple[
         if file.review is not None
         for provider in file.review.providers
         for problem in collect_failures(provider)
+        if problem.ignored_by is None
     )
     groups = group_by_key(pairs, lambda problem: problem.cause)
     return {problem: tuple(affected) for problem, affected in groups.items() if len(affected) > 1}
@@ -80,7 +81,8 @@ def group_findings(findings: Sequence[LocatedFinding], files: Sequence[FileResul
     for located in findings:
         entry_key = (located.file.path, "" if located.provider is None else str(located.provider.address))
         problem = by_cause.get(located.finding.cause)
-        if entry_key in failures_by_entry and problem in failures_by_entry[entry_key]:
+        is_shared = problem in failures_by_entry.get(entry_key, ()) and located.finding.ignored_by is None
+        if problem is not None and is_shared:
             retained += [problem] if problem not in retained else []
         elif blocking.get(entry_key) and _is_caused_by(located.finding, blocking[entry_key]):
             unchecked_lines[entry_key].append(located.finding.line or 1)

@@ -12,7 +12,8 @@ def build_file_result(path: str, review: Review | None, load_problems: tuple[Pro
     """Combine a review with the problems from loading the file. `review` is None if the file is unreadable."""
     if review is None:
         return FileResult(path=path, problems=load_problems)
-    return FileResult(path=path, review=review, problems=(*load_problems, *_check_evidence_signed(review)))
+    problems = (*load_problems, *_check_evidence_signed(review))
+    return FileResult(path=path, review=review, problems=tuple(map(review.context.ignores.mark, problems)))
 
 
 def _check_evidence_signed(review: Review) -> tuple[Problem, ...]:

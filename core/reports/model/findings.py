@@ -6,15 +6,16 @@ from collections.abc import Hashable, Iterable, Iterator
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Problem, format_source
+from lockwarden.core.evidence.source_answers import Problem, Suppression, format_source
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.reports.model.reason_lines import format_reasons
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.kinds import ChangeKind
-from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES, ProviderReview
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.verdicts.incomplete_codes import (
@@ -22,6 +23,7 @@ from lockwarden.core.review.verdicts.incomplete_codes import (
     INCOMPLETE_METADATA_CODES,
     INCOMPLETE_MODULE_CODES,
     INCOMPLETE_REMOVAL_CODES,
+    UNCHECKED_REQUIREMENT_CODES,
 )
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -79,6 +81,7 @@ class Finding(Struct, frozen=True, kw_only=True):
     """See `Problem.facts`."""
     short_message: str = ""
     """See `Problem.short_message`."""
+    ignored_by: Suppression | None = None
 
     @property
     def key(self) -> Hashable:
@@ -167,7 +170,11 @@ def iter_file_level_findings(file: FileResult) -> Iterator[Finding]:
     for entry in file.review.removed:
         message = f"{entry.address} {entry.version} was removed from the lock file"
         yield Finding(
-            code=ProblemCode.PROVIDER_REMOVED, severity=Severity.NOTE, message=message, subject=str(entry.address)
+            code=ProblemCode.PROVIDER_REMOVED,
+            severity=Severity.NOTE,
+            message=message,
+            subject=str(entry.address),
+            ignored_by=file.review.context.ignores.find(ProblemCode.PROVIDER_REMOVED, Severity.NOTE, (entry.address,)),
         )
 
 
@@ -225,6 +232,7 @@ def convert_to_finding(problem: Problem, line: int | None = None, address: Provi
         cause=problem.cause,
         facts=problem.facts,
         short_message=problem.short_message,
+        ignored_by=problem.ignored_by,
     )
 
 
@@ -237,7 +245,8 @@ def _iter_provider_findings(provider: ProviderReview) -> Iterator[Finding]:
         elif row.verdict is Verdict.UNCHECKED:
             yield _convert_row(row, Severity.WARNING)
         elif row.approval is not None:
-            yield _convert_row(row, Severity.NOTE)
+            finding = _convert_row(row, Severity.NOTE)
+            yield replace(finding, ignored_by=provider.find_suppression(finding.code, finding.severity))
     yield from _report_incomplete(provider)
 
 

@@ -9,8 +9,9 @@ from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.reports.model.problems import KeyedFinding, ProblemKey
-from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES, ProviderReview
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow, Moved
+from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode

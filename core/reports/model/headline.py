@@ -48,6 +48,8 @@ def find_top_run_finding(result: RunResult) -> LocatedFinding | LocatedModuleFin
 def _pick_top_finding(sorted_findings: Sequence[LocatedFinding]) -> LocatedFinding | None:
     for located in sorted_findings:
         finding = located.finding
+        if finding.ignored_by is not None:
+            continue
         if finding.severity is Severity.ERROR or (finding.severity is Severity.WARNING and finding.is_change):
             return located
     return None
@@ -99,7 +101,7 @@ def _describe_top_finding(file: FileResult) -> str:
 
 def _format_problem_counts(problems: Sequence[Problem]) -> Iterator[str]:
     for severity in (Severity.ERROR, Severity.WARNING):
-        if number := sum(problem.severity is severity for problem in problems):
+        if number := sum(problem.severity is severity and problem.ignored_by is None for problem in problems):
             yield f"{number} {severity}{'s' if number > 1 else ''}"
 
 

@@ -10,7 +10,7 @@ from typing import Annotated, Literal, Self, overload
 from msgspec import UNSET, Meta, Struct, UnsetType
 
 from lockwarden.core.evidence.observations import Document
-from lockwarden.core.evidence.source_answers import Problem, SourceKind, SourceRef
+from lockwarden.core.evidence.source_answers import Problem, SourceKind, SourceRef, Suppression
 from lockwarden.core.values import Hash, Platform, Severity
 
 HexDigits = Annotated[str, Meta(pattern="^[0-9A-F]*$")]
@@ -39,6 +39,23 @@ class SourceJson(Struct, frozen=True, kw_only=True):
         return cls(id=source.id, kind=source.kind, location=source.location)
 
 
+class IgnoredJson(Struct, frozen=True, kw_only=True):
+    """The `ignore` block that hides a warning or note in the other report formats."""
+
+    reason: str
+    rule: str
+    """The policy file and line of the block."""
+    until: str | None
+    """The last day on which the block applies, as YYYY-MM-DD, or null."""
+
+    @classmethod
+    def from_suppression(cls, suppression: Suppression | None) -> Self | UnsetType:
+        if suppression is None:
+            return UNSET
+        until = None if suppression.until is None else suppression.until.isoformat()
+        return cls(reason=suppression.reason, rule=suppression.rule, until=until)
+
+
 class ProblemJson(Struct, frozen=True, kw_only=True):
     """A problem other than a hash verdict. An error fails the check."""
 
@@ -54,6 +71,8 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
     """The 1-based line in the lock file or in `path`, or null if there is none."""
     path: str | UnsetType = UNSET
     """The configuration file that the problem is in. Absent for the lock file."""
+    ignored: IgnoredJson | UnsetType = UNSET
+    """Absent unless the policy ignores the problem."""
 
     @classmethod
     def from_problem(cls, problem: Problem, path: str = "") -> Self:
@@ -65,6 +84,7 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
             source=problem.source,
             line=problem.line,
             path=problem.path or path or UNSET,
+            ignored=IgnoredJson.from_suppression(problem.ignored_by),
         )
 
 

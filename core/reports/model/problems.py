@@ -90,6 +90,15 @@ def group_problems(files: Iterable[FileResult]) -> dict[ProblemKey, list[Located
     return dict(groups)
 
 
+def list_ignored_problems(files: Iterable[FileResult]) -> set[ProblemKey]:
+    """Return the problems that an `ignore` block hides in at least one of the files."""
+    problems = set()
+    for file in files:
+        if file.review is None or file.review.context.ignores:
+            problems |= {key for key, located in _locate_findings(file) if located.finding.ignored_by is not None}
+    return problems
+
+
 def _locate_findings(file: FileResult) -> Iterator[tuple[ProblemKey, LocatedFinding]]:
     for finding in iter_file_level_findings(file):
         yield identify_file_finding(finding), LocatedFinding(file=file, provider=None, finding=finding)

@@ -44,9 +44,13 @@ class ReportDiagnostic(Struct, frozen=True, kw_only=True):
     """Commands print these to stderr before the audit starts, so the text on stdout does not repeat them."""
     is_old: bool = False
     """Whether only roots that the change does not affect have the problem."""
+    is_ignored: bool = False
+    """Whether an `ignore` block hides the problem. Only a verbose report shows it, among the notes."""
 
     @property
     def label(self) -> str:
+        if self.is_ignored:
+            return f"ignored[{self.code}]"
         return self.severity if self.code is None else f"{self.severity}[{self.code}]"
 
     @property

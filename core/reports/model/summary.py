@@ -31,7 +31,7 @@ from lockwarden.core.reports.model.release_groups import (
 )
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 
 OLD_PROBLEM: Final = "already at the base"
@@ -83,6 +83,7 @@ class Summary(Struct, frozen=True, kw_only=True):
     counts: HashCounts = HashCounts()
     is_pending: bool = False
     """Whether any entry is still being audited."""
+    rests_on_mirror: bool = False
     rests_on_proxy: bool = False
 
     @property
@@ -107,7 +108,7 @@ class Summary(Struct, frozen=True, kw_only=True):
     def caveats(self) -> tuple[str, ...]:
         """The limits of a pass."""
         caveats = list(self.counts.caveats)
-        if any(problem.concern.code is ProblemCode.MIRROR_ONLY for problem in self.problems):
+        if self.rests_on_mirror:
             caveats.append("origin registry not checked")
         elif self.rests_on_proxy:
             caveats.append("checked only against a registry proxy")
@@ -144,7 +145,7 @@ def list_root_problems(file: FileResult) -> RootProblems:
     if file.review is not None:
         concerns += _iter_context_concerns(file.review)
     findings = (finding for finding in iter_file_level_findings(file) if finding.severity is not Severity.NOTE)
-    counted = frozenset(map(identify_file_finding, findings))
+    counted = frozenset(identify_file_finding(finding) for finding in findings if finding.ignored_by is None)
     return RootProblems(file.path, sort_concerns(concerns), counted, file.is_unaffected)
 
 
@@ -152,7 +153,7 @@ def _iter_context_concerns(review: Review) -> Iterator[Concern]:
     context = review.context
     if context.problems:
         audited = {str(provider.address) for provider in review.providers}
-        yield from (_describe_root_problem(problem) for problem in context.problems if problem.subject not in audited)
+        yield from (_describe_root_problem(problem) for problem in review.problems if problem.subject not in audited)
 
     # Without a base, the TUI shows uncommitted changes but does not enforce HEAD. Say what the commit hook would do.
     if context.view_only and context.committed is not None:
@@ -184,6 +185,7 @@ def summarize(groups: Sequence[ReleaseGroup], roots: Sequence[RootProblems] = ()
         ),
         counts=add_up_counts((variant.summary.counts, len(variant.entries)) for variant in variants),
         is_pending=any(variant.is_pending for variant in variants),
+        rests_on_mirror=any(variant.summary.rests_on_mirror for variant in variants),
         rests_on_proxy=any(variant.summary.rests_on_proxy for variant in variants),
     )
 

@@ -7,6 +7,7 @@ from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
 from lockwarden.core.reports.model.coverage_findings import iter_coverage_findings
 from lockwarden.core.reports.model.headline import describe_skipped_entries
+from lockwarden.core.reports.model.problems import list_ignored_problems
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.summary import Summary
@@ -50,7 +51,11 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
     """Yield the sentences of the result line, without full stops."""
     if summary.tally:
         yield summary.tally
-    if result.exit_code is ExitCode.OK and any(key.code is ProblemCode.INSTALL_FAILS for key in summary.counted):
+    ignored = list_ignored_problems((*result.files, *result.unlocked_roots))
+    if ignored:
+        yield f"{format_count(len(ignored), 'finding')} ignored by the policy"
+    fails_to_install = any(key.code is ProblemCode.INSTALL_FAILS for key in (*summary.counted, *ignored))
+    if result.exit_code is ExitCode.OK and fails_to_install:
         yield _describe_failing_platforms(result)
     if unreadable := sum(file.unreadable and not file.unwritten for file in result.files):
         yield f"{format_count(unreadable, 'file')} could not be read"

@@ -50,7 +50,8 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
     for problem, findings in group_problems((*result.files, *result.unlocked_roots)).items():
         for located in findings:
             if _is_listed(located, verbose=verbose):
-                groups[_choose_diagnostic(problem, located.finding, verbose=verbose)].append(located)
+                key = _choose_diagnostic(problem, located.finding, verbose=verbose)
+                groups[key, located.finding.ignored_by].append(located)
     builder = _DiagnosticBuilder(result, names, verbose=verbose)
     if verbose:
         diagnostics = list(map(builder.build, groups.values()))
@@ -65,8 +66,10 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
 
 
 def _is_listed(located: LocatedFinding, *, verbose: bool) -> bool:
-    """Return whether a finding gets a diagnostic. Only notes are ever left out."""
+    """Return whether a finding gets a diagnostic. Only notes and ignored findings are ever left out."""
     finding, review, provider = located.finding, located.file.review, located.provider
+    if finding.ignored_by is not None:
+        return verbose
     if finding.severity is not Severity.NOTE:
         return True
     is_in_overview = finding.is_change or finding.code is ProblemCode.PROVIDER_REMOVED
@@ -240,7 +243,7 @@ class _DiagnosticBuilder:
         if len(paths) > 1 and has_hidden_roots and (is_error or not omitted):
             notes.append(_name_roots(paths, limit and _limit_names(first)))
         hints = (finding.hint,) if finding.hint else self._iter_hash_hints(hashes[0]) if hashes else ()
-        return ReportDiagnostic(
+        diagnostic = ReportDiagnostic(
             severity=finding.severity,
             code=finding.code,
             message=message,
@@ -250,6 +253,10 @@ class _DiagnosticBuilder:
             from_loading=first.file.unreadable,
             is_old=all(map(_is_old, group)),
         )
+        if finding.ignored_by is None:
+            return diagnostic
+        notes = [*diagnostic.notes, str(finding.ignored_by)]
+        return replace(diagnostic, severity=Severity.NOTE, notes=tuple(notes), is_ignored=True)
 
     def _choose_limit(self, first: LocatedFinding) -> int | None:
         """Return how many locations to list. A bad hash needs a look in each file, but `fix` handles a stale root."""

@@ -138,6 +138,8 @@ def _describe_problems(review: Review, provider: ProviderReview) -> Iterator[str
         if problem in changes:
             continue
         yield f"{problem.severity}: {format_problem_message(problem, provider.address)}"
+        if problem.ignored_by is not None:
+            yield f"  {problem.ignored_by}"
         if problem.path:
             yield f"  at {problem.path}:{problem.line}"
         if problem.hint:

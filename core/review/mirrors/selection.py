@@ -10,9 +10,10 @@ from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.mirrors.platforms import list_required_platforms
-from lockwarden.core.review.provider_review import UNCHECKED_REQUIREMENT_CODES, ProviderReview
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import INCOMPLETE_CODES, Review
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, Severity
 from lockwarden.core.values.hashes import ZH

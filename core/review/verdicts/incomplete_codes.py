@@ -16,6 +16,10 @@ INCOMPLETE_CONTEXT_CODES: Final = frozenset(
     }
 )
 """The applicable policy or approvals or a module could not be read, or a fix lacked information."""
+UNCHECKED_REQUIREMENT_CODES: Final = frozenset(
+    {ProblemCode.PLATFORM_UNCHECKED, ProblemCode.RELEASE_AGE_UNKNOWN, ProblemCode.DENIED_KEY_UNCHECKED}
+)
+"""Warnings that make the result incomplete, because a policy requirement could not be checked."""
 INCOMPLETE_MODULE_CODES: Final = frozenset(
     {
         ProblemCode.MODULE_UNKNOWN,

@@ -38,6 +38,8 @@ class Finding(Struct, frozen=True, kw_only=True):
     provider: ProviderAddress | None
     message: str
     details: tuple[str, ...]
+    is_ignored: bool = False
+    """Whether an `ignore` block in the policy hides this warning or note."""
 
 
 class CheckedHash(Struct, frozen=True, kw_only=True):
@@ -237,4 +239,5 @@ def _convert_finding(located: LocatedFinding | LocatedModuleFinding, provider: P
         provider=provider,
         message=finding.message,
         details=finding.lines,
+        is_ignored=finding.ignored_by is not None,
     )

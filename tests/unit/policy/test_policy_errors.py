@@ -52,15 +52,15 @@ INVALID_POLICIES: dict[str, tuple[str | bytes, int, str, str]] = {
         "provider {\n}\n",
         1,
         "block “provider”",
-        "signing_key, signing_identity, mirror, require, deny, sources",
+        "signing_key, signing_identity, mirror, require, deny, ignore, sources",
     ),
     "a very long name": (
         "x" * 5000 + " {}",
         1,
         "x…”",
-        "signing_key, signing_identity, mirror, require, deny, sources",
+        "signing_key, signing_identity, mirror, require, deny, ignore, sources",
     ),
-    "a setting outside of all blocks": ("signed = true\n", 1, "argument “signed”", "signing_key"),
+    "a setting outside of all blocks": ("signed = true\n", 1, "argument “signed”", "`require`"),
     "a misspelt setting": (
         KEY % 'providers = ["a/*"]\n  ownr = "me"',
         3,
