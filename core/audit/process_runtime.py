@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
+from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.runtime import Runtime
@@ -78,6 +79,8 @@ def build_guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, r
         diagnostics=tuple(dict.fromkeys(diagnostics)),
         notes=tuple(dict.fromkeys(note for configured in configurations for note in _iter_notes(configured, files))),
     )
+    if options.base:
+        runtime = replace(runtime, login_hosts=LoginHosts(untrusted, options.base, environ))
     return _disable_untrusted_cache(runtime, directory)
 
 

@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     import httpx
 
     from lockwarden.core.audit.evidence_replay import OpenedEvidence
+    from lockwarden.core.audit.login_hosts import LoginHosts
     from lockwarden.core.bundles.recording import Recorder
     from lockwarden.core.cache.retained_packages import RetainingStore
     from lockwarden.core.http.remote_workers import RemotePackageFetcher
@@ -76,6 +77,8 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """The paths that the user named. There is at least one."""
     untrusted: UntrustedPaths = NO_UNTRUSTED_PATHS
     """Paths that the change under review can modify."""
+    login_hosts: LoginHosts | None = None
+    """The hosts that may receive a Git login that names no host. None without a base, when all may."""
     report: EventCallback = ignore_event
     """Receives events for module requests. Provider audits have their own callback."""
     notes: tuple[str, ...] = ()

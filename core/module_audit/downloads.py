@@ -5,6 +5,7 @@ Packages are unpacked in temporary directories. Only their configuration files a
 
 import asyncio
 from collections.abc import Callable, Iterable
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -12,6 +13,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.audit.network import Network, open_network
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
@@ -81,21 +83,68 @@ async def download_modules(
         return list(dict.fromkeys(unread.call for unread in calls if not unread.failure))
 
     fetched = earlier or FetchedModules()
+    download = partial(
+        _download_levels, list_pending, model.downloads, fetched, options, runtime, model.apply_downloads
+    )
+    await download()
+
+    # A host that was denied a login may be one that the base reaches through a registry or through another module.
+    hosts = runtime.login_hosts
+    if hosts is not None and hosts.has_refused and not hosts.has_followed_calls:
+        await _follow_base_calls(hosts, options, runtime)
+        await asyncio.to_thread(_forget_failures, hosts, model.downloads, fetched)
+        model.apply_downloads()
+        await download()
+    return fetched
+
+
+async def _follow_base_calls(hosts: LoginHosts, options: AuditOptions, runtime: Runtime) -> None:
+    """Download the base's modules with every login, as `init` on the base would, and allow their Git hosts."""
+    downloads, fetched = DownloadedModules(), FetchedModules()
+
+    def list_pending() -> list[RemoteCall]:
+        return list(dict.fromkeys(call for calls in hosts.base_calls for call in calls.iter_pending_calls(downloads)))
+
+    await _download_levels(list_pending, downloads, fetched, options, replace(runtime, login_hosts=None))
+    sources = (*fetched.resolutions, *(location.source for location, _ in fetched.packages))
+    hosts.add(source.url for source in sources if isinstance(source, GitRepository))
+    hosts.has_followed_calls = True
+
+
+def _forget_failures(hosts: LoginHosts, downloads: DownloadedModules, fetched: FetchedModules) -> None:
+    """Let the failed requests to allowed hosts be repeated."""
+
+    def may_succeed(result: object) -> bool:
+        return isinstance(result, Unresolved | CallFailure) and hosts.allows(f"https://{result.host}")
+
+    downloads.failures = {call: failure for call, failure in downloads.failures.items() if not may_succeed(failure)}
+    fetched.resolutions = {key: result for key, result in fetched.resolutions.items() if not may_succeed(result)}
+    fetched.packages = {key: result for key, result in fetched.packages.items() if not may_succeed(result)}
+
+
+async def _download_levels(
+    list_pending: Callable[[], list[RemoteCall]],
+    downloads: DownloadedModules,
+    fetched: FetchedModules,
+    options: AuditOptions,
+    runtime: Runtime,
+    after_level: Callable[[], None] = lambda: None,
+) -> None:
+    """Download the pending calls, then the calls that they reveal, until none is left."""
     pending = await asyncio.to_thread(list_pending)
     if not pending:
-        return fetched
+        return
     # The clients share module registries and Git hosts, so one client's credentials serve the whole run.
     runtime = runtime.select_client(pending[0].client)
     async with (
         PackageStore(None, now=lambda: runtime.now().timestamp()) as store,
         open_network(options, runtime, store, runtime.report) as network,
     ):
-        downloader = _Downloader(network, store, options, runtime, fetched, model.downloads)
+        downloader = _Downloader(network, store, options, runtime, fetched, downloads)
         while pending:
             await downloader.download_all(pending)
-            model.apply_downloads()
+            after_level()
             pending = await asyncio.to_thread(list_pending)
-    return fetched
 
 
 class _Downloader:

@@ -27,6 +27,16 @@ _HOST_FAILURES: Final = (
 _HTTP_STATUS: Final = re.compile(r"returned error: (\d{3})")
 _LOGIN_FAILURES: Final = ("could not read username", "could not read password", "authentication failed")
 """Git reports HTTP 401 with these messages instead of the status."""
+_LOGIN_PROMPT: Final = re.compile(r"fatal: could not read (?:Username|Password) for '([^']+)'")
+_DENIALS: Final = (
+    *_LOGIN_FAILURES,
+    "returned error: 401",
+    "returned error: 403",
+    "permission denied",
+    "' not found",
+    "unable to update url base",
+)
+"""Instead of HTTP 401, a server can hide a private repository or redirect to a login page."""
 _LOGIN_HINT: Final = (
     "give Git a login for this host, with a credential helper or `url.<base>.insteadOf`. Git does not use `TF_TOKEN_*`"
 )
@@ -37,15 +47,26 @@ _MIN_SECRET_LENGTH: Final = 6
 
 
 def describe_git_failure(
-    result: GitOutput, operation: str, hint: str, *, environ: Mapping[str, str], ignored: Collection[str]
+    result: GitOutput,
+    operation: str,
+    hint: str,
+    *,
+    environ: Mapping[str, str],
+    ignored: Collection[str],
+    scoping_hint: str,
 ) -> Unresolved:
-    """`ignored` names the variables and settings that Git did not get, because they point into the checkout."""
+    """`ignored` names the variables and settings that Git did not get, because they point into the checkout.
+
+    `scoping_hint` is set if a login that names no host was withheld.
+    """
     stderr = result.stderr.lower()
     status = None
     if any(marker in stderr for marker in _LOGIN_FAILURES):
         status, hint = 401, _LOGIN_HINT
     elif match := _HTTP_STATUS.search(stderr):
         status = int(match[1])
+    if scoping_hint:
+        hint = scoping_hint
     if ignored:
         hint = f"Lockwarden ignored {', '.join(sorted(ignored))}. Use files and programs outside the working tree"
     message = extract_git_message(replace(result, stderr=_redact(_select_own_message(result.stderr), environ)))
@@ -62,6 +83,19 @@ def describe_git_error(error: GitError | ToolError, timeout_hint: str) -> Unreso
     if isinstance(error, GitError) and error.code == "timeout":
         return Unresolved(reason=error.message, hint=timeout_hint, unreachable=True)
     return Unresolved(reason=error.message, hint=error.hint)
+
+
+def may_need_login(result: GitOutput) -> bool:
+    stderr = result.stderr.lower()
+    return any(marker in stderr for marker in _DENIALS)
+
+
+def find_login_prompt(result: GitOutput) -> str:
+    """Return the URL that demanded a login, after any redirect, or an empty string. It may contain secrets."""
+    prompt = _LOGIN_PROMPT.match(_select_own_message(result.stderr))
+    if prompt is None:
+        return ""
+    return prompt[1]
 
 
 def _select_own_message(stderr: str) -> str:

@@ -5,9 +5,18 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from lockwarden.core.audit.login_hosts import get_login_host
 from lockwarden.core.git.executable import find_git
 from lockwarden.core.git.process import GitOutput, run_git_process
-from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure
+from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure, find_login_prompt, may_need_login
+from lockwarden.core.module_audit.fetch.git_logins import (
+    find_unscoped_logins,
+    iter_rewrites,
+    rewrite_url,
+    select_scoped_settings,
+    suggest_scoping,
+)
+from lockwarden.core.module_audit.fetch.git_netrc import hide_default_entry
 from lockwarden.core.module_audit.fetch.git_settings import GitSetting, UserGit, parse_settings, replace_settings
 from lockwarden.core.modules.model.resolution import Unresolved
 from lockwarden.core.system.processes import ProcessLimits
@@ -22,6 +31,7 @@ _FORCED_VARIABLES: Final = {
 }
 _LIST_SETTINGS: Final = ("config", "--list", "-z", "--show-scope", "--show-origin")
 _PROTOCOLS: Final = ("https", "ssh")
+_SSH_COMMAND: Final = "ssh -o ConnectTimeout=10"
 
 
 class ScratchRepository:
@@ -35,6 +45,7 @@ class ScratchRepository:
         self._limits = limits
         self._operation = operation
         self._ignored = {name for name in user.ignored_variables if name.startswith(("GIT_", "SSH_"))}
+        self._scoping_hint = ""
 
     def create(self, object_format: str = "sha1") -> GitOutput:
         """Git's default format depends on its version, and a fetch fails unless the remote has the same one."""
@@ -58,10 +69,7 @@ class ScratchRepository:
     def run_remote(self, *arguments: str) -> GitOutput:
         """Run a command that contacts the remote, with the user's login."""
         environ = self._user.environ | _FORCED_VARIABLES | {"GIT_DIR": self._name_git_dir()}
-        # A clone has a remote, which `includeIf "hasconfig:remote.*.url:…"` tests.
-        remote = ("-c", f"remote.origin.url={self.url}")
-
-        listing = self._run(environ, (*remote, *_LIST_SETTINGS))
+        listing = self._run_as_clone(environ, _LIST_SETTINGS)
         if listing.exit_code != 0:
             return listing
         settings = list(parse_settings(listing.stdout))
@@ -70,13 +78,70 @@ class ScratchRepository:
             settings = [setting for setting in settings if setting not in ignored]
             environ = replace_settings(environ, settings)
 
-        environ |= _choose_certificates(environ, settings, self.url)
-        environ |= _choose_ssh_command(environ, settings)
-        environ |= _choose_protocols(environ, settings, self.url)
-        return self._run(environ, (*remote, *arguments))
+        hosts = self._user.login_hosts
+        if hosts is None or not (unscoped := find_unscoped_logins(environ, settings, self.url)):
+            return self._request(environ, settings, arguments)
+
+        # 1. Try without the logins that name no host. A public module needs none.
+        result = self._request_with_scoped_logins(environ, settings, arguments)
+        if result.exit_code == 0:
+            return result
+
+        # 2. The requested host must be allowed, and so must the target of a redirect that demands the login.
+        requested = rewrite_url(settings, self.url)
+        prompt = find_login_prompt(result)
+        refused = ""
+        if not hosts.allows(self.url) and not hosts.allows(requested):
+            refused = requested
+        elif prompt and get_login_host(prompt) != get_login_host(requested) and not hosts.allows(prompt):
+            refused = prompt
+        if refused:
+            if may_need_login(result):
+                hosts.has_refused = True
+                self._scoping_hint = suggest_scoping(unscoped, refused)
+            return result
+
+        # 3. Try again with every login. Without a prompt, it is unknown where a redirect would lead.
+        if not prompt:
+            arguments = ("-c", "http.followRedirects=false", *arguments)
+        return self._request(environ, settings, arguments)
 
     def describe_failure(self, result: GitOutput, hint: str) -> Unresolved:
-        return describe_git_failure(result, self._operation, hint, environ=self._user.environ, ignored=self._ignored)
+        return describe_git_failure(
+            result,
+            self._operation,
+            hint,
+            environ=self._user.environ,
+            ignored=self._ignored,
+            scoping_hint=self._scoping_hint,
+        )
+
+    def _request_with_scoped_logins(
+        self, environ: Mapping[str, str], settings: Sequence[GitSetting], arguments: Sequence[str]
+    ) -> GitOutput:
+        scoped = select_scoped_settings(settings, self.url)
+        # An empty value also keeps Git from falling back to `SSH_ASKPASS`.
+        variables = replace_settings(environ, scoped) | {"GIT_ASKPASS": ""}
+        if _has_own_ssh_command(variables, scoped):
+            # Options cannot be added to an unknown command, so the passphrase is withheld too.
+            variables.pop("SSH_ASKPASS", None)
+        elif variables.get("SSH_ASKPASS"):
+            variables["GIT_SSH_COMMAND"] = f"{_SSH_COMMAND} -o PreferredAuthentications=publickey"
+        with hide_default_entry(variables) as home:
+            return self._request(variables | home, scoped, arguments)
+
+    def _request(
+        self, environ: Mapping[str, str], settings: Sequence[GitSetting], arguments: Sequence[str]
+    ) -> GitOutput:
+        variables = dict(environ)
+        variables |= _choose_certificates(environ, settings, self.url)
+        variables |= _choose_ssh_command(environ, settings)
+        variables |= _choose_protocols(environ, settings, self.url)
+        return self._run_as_clone(variables, arguments)
+
+    def _run_as_clone(self, environ: Mapping[str, str], arguments: Sequence[str]) -> GitOutput:
+        """A clone has a remote, which `includeIf "hasconfig:remote.*.url:…"` tests."""
+        return self._run(environ, ("-c", f"remote.origin.url={self.url}", *arguments))
 
     def _name_git_dir(self) -> str:
         """Return a path to this repository that leads through the user's directory, as in `/src/../tmp/x/.git`.
@@ -111,20 +176,23 @@ def _choose_certificates(environ: Mapping[str, str], settings: Sequence[GitSetti
 
 def _choose_ssh_command(environ: Mapping[str, str], settings: Sequence[GitSetting]) -> dict[str, str]:
     """Make SSH fail quickly, unless that would override the user's own command."""
-    is_configured = any(setting.key == "core.sshcommand" for setting in settings)
-    if is_configured or environ.get("GIT_SSH_COMMAND") or environ.get("GIT_SSH"):
+    if _has_own_ssh_command(environ, settings):
         return {}
-    command = "ssh -o ConnectTimeout=10"
+    command = _SSH_COMMAND
     # Batch mode would disable the program that supplies the key's passphrase.
     if not environ.get("SSH_ASKPASS"):
         command += " -o BatchMode=yes"
     return {"GIT_SSH_COMMAND": command}
 
 
+def _has_own_ssh_command(environ: Mapping[str, str], settings: Sequence[GitSetting]) -> bool:
+    is_configured = any(setting.key == "core.sshcommand" for setting in settings)
+    return is_configured or bool(environ.get("GIT_SSH_COMMAND") or environ.get("GIT_SSH"))
+
+
 def _choose_protocols(environ: Mapping[str, str], settings: Sequence[GitSetting], url: str) -> dict[str, str]:
     """Allow only encrypted protocols, also after a redirect, unless the user has rewritten the URL to another one."""
-    rewrites = [setting for setting in settings if setting.name == "url.insteadof" and url.startswith(setting.value)]
-    if any(not rewrite.subsection.startswith("https://") for rewrite in rewrites):
+    if any(not rewrite.subsection.startswith("https://") for rewrite in iter_rewrites(settings, url)):
         return {}
     # The user's list can forbid a protocol, but cannot add one such as `ext`, which runs commands.
     allowed = environ.get("GIT_ALLOW_PROTOCOL", ":".join(_PROTOCOLS)).split(":")

@@ -13,6 +13,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.system.processes import get_search_path
@@ -115,10 +116,18 @@ class UserGit:
     """The user's setup of Git, and the checkouts that must have no influence on it."""
 
     def __init__(
-        self, environ: Mapping[str, str], *, directory: Path, checkouts: UntrustedPaths, is_under_review: bool
+        self,
+        environ: Mapping[str, str],
+        *,
+        directory: Path,
+        checkouts: UntrustedPaths,
+        is_under_review: bool,
+        login_hosts: LoginHosts | None = None,
     ) -> None:
         """`directory` is the one in which the user would run `init`."""
         self.directory = directory
+        self.login_hosts = login_hosts
+        """None if every host may receive every login."""
         self._original = environ
         self._checkouts = checkouts
         self._is_under_review = is_under_review
@@ -137,7 +146,13 @@ class UserGit:
         checkouts = runtime.untrusted
         if not is_under_review:
             checkouts = UntrustedPaths.from_paths(runtime.paths)
-        return cls(runtime.environ, directory=directory, checkouts=checkouts, is_under_review=is_under_review)
+        return cls(
+            runtime.environ,
+            directory=directory,
+            checkouts=checkouts,
+            is_under_review=is_under_review,
+            login_hosts=runtime.login_hosts,
+        )
 
     def is_ignored(self, setting: GitSetting) -> bool:
         """Return whether a setting is in a checkout or points into one."""

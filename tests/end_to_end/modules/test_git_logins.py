@@ -94,6 +94,7 @@ def setup(project: Project, module_repository, tmp_path: Path) -> Setup:
             (directory / name).write_text(f'#!/bin/sh\ntouch "${{0%/*}}/ran"\n{text}\n')
             (directory / name).chmod(0o755)
     project.commit()
+    git(project.directory, "remote", "add", "origin", f"git@{MODULE_HOST}:infra.git")
     return Setup(project, tools, module)
 
 
@@ -129,6 +130,13 @@ def test_terraform_accepts_the_login(setup: Setup, login: str) -> None:
     (root / "call.tf").write_text(render_call(f"{LOGINS[login][0]}?ref=v1.0.0"))
     workspace.run("get")
     assert (root / ".terraform/modules/net/main.tf").is_file()
+
+
+@pytest.mark.parametrize("login", sorted(LOGINS.keys() - {"GIT_ASKPASS", "core.askPass", "helper"}))
+@thorough
+def test_login_for_one_host_needs_no_use_in_the_base(setup: Setup, login: str) -> None:
+    git(setup.project.directory, "remote", "remove", "origin")
+    setup.check(*LOGINS[login], "--base=HEAD", expected=READ)
 
 
 def test_include_for_another_directory_does_not_apply(setup: Setup) -> None:
