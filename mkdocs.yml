@@ -34,6 +34,7 @@ nav:
   - Start:
       - Install: install.md
       - Tutorial: tour.md
+      - Adopt in a repository: adopt.md
       - Terms: terms.md
   - Everyday:
       - Review a change: review.md
@@ -43,8 +44,8 @@ nav:
       - Macs and Linux CI: platforms.md
       - Inside a package: package-contents.md
       - Repair and upgrade: fix.md
-      - Fix a finding: unexplained.md
       - Merge conflicts: conflicts.md
+      - Move to OpenTofu: opentofu.md
       - Troubleshooting: troubleshooting.md
   - CI:
       - Setup: ci.md

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 import shutil
 import zipfile
 from collections.abc import Iterator, Sequence
@@ -39,16 +40,24 @@ class Example(NamedTuple):
     command: str
     sample: tuple[str, ...] = ()
     """The expected output, if the page shows any."""
+    is_git: bool = False
 
 
 def find_examples(page: Path) -> Iterator[Example]:
-    """Yield a page's `lockwarden` commands. Lines after a `$ ` prompt are the expected output."""
+    """Yield a page's `lockwarden` commands."""
+    return (step for step in find_steps(page) if not step.is_git)
+
+
+def find_steps(page: Path) -> Iterator[Example]:
+    """Yield a page's `lockwarden` and `$ git` commands. Lines after a `$ ` prompt are the expected output."""
     for block in _BLOCK.finditer(page.read_text(encoding="utf-8")):
         lines = [line.removeprefix(block[1]) for line in block["lines"].replace("\\\n", " ").splitlines()]
         prompts = [index for index, line in enumerate(lines) if line.startswith("$ ")]
         for index in prompts or range(len(lines)):
             rest = lines[index + 1 : min((prompt for prompt in prompts if prompt > index), default=len(lines))]
-            if command := _parse_command(lines[index].removeprefix("$ ")):
+            if lines[index].startswith("$ git "):
+                yield Example(page.name, lines[index].removeprefix("$ git "), is_git=True)
+            elif command := _parse_command(lines[index].removeprefix("$ ")):
                 yield Example(page.name, command, tuple(rest) if prompts else ())
 
 
@@ -97,10 +106,15 @@ def create_environment(directory: Path, demo: DemoWorld, refusing_address: str) 
 
 
 def world(demo: DemoWorld) -> World:
-    """Add the documentation's example.com hosts to the demo servers."""
+    """Add the documentation's example.com hosts to the demo servers. Both default registries serve the same."""
     (release,) = (scenario.release for scenario in demo.scenarios if scenario.address.endswith(LOCKED[0]))
     return World.from_sites(
-        [*demo.world.sites.items(), _build_mirror(demo), ("registry.example.com", build_oci_registry(release))]
+        [
+            ("registry.terraform.io", demo.world.sites["registry.opentofu.org"]),
+            *demo.world.sites.items(),
+            _build_mirror(demo),
+            ("registry.example.com", build_oci_registry(release)),
+        ]
     )
 
 
@@ -163,6 +177,10 @@ def _create_repository(directory: Path, demo: DemoWorld) -> Path:
         (directory / name).write_text("payments/infra\n", encoding="utf-8")
     (directory / "organisation.hcl").write_text("", encoding="utf-8")
     return directory
+
+
+def run_git_step(directory: Path, step: Example) -> None:
+    git(directory, "-c", "user.name=A", "-c", "user.email=a@example.test", *shlex.split(step.command))
 
 
 def commit_all(directory: Path) -> None:

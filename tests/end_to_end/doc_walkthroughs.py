@@ -34,8 +34,8 @@ def _write_constraint(root: Path, release: Release) -> None:
     (root / "versions.tf").write_text(_CONFIGURATION.format(version=release.version), encoding="utf-8")
 
 
-def _write_lock_file(root: Path, release: Release) -> None:
-    hashes = (*signed_hashes(release), *get_h1_hashes(release.packages, *release.packages))
+def _write_lock_file(root: Path, release: Release, *platforms: str) -> None:
+    hashes = (*signed_hashes(release), *get_h1_hashes(release.packages, *(platforms or release.packages)))
     entry = LockEntry(address=release.address, version=release.version, constraints=release.version, hashes=hashes)
     (root / NAME).write_text(render_demo_lock_file([entry]), encoding="utf-8")
 
@@ -56,11 +56,30 @@ def _commit_upgrade(top: Path, widget: DemoScenario) -> None:
     commit_all(top)
 
 
+def _neglect_lock_files(top: Path, widget: DemoScenario) -> None:
+    """One lock file is outdated, and the other was created on a Mac."""
+    assert widget.previous is not None
+    _write_constraint(top / "envs/dev", widget.release)
+    _write_lock_file(top / "envs/prod", widget.previous, "darwin_arm64")
+    commit_all(top)
+
+
+def _use_terraform(top: Path, widget: DemoScenario) -> None:
+    _upgrade(top, widget)
+    for root in _ROOTS:
+        path = top / root / NAME
+        text = path.read_text(encoding="utf-8").replace("registry.opentofu.org", "registry.terraform.io")
+        path.write_text(text.replace("tofu init", "terraform init"), encoding="utf-8")
+    commit_all(top)
+
+
 WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
+    "adopt.md": _neglect_lock_files,
     "air-gap.md": _commit_upgrade,
     "fix.md": _raise_constraints,
     "keys.md": _commit_upgrade,
     "mirrors.md": _commit_upgrade,
+    "opentofu.md": _use_terraform,
     "requirements.md": _raise_constraints,
     "review.md": _upgrade,
 }

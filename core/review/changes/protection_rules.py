@@ -1,4 +1,9 @@
-"""Detect changes that remove all hashes of a scheme or platform."""
+"""Detect changes that remove all hashes of a scheme or platform.
+
+An `h1` does not name its platform, so only the old version's packages may show which platforms were locked. They are
+downloaded only if the entry now has fewer `h1` hashes. In other upgrades, and with an evidence bundle, the platforms of
+the old `h1` hashes may be unknown.
+"""
 
 from collections.abc import Collection, Iterable, Iterator
 

@@ -19,7 +19,9 @@ from end_to_end.doc_examples import (
     create_configured_home,
     create_environment,
     find_examples,
+    find_steps,
     matches_sample,
+    run_git_step,
     world,
 )
 from end_to_end.doc_walkthroughs import (
@@ -153,9 +155,12 @@ def test_page_can_be_followed_from_the_top_of_a_repository(
 ) -> None:
     top = create_walkthrough_repository(tmp_path / "repository", demo_world, page)
     home = create_signing_home(tmp_path / "home")
-    examples = list(find_examples(ROOT / "docs" / page))
+    examples = list(find_steps(ROOT / "docs" / page))
     assert examples[0].sample, "a task page starts with a command and its output"
     for example in examples:
+        if example.is_git:
+            run_git_step(top, example)
+            continue
         arguments = shlex.split(example.command.replace(" ~/", f" {shlex.quote(str(home))}/"))
         # A command must pass, unless the page shows that it fails.
         shows_failure = any(line.startswith("Failed: ") for line in example.sample)
