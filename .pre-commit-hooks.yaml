@@ -2,10 +2,11 @@
 # like an option and is also a path in the repository.
 # pre-commit never names a deleted file, so the hooks always run and look for deleted lock files themselves.
 # A root can read a file with any name, so the hooks take every name.
+# At a push and with --from-ref, the start of pre-commit's range replaces `--base HEAD`.
 # Without stages, they would also run for commit-msg and every other Git hook that is installed.
 - id: lockwarden
   name: lockwarden check
-  description: Verify the Terraform and OpenTofu lock files that a commit affects, and compare them with HEAD.
+  description: Verify the Terraform and OpenTofu lock files that a commit or push affects.
   entry: python -I -m lockwarden.cli check --names-follow --base HEAD
   args: [--]
   language: python

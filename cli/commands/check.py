@@ -66,23 +66,23 @@ def run_check_command(
     journal = load_journal_files(journals)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
-    # With `--recursive` and no file names, the user has set up the hook to check everything.
-    if is_hook and (paths or not recursive):
-        from lockwarden.core.audit.process_runtime import create_checking_loader
-        from lockwarden.core.commands.hook_paths import select_for_check
-
-        paths = select_for_check(paths, create_checking_loader(options, runtime), with_modules=with_modules)
-        if not paths:
-            return 0
-    result = run_check(
-        paths,
-        options,
-        runtime,
+    check = partial(
+        run_check,
+        options=options,
+        runtime=runtime,
         recursive=recursive,
         with_modules=with_modules,
         on_loaded=partial(_print_load_problems, options),
         run_step=run_with_progress,
     )
+    if is_hook:
+        from lockwarden.core.commands.hooks import run_check_hook
+
+        result = run_check_hook(paths, options, runtime, check, recursive=recursive, with_modules=with_modules)
+        if result is None:
+            return 0
+    else:
+        result = check(paths)
     formats = {output_format, *(file.output_format for file in report_files)}
     show_rereleases = explain is not None or (verbose and not formats.isdisjoint({"text", "json"}))
     rereleases = _find_rereleases(result, options, runtime, journal) if show_rereleases else ()

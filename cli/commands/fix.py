@@ -11,9 +11,8 @@ from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import defer_signals, run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import RawOptions
-from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.commands.fix import fix_lock_files, save_fixes
-from lockwarden.core.commands.hook_paths import select_for_fix
+from lockwarden.core.commands.hooks import FixHook
 from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.fix.summary import (
     count_outcomes,
@@ -26,6 +25,7 @@ from lockwarden.core.fix.summary import (
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
+from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.amounts import format_count
 
 
@@ -48,11 +48,14 @@ def run_fix(
     """Fix the lock files, print the changes and return the exit code for the fixed files."""
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
+    hook = None
     if is_hook:
-        finder = create_checking_loader(options, runtime).with_base(find_hook_base(paths) or "")
-        paths = select_for_fix(paths, finder)
-        if not paths:
+        hook = FixHook(paths, options, runtime, base=options.base or find_hook_base(paths) or "")
+        if not hook.has_change():
             return 0
+        paths = hook.select_lock_files()
+        if not paths:
+            return int(_report_missing_lock_files(hook))
     with show_progress() as report:
         work = fix_lock_files(
             paths,
@@ -78,7 +81,18 @@ def run_fix(
             write_stdout(join_escaped(_list_written(result, planned, is_interrupted=bool(signals))))
         if not signals:
             _print_result(result, dry_run=dry_run, quiet=quiet, verbose=verbose)
-    return int(result.run.exit_code)
+    exit_code = result.run.exit_code
+    if hook is not None and exit_code is ExitCode.OK and not dry_run:
+        exit_code = _report_missing_lock_files(hook)
+    return int(exit_code)
+
+
+def _report_missing_lock_files(hook: FixHook) -> ExitCode:
+    """pre-commit does not notice a new file, so it would let the commit go ahead without it."""
+    run = hook.check_missing_lock_files()
+    if run.unlocked_roots:
+        print_styled(render_text_report(run, every_hash=False))
+    return run.exit_code
 
 
 def _list_written(result: FixResult, planned: FixResult, *, is_interrupted: bool) -> Iterator[str]:

@@ -95,6 +95,10 @@ def fix(
     is_recursion_implied = recursive and context.get_parameter_source("recursive") is ParameterSource.DEFAULT
     if is_recursion_implied:
         paths = add_own_lock_files(paths)
+    if is_hook_run() and raw_options["base"] is None:
+        from lockwarden.cli.shared.hook_base import find_range_base
+
+        raw_options["base"] = find_range_base()
     fetch_modules_source = context.get_parameter_source("fetch_modules")
     return run_fix(
         paths,

@@ -15,6 +15,7 @@ from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.commands.unchanged_roots import UnchangedRoots
 from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.editing import write_entries
@@ -77,9 +78,13 @@ async def fix_lock_files(
     checker.model.downloads.replace_installed = prune and fetches_modules
     checker.model.reads_all_roots = not changed_only
     affected = AffectedRoots(finder, options.base)
+    unchanged = UnchangedRoots(affected, finder, options, runtime)
+    requests_changes = bool(upgrade) or upgrade_all or prune or requires_modules
 
     def is_selected(lock_file: Path) -> bool:
-        return not changed_only or affected.select_for_repair(lock_file)
+        if not changed_only:
+            return True
+        return affected.select_for_repair(lock_file) and (requests_changes or not unchanged.skip(lock_file))
 
     load = partial(load_targets, paths, finder, recursive=recursive, is_selected=is_selected)
     targets, unreadable, skipped = await asyncio.to_thread(load)
@@ -129,12 +134,12 @@ async def fix_lock_files(
     run = build_run_result(groups, (file.result for file in files), options, runtime)
     if recursive:
         # `fix` creates no lock file that Git ignores. If the policy requires one, `check` would still fail.
-        handled = [*(file.result.path for file in files), *map(str, affected.skipped)]
+        handled = [*(file.result.path for file in files), *map(str, (*affected.skipped, *unchanged.skipped))]
         unlocked = check_unlocked_roots(paths, handled, finder)
         failing = (root for root in unlocked if root.exit_code is ExitCode.FINDINGS)
         selected = (root for root in failing if is_selected(Path(root.path).with_name(LOCK_FILE_NAME)))
         run = replace(run, unlocked_roots=tuple(selected))
-    run = replace(run, left_out=(*skipped, *affected.describe_skipped()))
+    run = replace(run, left_out=(*skipped, *affected.describe_skipped(), *unchanged.describe_skipped()))
 
     # 5. Write.
     result = FixResult(run=run, files=tuple(files))

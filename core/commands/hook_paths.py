@@ -13,14 +13,17 @@ from lockwarden.core.commands.loading import may_change_result
 from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.names import is_lock_file_name
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.workspace.affected_roots import AffectedRoots
+from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.tracked_lock_files import TrackedLockFiles, search_tree
 from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 from lockwarden.core.workspace.removed_lock_files import BaseFiles
 from lockwarden.core.workspace.roots import RepositoryModel, format_path_from, resolve_path
-from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
+from lockwarden.core.workspace.unlocked_roots import UnlockedRoot, check_unlocked_root, find_unlocked_roots
 
 _TOP = Path()
 
@@ -35,35 +38,54 @@ def select_for_check(names: Sequence[str], finder: ContextFinder, *, with_module
     if finder.base:
         selected += (removed.path for removed in BaseFiles(finder).find_removed(tree))
     if finder.model is not None and finder.base:
-        affected = _open_commit(names, finder)
-        selected += (path for path in _iter_tracked(tree) if _has_new_requirements(path, affected, finder))
+        affected = open_commit(names, finder)
+        selected += (path for path in iter_tracked(tree) if _has_new_requirements(path, affected, finder))
     if with_modules:
         selected += _list_module_arguments(other_files, finder.get_model())
     return _deduplicate(selected)
 
 
 def select_for_fix(names: Sequence[str], finder: ContextFinder) -> tuple[str, ...]:
-    """Return the lock files that the commit can affect, and the roots that it touches but that have none.
-
-    A directory among `names` comes from the hook's `args`, and limits the selection.
-    """
-    affected = _open_commit(names, finder)
+    """Return the lock files that the commit edits or gives other requirements, and those that its roots lack."""
+    affected = open_commit(names, finder)
     present = [path for path in search_tree(_TOP, finder.open_repository).files if isinstance(path, str)]
     selected = [name for name in names if _is_lock_file(name)]
-    selected += (path for path in present if affected.affects_lock_file(Path(path)))
+    selected += (path for path in present if _may_need_repair(path, affected, finder))
+    edited = AffectedRoots(finder, finder.base)
     for root in find_unlocked_roots((), present, finder, finder.get_model(), affected.edits_root):
-        if root.may_get_lock_file:
+        if root.may_get_lock_file and not _stays_unlocked(root, edited, finder):
             selected.append(str(root.file.with_name(LOCK_FILE_NAME)))
+    return _deduplicate(filter_in_scope(selected, names))
 
+
+def filter_in_scope(paths: Iterable[str], names: Sequence[str]) -> Iterator[str]:
+    """A directory among `names` comes from the hook's `args`, and limits the selection."""
     scopes = [resolve_path(Path(name)) for name in names if is_directory(name)] or [resolve_path(_TOP)]
-    in_scope = (path for path in selected if any(map(resolve_path(Path(path).parent).is_relative_to, scopes)))
-    return _deduplicate(in_scope)
+    return (path for path in paths if any(map(resolve_path(Path(path).parent).is_relative_to, scopes)))
 
 
-def _open_commit(names: Sequence[str], finder: ContextFinder) -> AffectedRoots:
+def require_committed(names: Sequence[str], finder: ContextFinder) -> None:
+    """Raise InputError if an uncommitted edit could change the result for a range of commits.
+
+    pre-commit hides only the unstaged edits, so a staged repair would make a broken commit pass.
+    """
+    at_head = finder.with_base(HEAD)
+    affected, uncommitted = open_commit(names, finder), AffectedRoots(at_head, HEAD)
+    for path in iter_tracked(search_tree(_TOP, finder.open_repository)):
+        if affected.affects_lock_file(Path(path)) and _has_new_requirements(path, uncommitted, at_head):
+            raise InputError(
+                f"cannot check the commits, because {path} or its root's requirements have uncommitted changes",
+                hint="commit the changes, or run `git stash --include-untracked`. Then try again",
+            )
+
+
+def open_commit(names: Sequence[str], finder: ContextFinder) -> AffectedRoots:
     finder.get_model().reads_all_roots = False
-    edited_files = [resolve_parent(Path(name)) for name in names if not is_directory(name)]
-    return AffectedRoots(finder, finder.base, edited_files=edited_files)
+    return AffectedRoots(finder, finder.base, edited_files=list_edited_files(names))
+
+
+def list_edited_files(names: Sequence[str]) -> list[Path]:
+    return [resolve_parent(Path(name)) for name in names if not is_directory(name)]
 
 
 def _is_lock_file(name: str) -> bool:
@@ -74,7 +96,7 @@ def _deduplicate(paths: Iterable[str]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(map(os.path.normpath, paths)))
 
 
-def _iter_tracked(tree: TrackedLockFiles) -> Iterator[str]:
+def iter_tracked(tree: TrackedLockFiles) -> Iterator[str]:
     for git_path, path in tree.selected.items():
         if tree.index is not None and git_path in tree.index.entries:
             yield path
@@ -86,6 +108,33 @@ def _has_new_requirements(path: str, affected: AffectedRoots, finder: ContextFin
         return False
     loaded = attach_context(load_lock_file(path, finder.second_reader, client=finder.client), finder)
     return may_change_result(loaded, affected, finder)
+
+
+def _may_need_repair(path: str, affected: AffectedRoots, finder: ContextFinder) -> bool:
+    if not finder.base:
+        return affected.affects_lock_file(Path(path))
+    try:
+        return _has_new_requirements(path, affected, finder)
+    except PolicyError:
+        return True  # The base may lack the `--policy` file. `fix` reads the one in the working tree.
+
+
+def _stays_unlocked(root: UnlockedRoot, edited: AffectedRoots, finder: ContextFinder) -> bool:
+    """Return whether the commit edits only the resources of a root that had no lock file and needs none."""
+    checker, directory = finder.configurations, resolve_path(root.file.parent)
+    # `pre-commit run --all-files` also names unedited files, in order to process them.
+    if not finder.base or checker is None or not edited.edits_root(directory):
+        return False
+    if check_unlocked_root(root, finder.with_base("")).exit_code is ExitCode.FINDINGS:
+        return False
+    lock_file = root.file.with_name(LOCK_FILE_NAME)
+    baseline = finder.resolve_baselines(lock_file, finder.require_repository(lock_file), finder.base)[-1]
+    repository, client = baseline.repository, checker.model.choose_client(directory)
+    for _, commit in baseline.sides:
+        had_lock_file = repository.get_entry_kind(commit, directory / LOCK_FILE_NAME) is not None
+        if had_lock_file or checker.has_root_changed(directory, client, repository, commit.id):
+            return False
+    return True
 
 
 def _list_module_arguments(changed: Sequence[str], model: RepositoryModel) -> Iterator[str]:

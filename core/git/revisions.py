@@ -82,15 +82,15 @@ def _rev_parse(git: Git, name: str, *, operation: str) -> str:
     return id_
 
 
-def find_merge_base(git: Git, revision: Commit) -> Commit:
-    """Return the merge base of HEAD and `revision`, keeping the revision's name. Raises GitError.
+def find_merge_base(git: Git, revision: Commit, other: str = "HEAD") -> Commit:
+    """Return the merge base of `other` and `revision`, keeping the revision's name. Raises GitError.
 
     Falls back to `revision` for unrelated histories and clones that are too shallow.
     """
     operation = f"find the merge base with {escape_controls(revision.name)}"
-    if resolve_commit_id(git, "HEAD", operation=operation) == revision.id:
+    if resolve_commit_id(git, other, operation=operation) == revision.id:
         return revision
-    result = git.run("merge-base", revision.id, "HEAD", operation=operation)
+    result = git.run("merge-base", revision.id, other, operation=operation)
     id_ = result.stdout.decode("ascii", "replace").strip()
     if result.exit_code != 0 or id_ == revision.id or OBJECT_ID.fullmatch(id_) is None:
         return revision

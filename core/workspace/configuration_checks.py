@@ -195,13 +195,17 @@ class ConfigurationChecker:
         for side in context.sides:
             if side.lock_file is None or side.lock_file.data != lock_file.data or side.is_relinked:
                 return True
-            for root in self.model.find_use(Path(lock_file.path)).roots:
-                before = self._committed.read(root, client, repository, side.commit)
-                if _summarize(before) != _summarize(self.model.read(root, client)):
-                    return True
-                if self._compare_unread(root, client, repository, (side.commit,)).parts:
-                    return True
+            roots = self.model.find_use(Path(lock_file.path)).roots
+            if any(self.has_root_changed(root, client, repository, side.commit) for root in roots):
+                return True
         return False
+
+    def has_root_changed(self, root: Path, client: Client, repository: "Repository", commit: str) -> bool:
+        """Return whether a root may require other providers than at the commit."""
+        before = self._committed.read(root, client, repository, commit)
+        if _summarize(before) != _summarize(self.model.read(root, client)):
+            return True
+        return bool(self._compare_unread(root, client, repository, (commit,)).parts)
 
     def has_other_registry(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
         """Return whether the change gives a root another client, or another host for `localterraform.com`."""

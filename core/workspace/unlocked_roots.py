@@ -1,6 +1,7 @@
 """Find root modules and Terragrunt units whose lock file is missing or ignored by Git."""
 
 import os
+import shlex
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import suppress
@@ -35,6 +36,8 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
     """Whether Git ignores the lock file, or would if it existed."""
     may_be_child: bool
     """Modules that Terragrunt fetches from another repository often have an empty `backend` block."""
+    is_untracked: bool = False
+    """Whether the lock file exists, but is not part of the commit that a hook checks."""
     obstacle: str = ""
     """The edit that the configuration needs before a lock file can be created, if one is known."""
 
@@ -164,19 +167,20 @@ def check_unlocked_roots(
     finder: ContextFinder,
     *,
     is_selected: Callable[[Path], bool] = _select_all,
+    untracked: Collection[Path] = (),
 ) -> tuple[FileResult, ...]:
-    """Report each root that has no lock file. Raises InputError for an unusable policy."""
+    """Report each root that has no lock file, or one that is `untracked`. Raises InputError for an unusable policy."""
     if finder.configurations is None:
         return ()
     roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations.model, is_selected)
-    policy_finder = replace(finder, configurations=None)
-    return tuple(_check_root(root, policy_finder) for root in roots)
+    roots = (replace(root, is_untracked=root.file.with_name(LOCK_FILE_NAME) in untracked) for root in roots)
+    return tuple(check_unlocked_root(root, finder) for root in roots)
 
 
-def _check_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult:
+def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult:
     path = str(root.file.with_name(LOCK_FILE_NAME))
     empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
-    context = finder.load_context(empty)
+    context = replace(finder, configurations=None).load_context(empty)
     return report_unlocked_root(root, context.policy, context.ignores)
 
 
@@ -193,6 +197,9 @@ def report_unlocked_root(root: UnlockedRoot, policy: Policy, ignores: Ignores = 
     hint = f"run {init_command} in the root module and {next_step}"
     if root.required.is_complete or root.required.unread_calls:
         hint = suggest_fix("create the lock file") + f", then {next_step}"
+    if root.is_untracked:
+        state = "not tracked by Git"
+        hint = f"review the lock file, then run `git add -- {shlex.quote(str(root.file.with_name(LOCK_FILE_NAME)))}`"
     message = (
         f"the lock file of this root module is {state}, so `init` in a fresh checkout cannot check "
         "providers against locked hashes"

@@ -21,13 +21,13 @@ COMMENT = "# Edited.\n"
 
 @pytest.fixture
 def repository(project: Project) -> Project:
-    """A plain `fix -r` would change every root, because no lock file records its `constraints`."""
+    """A plain `fix -r` would change every root, because each locks a version that it does not allow."""
     shutil.rmtree(project.directory)
     stale = project.render("old")
     project.write(
         {
             ".gitignore": "*override.tf\n",
-            "plain/main.tf": BACKEND + require_widget(">= 1.0"),
+            "plain/main.tf": BACKEND + require_widget(">= 1.1"),
             "plain/outputs.tf": "",
             f"plain/{LOCK_FILE}": stale,
             "caller/main.tf": BACKEND + render_call("../modules/net"),
@@ -35,11 +35,11 @@ def repository(project: Project) -> Project:
             "linked/main.tf": BACKEND,
             f"linked/{LOCK_FILE}": stale,
             "unlocked/main.tf": BACKEND + render_call("../modules/net"),
-            "modules/net/main.tf": require_widget(">= 1.0"),
+            "modules/net/main.tf": require_widget(">= 1.1"),
             "unit/terragrunt.hcl": GENERATE,
             f"unit/{LOCK_FILE}": stale,
-            "shared/versions.tmpl": require_widget(">= 1.0"),
-            "shared/versions.tf": require_widget(">= 1.0"),
+            "shared/versions.tmpl": require_widget(">= 1.1"),
+            "shared/versions.tf": require_widget(">= 1.1"),
         }
     )
     (project.directory / "linked/versions.tf").symlink_to("../shared/versions.tf")
@@ -120,7 +120,7 @@ def test_modules_are_downloaded_only_for_affected_roots(repository: Project) -> 
     append(repository, "plain/main.tf")
     append(repository, "caller/main.tf")
     output = repository.run("fix", "-r", "--changed-only", "--fetch-modules", expected=3).out
-    assert "1 repaired, 1 incomplete" in output
+    assert "1 upgraded, 1 incomplete" in output
 
 
 def test_unusable_base_or_path_is_an_error(repository: Project) -> None:

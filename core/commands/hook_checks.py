@@ -1,0 +1,90 @@
+"""The checks of a pre-commit hook that do not start from a lock file. They need no network."""
+
+import os
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from lockwarden.core.approvals.model import APPROVALS_FILE
+from lockwarden.core.commands.hook_paths import filter_in_scope, iter_tracked, list_edited_files, open_commit
+from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.git.listing import list_tracked_files
+from lockwarden.core.git.repository import Repository
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.system.project_files import read_project_file
+from lockwarden.core.values.errors import InputError, PolicyError
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.approvals_files import read_approvals_file
+from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
+from lockwarden.core.workspace.files.policy_named_files import create_disk_reader
+from lockwarden.core.workspace.files.tracked_lock_files import search_tree
+from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+
+_TOP = Path()
+
+
+def validate_edited_rules(names: Sequence[str], finder: ContextFinder) -> None:
+    """Raise InputError if the change makes a policy or the approvals invalid, even if no root uses them yet."""
+    lock_file = _TOP / LOCK_FILE_NAME
+    repository = finder.require_repository(lock_file)
+    commits = []
+    if finder.base:
+        baseline = finder.resolve_baselines(lock_file, repository, finder.base)[-1]
+        commits = [commit.id for _, commit in baseline.sides]
+    changed = ChangedPaths(repository, commits, list_edited_files(names))
+
+    for policy in _iter_policies(repository, finder):
+        _validate_policy(policy, changed)
+    approvals = repository.root / APPROVALS_FILE
+    if os.path.lexists(approvals) and changed.touches(approvals):
+        read_approvals_file(lock_file, root=repository.root)
+
+
+def _iter_policies(repository: Repository, finder: ContextFinder) -> Iterator[Path]:
+    if explicit := get_explicit_policy(finder.policy, finder.environ):
+        path = resolve_policy_path(finder.directory, explicit[0])
+        if path.is_relative_to(repository.root):
+            yield path
+        return
+    name = os.fsencode(POLICY_FILE_NAME)
+    for file in list_tracked_files(repository.git, lambda path: path.endswith(name)):
+        if file.path.rpartition(b"/")[2] == name:
+            yield repository.root / os.fsdecode(file.path)
+
+
+def _validate_policy(policy: Path, changed: ChangedPaths) -> None:
+    """The keys and trusted roots that a policy names are part of it."""
+    name = str(policy.relative_to(changed.repository.root))
+    read_from_disk = create_disk_reader(policy.parent, follow_links=False)
+    parts = [str(policy)]
+
+    def read(part: str) -> bytes:
+        parts.append(os.path.normpath(policy.parent / part))
+        return read_from_disk(part)
+
+    try:
+        data = read_project_file(policy, name=name, limit=MAX_BYTES, error=PolicyError)
+        if data is not None:
+            build_policy(data, path=name, directory=policy.parent, files=read)
+    except InputError:
+        # A policy that was already invalid must not block unrelated commits.
+        if any(map(changed.touches, parts)):
+            raise
+
+
+def find_missing_lock_files(names: Sequence[str], finder: ContextFinder, *, policy_base: str) -> tuple[FileResult, ...]:
+    """Report the affected roots whose policy requires a lock file that the change does not include.
+
+    With an empty `policy_base`, the working tree's policy applies.
+    """
+    affected = open_commit(names, finder)
+    tree = search_tree(_TOP, finder.open_repository)
+    tracked = list(iter_tracked(tree))
+    untracked = {Path(path) for path in set(tree.selected.values()).difference(tracked)}
+    roots = check_unlocked_roots(
+        (), tracked, finder.with_base(policy_base), is_selected=affected.affects_root, untracked=untracked
+    )
+    failing = {root.path: root for root in roots if root.exit_code is ExitCode.FINDINGS}
+    return tuple(failing[path] for path in filter_in_scope(failing, names))
