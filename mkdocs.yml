@@ -74,6 +74,5 @@ nav:
       - Changelog: changelog.md
       - Contributing: contributing.md
       - Architecture: architecture.md
-      - Fuzzing: fuzzing.md
       - Releases: releasing.md
       - Security: security.md

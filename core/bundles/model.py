@@ -2,6 +2,11 @@
 
 The contents are claims by the bundle's creator. Only document digests and the signatures over those documents can be
 verified independently.
+
+The record is the file `evidence.json`. It holds the digests of the lock files, the sources, the requests and responses,
+the hashes and sizes of the packages, the time and the Lockwarden version. It has no credentials, cookies, query strings
+or local paths. A response that would need redacting is left out if it is signed or addressed by its digest, because
+redacting would invalidate it.
 """
 
 import hashlib

@@ -1,4 +1,8 @@
-"""Load conflicted lock files from disk or the Git index, and save their resolutions."""
+"""Load conflicted lock files from disk or the Git index, and save their resolutions.
+
+While a file is unmerged, both sides come from Git's index, because a line-based merge can pair one side's version with
+the other's hashes. Entries that the user has already edited by hand come from the file instead.
+"""
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path

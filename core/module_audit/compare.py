@@ -1,4 +1,8 @@
-"""Compare installed modules and new module lock entries with their upstream packages."""
+"""Compare installed modules and new module lock entries with their upstream packages.
+
+Packages are downloaded without Git hooks, filters or submodules. Special files and path traversal are rejected. As in
+Terraform and OpenTofu, symlinks in a tar become empty files.
+"""
 
 import asyncio
 import os

@@ -1,4 +1,12 @@
-"""Resolve the distinct sources of module calls concurrently."""
+"""Resolve the distinct sources of module calls concurrently.
+
+- An OCI tag resolves to the manifest and package digests.
+- A Git ref resolves to a commit, from `git ls-remote`. A tag wins over a branch of the same name. An abbreviated commit
+  ID must match a tag or branch tip.
+- An HTTPS archive resolves to the SHA-256 of the download.
+- A registry module resolves to the package of the newest matching version.
+- Any other HTTPS URL resolves to the URL in its `X-Terraform-Get` header, which is followed at most 10 times.
+"""
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence

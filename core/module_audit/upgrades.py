@@ -2,6 +2,8 @@
 
 The module lock records revisions, not version numbers. A changed revision is an upgrade only if an older version still
 resolves to the locked revision.
+
+If none of the previous `_MAX_OLDER_VERSIONS` versions has the locked revision, a tag may have moved.
 """
 
 import asyncio

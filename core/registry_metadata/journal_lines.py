@@ -1,6 +1,9 @@
 """The backfill journal format: one JSON line per processed package.
 
 The journal is a backfill's only state, so the original files plus the journal reproduce the updated files.
+
+A line has `h1_archive`, computed from the zip's entries, and `h1_dir`, computed from the unpacked files. They differ if
+the zip lists directories as entries. Redirects are recorded without their query strings.
 """
 
 from collections.abc import Iterable, Mapping

@@ -2,6 +2,11 @@
 
 The checks and their order follow OpenTofu (`internal/getmodules/oci_getter.go`). Annotations, configuration and
 referrers are ignored.
+
+Unlike `tofu get`, `lockwarden get` leaves nothing behind after an error, and drops setuid, setgid and sticky bits. It
+rejects ambiguous archives, from which different tools could extract different files, and archives over 50,000 members,
+8 GiB, 256 directory levels or a 200:1 compression ratio. It also rejects credentials in the source, and glob patterns
+with brackets in the subdirectory.
 """
 
 import hashlib

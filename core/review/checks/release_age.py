@@ -1,4 +1,13 @@
-"""Date a release, and check the policy's `min_age_days`."""
+"""Date a release, and check the policy's `min_age_days`.
+
+- `registry.terraform.io` has `published-at` in its undocumented v2 API, which takes one more request per provider.
+- A version list may have `discovered`. OpenTofu's registry has recorded it since 21 April 2026, and gives older
+  versions that date (https://github.com/opentofu/registry/pull/4113). We have not confirmed that its API serves it.
+- Other registries, including proxies in a `host` block, get the date of the newest accepted GPG signature, unless the
+  registry dates an older version.
+
+The `published` date of OpenTofu's documentation API is not used, because the publisher sets it through the Git tag.
+"""
 
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
