@@ -1,7 +1,4 @@
-"""Decide where the `h1` hashes that an origin registry reports may replace downloads. Performs no I/O.
-
-A run mentions the option once, if it would help and the downloads exceed 1 GB.
-"""
+"""Decide where the `h1` hashes that an origin registry reports may replace downloads. Performs no I/O."""
 
 from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
 from lockwarden.core.review.context import ReviewContext
