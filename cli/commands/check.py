@@ -8,6 +8,8 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import replace
+
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.evidence import apply_evidence
 from lockwarden.cli.shared.options import CHECK_REPORTS, SBOM_FORMAT
@@ -66,6 +68,7 @@ def run_check_command(
     journal = load_journal_files(journals)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
+    options = replace(options, is_hook=is_hook)
     check = partial(
         run_check,
         options=options,
@@ -78,7 +81,9 @@ def run_check_command(
     if is_hook:
         from lockwarden.core.commands.hooks import run_check_hook
 
-        result = run_check_hook(paths, options, runtime, check, recursive=recursive, with_modules=with_modules)
+        result = run_check_hook(
+            paths, options, runtime, check, recursive=recursive, with_modules=with_modules, run_step=run_with_progress
+        )
         if result is None:
             return 0
     else:

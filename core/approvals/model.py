@@ -7,6 +7,7 @@ from functools import cached_property
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
@@ -175,3 +176,8 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
 
 
 NO_APPROVALS: Final = Approvals()
+
+
+def normalize_approval(record: Approval) -> Approval:
+    """Strip an approval's location and signature for comparison."""
+    return replace(record, path="", line=0, signature=None)

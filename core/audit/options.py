@@ -70,6 +70,8 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     """Whether to skip authenticating entries that are the same at the base."""
     affected_only: bool = False
     """Whether to also leave out the roots that the change since the base does not affect."""
+    is_hook: bool = False
+    """Whether a pre-commit hook has selected the paths. It compares the rules for the whole repository."""
     client: Client | None = None
     """The client whose rules apply, or None to detect it for each lock file."""
     settings: UsedSettings | None = None

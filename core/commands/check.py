@@ -71,6 +71,13 @@ def run_check(
     on_loaded(LoadedFiles(files=state.files, skipped=state.skipped))
     if runtime.evidence is not None:
         runtime.evidence.check_lock_files(file.lock_file for file in state.files if file.lock_file is not None)
+    rules = None
+    if state.affected is not None and not options.is_hook:
+        from lockwarden.core.commands.rule_edits import find_rule_edits
+
+        rules = find_rule_edits(
+            state.list_lock_paths(), selection.searched_paths, finder, state.affected.find_governing_files
+        )
 
     # 2. Download the remote modules, whose requirements count too.
     fetched = None
@@ -101,6 +108,12 @@ def run_check(
 
         review = run_step(partial(review_modules, modules, fetched, options), runtime)
         result = replace(result, modules=review, error_lines=read_error_lines(review.listings))
+
+    # 6. If the change edits the rules, check the roots that they govern under the old and the new rules.
+    if rules is not None:
+        from lockwarden.core.commands.rule_comparison import add_outcomes
+
+        result = result.with_rules(run_step(partial(add_outcomes, rules, selection, finder, options), runtime))
     return result
 
 
@@ -119,7 +132,9 @@ def _load_input(
         state = load_state(replace(selection, paths=targets.lock_files), finder, defer_configurations=True)
     loaded = LoadedFiles(files=state.files, skipped=state.skipped)
     loaded, targets = allow_missing_lock_files(loaded, targets, finder, recursive=selection.recursive)
-    modules = load_modules(targets, loaded.files, finder, recursive=selection.recursive, is_selected=state.is_selected)
+    modules = load_modules(
+        targets, loaded.files, finder, recursive=selection.recursive, is_selected=state.is_selected_for_modules
+    )
     return replace(state, selection=selection, files=loaded.files, skipped=loaded.skipped), modules
 
 

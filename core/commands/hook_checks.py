@@ -25,21 +25,24 @@ from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 _TOP = Path()
 
 
-def validate_edited_rules(names: Sequence[str], finder: ContextFinder) -> None:
-    """Raise InputError if the change makes a policy or the approvals invalid, even if no root uses them yet."""
+def open_changed_paths(names: Sequence[str], finder: ContextFinder) -> ChangedPaths:
     lock_file = _TOP / LOCK_FILE_NAME
     repository = finder.require_repository(lock_file)
     commits = []
     if finder.base:
         baseline = finder.resolve_baselines(lock_file, repository, finder.base)[-1]
         commits = [commit.id for _, commit in baseline.sides]
-    changed = ChangedPaths(repository, commits, list_edited_files(names))
+    return ChangedPaths(repository, commits, list_edited_files(names))
 
+
+def validate_edited_rules(changed: ChangedPaths, finder: ContextFinder) -> None:
+    """Raise InputError if the change makes a policy or the approvals invalid, even if no root uses them yet."""
+    repository = changed.repository
     for policy in _iter_policies(repository, finder):
         _validate_policy(policy, changed)
     approvals = repository.root / APPROVALS_FILE
     if os.path.lexists(approvals) and changed.touches(approvals):
-        read_approvals_file(lock_file, root=repository.root)
+        read_approvals_file(_TOP / LOCK_FILE_NAME, root=repository.root)
 
 
 def _iter_policies(repository: Repository, finder: ContextFinder) -> Iterator[Path]:

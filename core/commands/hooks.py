@@ -1,6 +1,9 @@
 """The steps of the pre-commit hooks. `names` are the hook's own path arguments and the files that pre-commit names."""
 
 from collections.abc import Callable, Sequence
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -8,10 +11,26 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import build_run_result
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.commands.hook_checks import find_missing_lock_files, validate_edited_rules
-from lockwarden.core.commands.hook_paths import require_committed, select_for_check, select_for_fix
+from lockwarden.core.commands.check import StepRunner
+from lockwarden.core.commands.hook_checks import find_missing_lock_files, open_changed_paths, validate_edited_rules
+from lockwarden.core.commands.hook_paths import (
+    filter_in_scope,
+    require_committed,
+    select_for_check,
+    select_for_fix,
+)
 from lockwarden.core.commands.hook_range import is_checked_out, read_hook_range
+from lockwarden.core.commands.loading import Selection
+from lockwarden.core.commands.rule_edits import find_rule_edits
+from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
+from lockwarden.core.workspace.governing_files import GoverningFiles
+
+if TYPE_CHECKING:
+    from lockwarden.core.review.rule_comparison import RuleComparison
 
 
 def run_check_hook(
@@ -22,6 +41,7 @@ def run_check_hook(
     *,
     recursive: bool,
     with_modules: bool,
+    run_step: StepRunner,
 ) -> RunResult | None:
     """Call `check` with the paths that the change affects. Return None if there is nothing to report.
 
@@ -32,10 +52,47 @@ def run_check_hook(
         if not is_checked_out(commits, finder):
             return None
         require_committed(names, finder)
-    validate_edited_rules(names, finder)
+    changed = open_changed_paths(names, finder)
+    validate_edited_rules(changed, finder)
     if recursive and not names:
-        return check(())  # The user has set up the hook to check everything.
+        result: RunResult | None = check(())  # The user has set up the hook to check everything.
+    else:
+        result = _check_affected(names, finder, options, runtime, check, with_modules=with_modules)
 
+    # The rules also govern roots that the commit leaves alone, so they are compared for the hook's whole scope.
+    scope = Selection(paths=tuple(filter(is_directory, names)), recursive=True)
+    rules = _find_rule_edits(names, result, scope, changed, finder)
+    if rules is None:
+        return result
+    from lockwarden.core.commands.rule_comparison import add_outcomes
+
+    if result is None:
+        result = build_run_result((), (), options, runtime)
+    return result.with_rules(run_step(partial(add_outcomes, rules, scope, finder, options), runtime))
+
+
+def _find_rule_edits(
+    names: Sequence[str], result: RunResult | None, scope: Selection, changed: ChangedPaths, finder: ContextFinder
+) -> "RuleComparison | None":
+    if not finder.base:
+        return None
+    # A key file that a policy names is in or below the policy's directory.
+    lock_files = [str(Path(name).parent / LOCK_FILE_NAME) for name in names if not is_directory(name)]
+    if result is not None:
+        lock_files += (file.path for file in result.files)
+    files = GoverningFiles(changed, changed.repository.root, finder)
+    return find_rule_edits(filter_in_scope(lock_files, names), scope.searched_paths, finder, lambda _: files)
+
+
+def _check_affected(
+    names: Sequence[str],
+    finder: ContextFinder,
+    options: AuditOptions,
+    runtime: Runtime,
+    check: Callable[[tuple[str, ...]], RunResult],
+    *,
+    with_modules: bool,
+) -> RunResult | None:
     paths = select_for_check(names, finder, with_modules=with_modules)
     missing = find_missing_lock_files(names, finder, policy_base=options.base)
     if paths:
@@ -63,7 +120,7 @@ class FixHook:
         return commits is None or is_checked_out(commits, self._finder)
 
     def select_lock_files(self) -> tuple[str, ...]:
-        validate_edited_rules(self._names, self._finder)
+        validate_edited_rules(open_changed_paths(self._names, self._finder), self._finder)
         return select_for_fix(self._names, self._finder)
 
     def check_missing_lock_files(self) -> RunResult:

@@ -31,6 +31,15 @@ class Selection(Struct, frozen=True, kw_only=True):
     base: str = ""
     affected_only: bool = False
     """Whether to leave out the roots that the change since `base` does not affect."""
+    includes: Callable[[Path], bool] | None = None
+    """Selects roots by their directory, in a run without a base."""
+
+    @property
+    def searched_paths(self) -> tuple[str, ...]:
+        """The paths whose subdirectories are searched."""
+        if not self.recursive:
+            return ()
+        return self.paths or (".",)
 
 
 class LoadedState(Struct, frozen=True, kw_only=True):
@@ -41,6 +50,8 @@ class LoadedState(Struct, frozen=True, kw_only=True):
     """The lock files, each with its policy, approvals, base and configuration. Includes the removed ones."""
     unlocked_roots: tuple[FileResult, ...] = ()
     skipped: tuple[SkippedPaths, ...] = ()
+    excluded: tuple[str, ...] = ()
+    """The lock files that `Selection.includes` left out."""
     affected: AffectedRoots | None = None
     """Says which roots the change affects. None without a base."""
     unread: tuple[str, ...] = ()
@@ -55,13 +66,24 @@ class LoadedState(Struct, frozen=True, kw_only=True):
     branch_ahead: BranchAhead | None = None
 
     def is_selected(self, root: Path) -> bool:
+        if self.selection.includes is not None:
+            return self.selection.includes(root)
         if self.affected is None or not self.selection.affected_only:
             return True
-        return self.affected.affects_root(root)
+        from lockwarden.core.workspace.affected_roots import Impact
+
+        return self.affected.find_root_impact(root) is Impact.INPUTS
+
+    def is_selected_for_modules(self, root: Path) -> bool:
+        """An edit to the module lock is checked against the module calls of every root."""
+        if self.affected is None or self.is_selected(root):
+            return True
+        files = self.affected.find_governing_files(root)
+        return files is not None and files.has_module_lock_changed
 
     def list_lock_paths(self) -> list[str]:
         """Return the lock files that were found, including those that were left out."""
-        paths = [file.path for file in self.files]
+        paths = [*(file.path for file in self.files), *self.excluded]
         if self.affected is not None:
             paths += map(str, self.affected.skipped)
         return paths
@@ -81,9 +103,16 @@ def load_state(
     Raises InputError for an unusable policy, approvals file or base, and ToolError if Git is missing.
     """
     affected = open_change(selection, finder)
-    is_selected = None
-    if affected is not None and selection.affected_only:
-        is_selected = affected.select
+    excluded: list[str] = []
+
+    def is_selected(lock_file: Path) -> bool:
+        if affected is not None and selection.affected_only:
+            return affected.select(lock_file)
+        if selection.includes is None or selection.includes(lock_file.parent):
+            return True
+        excluded.append(str(lock_file))
+        return False
+
     loaded = load_lock_files(
         selection.paths,
         finder,
@@ -93,11 +122,19 @@ def load_state(
         on_progress=on_progress,
         is_selected=is_selected,
     )
-    skipped = loaded.skipped
-    if affected is not None:
+    files, skipped = loaded.files, loaded.skipped
+    if affected is not None and selection.affected_only:
+        from lockwarden.core.commands.rule_edits import limit_to_change
+
+        files = tuple(limit_to_change(files, affected))
         skipped += tuple(affected.describe_skipped())
     state = LoadedState(
-        selection=selection, files=loaded.files, skipped=skipped, affected=affected, unread=loaded.unread
+        selection=selection,
+        files=files,
+        skipped=skipped,
+        excluded=tuple(excluded),
+        affected=affected,
+        unread=loaded.unread,
     )
     if defer_configurations or state.unread:
         return state
@@ -164,7 +201,7 @@ def list_roots_needing_modules(
     needs_change = changed_only and not state.selection.affected_only
     roots = []
     for file in state.files:
-        if file.lock_file is None:
+        if file.lock_file is None or file.context.is_only_governed:
             continue
         if not needs_change or state.affected is None or may_change_result(file, state.affected, finder):
             roots += checker.model.list_roots(file.lock_file)
@@ -201,7 +238,7 @@ def mark_other_registries(state: LoadedState, finder: ContextFinder) -> LoadedSt
     for file in state.files:
         path = Path(file.path)
         context = file.context
-        if file.lock_file is not None and not file.is_deleted:
+        if file.lock_file is not None and not file.is_deleted and not context.is_only_governed:
             index = checker.model.get_index(checker.model.files.resolve(path.parent))
             depends_on_configuration = bool(context.backend_host) or index.may_declare_clients
             if depends_on_configuration and affected.affects_lock_file(path):

@@ -55,6 +55,10 @@ def _describe_run(result: RunResult) -> Iterator[_Property]:
     yield "exit-code", str(int(result.exit_code))
     yield from (("unreadable-lock-file", file.path) for file in result.files if file.unreadable)
     yield from (("unlocked-root", root.path) for root in result.unlocked_roots)
+    for file in result.rule_files:
+        yield from (
+            (f"rules:{problem.code}", "; ".join((problem.message, *problem.details))) for problem in file.problems
+        )
 
 
 def _list_gaps(result: RunResult, inventory: Sequence[InventoryRelease]) -> Iterator[Json]:

@@ -67,7 +67,7 @@ def render_junit(result: RunResult) -> str:
     case_count = sum(1 + len(file.review.providers) for file in result.files if file.review is not None)
     max_length = max(_MIN_CASE_LENGTH, _MAX_SIZE // max(1, case_count))
     grouped = group_findings(collect_findings_with_coverage(result), result.files)
-    for file in (*result.files, *result.unlocked_roots):
+    for file in (*result.files, *result.unlocked_roots, *result.rule_files):
         _add_suite(root, file, grouped, result.configuration, max_length)
     if result.modules is not None:
         _add_module_suites(root, result.modules)

@@ -195,6 +195,13 @@ def relativize_paths(
             review = replace(review, context=replace(review.context, problems=problems))
         return replace(file, path=relativize(file.path), review=review)
 
+    if result.rules is not None:
+        edits = [
+            replace(edit, path=relativize(edit.path), old_path=edit.old_path and relativize(edit.old_path))
+            for edit in result.rules.edits
+        ]
+        outcomes = [replace(outcome, path=relativize(outcome.path)) for outcome in result.rules.outcomes]
+        result = replace(result, rules=replace(result.rules, edits=tuple(edits), outcomes=tuple(outcomes)))
     files = tuple(map(relativize_file, result.files))
     modules = None if result.modules is None else map_module_paths(result.modules, relativize)
     return replace(

@@ -92,6 +92,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """The host that serves the root's providers on localterraform.com. Empty if it has none."""
     has_other_registry: bool = False
     """Whether the change gives a root another client or such a host. Only set for `--changed-only`."""
+    is_only_governed: bool = False
+    """Whether the change edits only the rules of this lock file. Only set for `--affected-only`, which skips it."""
     constraints: RootConstraints = msgspec.field(default_factory=RootConstraints)
     """The readable version constraints of the roots. They affect only hints."""
     installed_providers: str = ""

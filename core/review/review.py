@@ -14,7 +14,6 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.changes.model import find_removed_entries
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey, get_default_decision
@@ -172,34 +171,7 @@ class Review(Struct, frozen=True, kw_only=True):
     @property
     def problems(self) -> tuple[Problem, ...]:
         """Problems with the policy, approvals and base."""
-        proposed = self._proposed_note
-        problems = tuple(map(self._prepare, self.context.problems))
-        return problems if proposed is None else (*problems, proposed)
-
-    @property
-    def _proposed_note(self) -> Problem | None:
-        """A note with the exit code under the proposed context, once all audits finish."""
-        proposed_reviews = [provider.proposed for provider in self.providers]
-        if self.context.proposed is None or any(provider.is_pending for provider in self.providers):
-            return None
-        code = _compute_exit_code(
-            [provider for provider in proposed_reviews if provider is not None], self.context.proposed.problems
-        )
-        actual = _compute_exit_code(self.providers, self.context.problems)
-        outcome = f"still be {int(code)}" if code is actual else f"be {int(code)} instead of {int(actual)}"
-        message = f"with the policy and approvals proposed in this change, the exit code would {outcome}"
-        # A change must not choose the hosts that its own check contacts, so the preview lacks their evidence.
-        if _list_saved_sources(self.context.proposed.policy) != _list_saved_sources(self.context.policy):
-            message = (
-                "this change edits the policy's `sources`, which are queried only after the merge. With the current "
-                f"sources and the other proposed edits, the exit code would {outcome}"
-            )
-        return Problem(
-            code=ProblemCode.PROPOSED_STANDARDS,
-            severity=Severity.NOTE,
-            message=message,
-            hint="merge the policy and approval changes into the base branch first, then run the check again",
-        )
+        return tuple(map(self._prepare, self.context.problems))
 
     @property
     def removed(self) -> tuple[LockedProvider, ...]:
@@ -240,11 +212,6 @@ class Review(Struct, frozen=True, kw_only=True):
         if running and any(provider.is_pending for provider in self.providers):
             return ReviewStatus.CHECKING
         return ReviewStatus.INCOMPLETE if self.exit_code is ExitCode.INCOMPLETE else ReviewStatus.GOOD
-
-
-def _list_saved_sources(policy: Policy) -> set[tuple[object, ...]]:
-    blocks = (block for applied in (policy, *policy.also) for block in applied.sources)
-    return {(block.providers, block.mirrors, block.with_origin, block.trust_registry_hashes) for block in blocks}
 
 
 def _compute_exit_code(providers: Iterable[ProviderReview], problems: Iterable[Problem]) -> ExitCode:

@@ -9,16 +9,22 @@ from lockwarden.core.values import ProviderAddress
 
 
 def find_skippable_providers(
-    lock_file: LockFile, context: ReviewContext, evaluator: BatchEvaluator
+    lock_file: LockFile, context: ReviewContext, evaluator: BatchEvaluator, *, despite_new_rules: bool = False
 ) -> frozenset[ProviderAddress]:
     """Return the providers whose entries equal the base's and pass every check that needs no source.
 
     Nothing is skipped if the change proposes another policy or other approvals, moves the lock file, or adds or
     redirects a symlink to it. The base's check may then have used other rules, or may never have seen the file.
     The same holds if the change gives a root another client or registry.
+
+    `despite_new_rules` lets the change that repairs the rules pass. The comparison of the rules checks its entries.
     """
+    if context.is_only_governed:
+        return frozenset(entry.address for entry in lock_file.entries)
+    if context.proposed is not None and not despite_new_rules:
+        return frozenset()
     is_relocated = any(side.renamed_from or side.is_relinked for side in context.sides)
-    if not context.has_base or context.proposed is not None or is_relocated or context.has_other_registry:
+    if not context.has_base or is_relocated or context.has_other_registry:
         return frozenset()
     return frozenset(
         entry.address

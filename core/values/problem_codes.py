@@ -126,6 +126,9 @@ class ProblemCode(StrEnum):
     POLICY_PROPOSED = "policy-proposed"
     APPROVALS_PROPOSED = "approvals-proposed"
     PROPOSED_STANDARDS = "proposed-standards"
+    POLICY_WEAKENED = "policy-weakened"
+    ROOTS_WILL_FAIL = "roots-will-fail"
+    NEW_RULES_UNCHECKED = "new-rules-unchecked"
     APPROVALS_CHANGED = "approvals-changed"
     # Approval signatures
     APPROVALS_SIGNED = "approvals-signed"

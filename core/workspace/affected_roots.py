@@ -18,6 +18,7 @@ from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 from lockwarden.core.workspace.change_effects import ChangeEffects
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.governing_files import GoverningFiles
 
 
 class Impact(Enum):
@@ -112,6 +113,18 @@ class AffectedRoots:
         real_path = self._model.files.resolve(directory)
         change = self._find_change(real_path)
         return change is None or real_path in change.used_differently
+
+    def find_governing_files(self, directory: Path) -> GoverningFiles | None:
+        """Return None if there is no commit to compare with."""
+        change = self._find_change(self._model.files.resolve(directory))
+        if change is None:
+            return None
+        return change.governing_files
+
+    def edits_rules(self, directory: Path) -> bool:
+        """Return whether the change edits the directory's policy or the approvals."""
+        files = self.find_governing_files(directory)
+        return files is not None and files.have_rules_changed(self._model.files.resolve(directory))
 
     # Selecting lock files, and counting the others
 

@@ -93,8 +93,7 @@ class ConfigurationChecker:
             problems = tuple(problem for problem in problems if problem.subject not in removed)
         if not problems:
             return context
-        proposed = context.proposed and replace(context.proposed, problems=(*context.proposed.problems, *problems))
-        return replace(context, problems=(*context.problems, *problems), proposed=proposed)
+        return replace(context, problems=(*context.problems, *problems))
 
     def _read_constraints(self, lock_file: LockFile) -> RootConstraints:
         path, client = Path(lock_file.path), self.model.get_client(lock_file)

@@ -42,7 +42,13 @@ from lockwarden.core.workspace.files.approvals_files import (
 )
 from lockwarden.core.workspace.files.client_lock_files import reinterpret_for_client
 from lockwarden.core.workspace.files.effective_approvals import evaluate_local_approvals
-from lockwarden.core.workspace.files.policy_files import FoundPolicy, find_policy, get_explicit_policy, load_policy
+from lockwarden.core.workspace.files.policy_files import (
+    FoundPolicy,
+    find_policy,
+    get_explicit_policy,
+    load_policy,
+    resolve_policy_path,
+)
 from lockwarden.core.workspace.files.working_tree_context import WorkingTreeContext, load_working_tree_context
 from lockwarden.core.workspace.repositories import Repositories
 
@@ -114,6 +120,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     """Independent parser that cross-checks lock files that are not in canonical format."""
     base: str = ""
     """The revision that the working tree is compared with. Empty if nothing is under review."""
+    old_rules_base: str = ""
+    """Without `base`: the revision whose policy and approvals replace those of the working tree, if any."""
     policy: str | None = None
     """An explicit policy path, or None to search for one."""
     client: Client | None = None
@@ -131,6 +139,10 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     def with_base(self, base: str) -> ContextFinder:
         """Return a finder for another base revision. It shares the files that this one has read."""
         return replace(self, base=base)
+
+    def with_old_rules(self) -> ContextFinder:
+        """Return a finder for a check without a base, under the rules that the change started from."""
+        return replace(self, base="", old_rules_base=self.base)
 
     def get_model(self) -> RepositoryModel:
         """`--no-config` turns off the comparison with lock files, but other steps may still need to know the roots."""
@@ -230,6 +242,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
 
     def _load_working_tree_rules(self, path: Path, now: datetime) -> ReviewContext:
         on_disk = self._read_working_tree(path, self._find_root(path), has_base=False)
+        if self.old_rules_base:
+            with_base = self.with_base(self.old_rules_base)
+            on_disk = with_base.restore_old_approvals(with_base.restore_old_policy(on_disk, path), path)
         approvals = evaluate_local_approvals(on_disk, now)
         return ReviewContext(
             policy=on_disk.policy,
@@ -297,6 +312,28 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     def _get_utc_now(self) -> datetime:
         """Approvals expire by the date in UTC, so that every machine agrees."""
         return self.now().astimezone(UTC)
+
+    # The rules before and after a change, as a check without a base reads them
+
+    def read_new_rules(self, lock_file: Path) -> WorkingTreeContext:
+        return self._read_working_tree(lock_file, self._find_root(lock_file), has_base=True)
+
+    def restore_old_policy(self, rules: WorkingTreeContext, lock_file: Path) -> WorkingTreeContext:
+        """Raises PolicyError or GitError if the base's policy is unreadable."""
+        from lockwarden.core.workspace.baseline.committed_rules import restore_policy
+
+        baselines = self.resolve_baselines(lock_file, self.require_repository(lock_file), self.base)
+        explicit_path = None
+        if explicit := get_explicit_policy(self.policy, self.environ):
+            explicit_path = resolve_policy_path(self.directory, explicit[0])
+        return restore_policy(rules, lock_file, baselines, self._caches.base_rules, explicit_path)
+
+    def restore_old_approvals(self, rules: WorkingTreeContext, lock_file: Path) -> WorkingTreeContext:
+        """Raises ApprovalsError or GitError if the base's approvals are unreadable."""
+        from lockwarden.core.workspace.baseline.committed_rules import restore_approvals
+
+        baseline = self.resolve_baselines(lock_file, self.require_repository(lock_file), self.base)[-1]
+        return restore_approvals(rules, baseline, self._caches.base_rules)
 
     # Repositories and base revisions
 
@@ -372,8 +409,10 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     # Editing the policy and the approvals in the working tree
 
     def get_policy_path(self, lock_file: LockFile) -> Path:
-        """Return the policy's path. A new policy goes in the repository root, or else next to the lock file."""
-        path = Path(lock_file.path)
+        return self.locate_policy(Path(lock_file.path))
+
+    def locate_policy(self, path: Path) -> Path:
+        """Return a lock file's policy. A new policy goes in the repository root, or else next to the lock file."""
         root = self._find_root(path)
         existing = find_policy(path, root=root, option=self.policy, environ=self.environ, directory=self.directory)
         if existing is not None:

@@ -23,6 +23,18 @@ class GoverningFiles:
         self._is_policy_changed: dict[str, bool] = {}
 
     def have_changed(self, directory: Path) -> bool:
+        return self.has_module_lock_changed or self.have_rules_changed(directory)
+
+    @cached_property
+    def has_module_lock_changed(self) -> bool:
+        return self._touches_at_top(MODULE_LOCK)
+
+    def list_policy_directories(self) -> list[Path]:
+        """Return the directories in which the change adds, edits or deletes a policy."""
+        return sorted(Path(path).parent for path in self._changed.found if path.endswith(f"/{POLICY_FILE_NAME}"))
+
+    def have_rules_changed(self, directory: Path) -> bool:
+        """Return whether the change edits the directory's policy or the approvals."""
         if self._are_shared_rules_changed:
             return True
         return self._explicit_policy is None and self._has_nearest_policy_changed(str(directory))
@@ -37,13 +49,15 @@ class GoverningFiles:
     @cached_property
     def _are_shared_rules_changed(self) -> bool:
         outermost = self._changed.repository.root
-        names = (APPROVALS_FILE, *SIGNATURE_FILES, MODULE_LOCK)
-        if any(self._changed.touches(top / name) for top in {outermost, self._repository} for name in names):
+        if any(map(self._touches_at_top, (APPROVALS_FILE, *SIGNATURE_FILES))):
             return True
         if self._explicit_policy is not None:
             return self._has_policy_changed(self._explicit_policy)
         is_submodule = self._repository != outermost
         return is_submodule and self._has_nearest_policy_changed(str(self._repository.parent))
+
+    def _touches_at_top(self, name: str) -> bool:
+        return any(self._changed.touches(top / name) for top in {self._changed.repository.root, self._repository})
 
     def _has_nearest_policy_changed(self, directory: str) -> bool:
         """A policy governs its directory and those below it, up to the next policy."""

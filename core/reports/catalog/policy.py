@@ -147,10 +147,28 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.PROPOSED_STANDARDS: ProblemDescription(
         "result with proposed policy",
-        "The change edits the policy or approvals. This note previews the result of the check with those edits "
-        "applied.",
-        "No action is needed. The new policy and approvals apply once the change is merged.",
+        "The change edits the policy or approvals. This note names the roots that pass under the new rules, or that "
+        "fail under both the old and the new rules.",
+        "If the change also edits a lock file that needs the new rules, merge the rules first.",
         severity=Severity.NOTE,
+    ),
+    ProblemCode.POLICY_WEAKENED: ProblemDescription(
+        "weaker policy",
+        "The change makes the policy accept or hide more. For example, it removes a provider's last pin, narrows a "
+        "`require` or `deny` block, trusts a mirror or adds an `ignore` block.",
+        "Confirm that each difference is intended. To ban a key, add a `deny` block instead of removing its pin.",
+    ),
+    ProblemCode.ROOTS_WILL_FAIL: ProblemDescription(
+        "roots will fail after the merge",
+        "Under the policy and approvals of this change, the check of some roots fails or is incomplete. This is only a "
+        "warning, so that a ban can be merged before every root has moved.",
+        "Run the check without `--base` to see the errors. Correct the rules, or fix the roots after the merge.",
+    ),
+    ProblemCode.NEW_RULES_UNCHECKED: ProblemDescription(
+        "new rules not checked",
+        "The result of some roots under the policy and approvals of this change is unknown. A source did not respond, "
+        "or the change adds a source, which its own check does not query.",
+        "Review any new source. Then run the check on your own machine, without `--base`.",
     ),
     ProblemCode.APPROVALS_CHANGED: ProblemDescription(
         "approvals changed",

@@ -8,9 +8,11 @@ from typing import Literal, Self
 
 from msgspec import UNSET, Struct, UnsetType
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.json.context import BaseJson, LoudestJson, StandardsJson
 from lockwarden.core.reports.json.provider import CoverageCache, ProviderJson
 from lockwarden.core.reports.json.rereleases import RereleaseJson
+from lockwarden.core.reports.json.rules import RuleComparisonJson, index_rule_problems
 from lockwarden.core.reports.json.upgrades import UpgradeJson, iter_upgrades
 from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.model.evidence_lines import EvidenceJson
@@ -54,9 +56,11 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
     """True if the change since --base does not affect this root, so that the base has its problems too. Else absent."""
 
     @classmethod
-    def from_model(cls, result: FileResult, shares: BudgetAllocator, coverage: CoverageCache) -> Self:
+    def from_model(
+        cls, result: FileResult, shares: BudgetAllocator, coverage: CoverageCache, rule_problems: Sequence[Problem] = ()
+    ) -> Self:
         review = result.review
-        problems = [*result.problems, *(() if review is None else review.problems)]
+        problems = [*result.problems, *(() if review is None else review.problems), *rule_problems]
         return cls(
             path=result.path,
             answer=get_file_status(result),
@@ -179,6 +183,8 @@ class ReportJson(Struct, frozen=True, kw_only=True):
     """
     upgrades: list[UpgradeJson] | UnsetType = UNSET
     """A summary of each change of version since --base. Absent if there is none."""
+    rules: RuleComparisonJson | UnsetType = UNSET
+    """The comparison of the old and the new rules. Absent unless the change edits a policy or the approvals."""
     skipped_entries: int | UnsetType = UNSET
     """The number of unchanged `provider` blocks that --changed-only skipped without verifying them. Absent if zero."""
     skipped_roots: int | UnsetType = UNSET
@@ -211,7 +217,8 @@ def _render(
         budget, sum(len(file.review.providers) for file in result.files if file.review is not None), equal=truncating
     )
     coverage: CoverageCache = {}
-    files = [LockFileJson.from_model(file, shares, coverage) for file in result.files]
+    rule_problems = index_rule_problems(result)
+    files = [LockFileJson.from_model(file, shares, coverage, rule_problems.get(file.path, ())) for file in result.files]
     # The remaining items are 2 to 5 levels deep. Overestimate their size only if the report is too large anyway.
     remaining = SizeBudget(shares.left, depth=5 if truncating else 2)
     drift = remaining.take("drift", map(DriftJson.from_model, result.drift))
@@ -223,6 +230,7 @@ def _render(
         (ProblemJson.from_problem(problem, root.path) for root in result.unlocked_roots for problem in root.problems),
     )
     upgrades = remaining.take("upgrades", iter_upgrades(result))
+    rules = RuleComparisonJson.from_run(result, remaining)
     omitted = shares.omitted + sum(remaining.omitted.values())
     document = ReportJson(
         answer=get_run_status(result),
@@ -240,6 +248,7 @@ def _render(
         unlocked_roots=unlocked_roots or UNSET,
         rereleases=included_rereleases or UNSET,
         upgrades=upgrades or UNSET,
+        rules=rules,
         skipped_entries=result.skipped_entries or UNSET,
         skipped_roots=result.skipped_roots or UNSET,
         omitted=omitted or UNSET,

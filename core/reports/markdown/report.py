@@ -21,6 +21,7 @@ from lockwarden.core.values.web_links import web_link
 LIMIT: Final = 60_000
 """Bytes. GitHub accepts 65,536 characters per comment, and a bot may add its own text."""
 _MAX_DETAILS: Final = 14
+_MAX_CHECKLIST: Final = 100
 _MAX_LOCATIONS: Final = 40
 _ERRORS_SHARE: Final = 0.8
 """A long list of errors must leave space for the changes."""
@@ -105,6 +106,8 @@ def _render_diagnostic(diagnostic: ReportDiagnostic) -> list[str]:
     ]
     # Each location may have a note that names its hash, which must not push out the reasons.
     max_notes = _MAX_DETAILS + min(len(locations), _MAX_LOCATIONS)
+    if diagnostic.is_checklist:
+        max_notes = _MAX_CHECKLIST
     details = (
         *truncate_lines(locations, _MAX_LOCATIONS),
         *map(escape_markdown, truncate_lines(diagnostic.notes, max_notes)),

@@ -149,7 +149,9 @@ def sort_providers(review: Review) -> tuple[ProviderReview, ...]:
 def collect_run_findings(result: RunResult) -> tuple[LocatedFinding, ...]:
     """Return the findings of all lock files, most severe first."""
     return sort_findings(
-        located for file in (*result.files, *result.unlocked_roots) for located in _iter_located_findings(file)
+        located
+        for file in (*result.files, *result.unlocked_roots, *result.rule_files)
+        for located in _iter_located_findings(file)
     )
 
 
@@ -219,11 +221,14 @@ def format_release_message(located: LocatedFinding, name: str, message: str) -> 
 
 
 def convert_to_finding(problem: Problem, line: int | None = None, address: ProviderAddress | None = None) -> Finding:
+    lines = problem.details
+    if problem.hint:
+        lines += (f"→ {problem.hint}",)
     return Finding(
         code=problem.code,
         severity=problem.severity,
         message=format_problem_message(problem, address),
-        lines=(f"→ {problem.hint}",) if problem.hint else (),
+        lines=lines,
         hint=problem.hint,
         line=line if problem.line is None else problem.line,
         path=problem.path,

@@ -71,6 +71,8 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
     """The 1-based line in the lock file or in `path`, or null if there is none."""
     path: str | UnsetType = UNSET
     """The configuration file that the problem is in. Absent for the lock file."""
+    details: list[str] | UnsetType = UNSET
+    """The items that the message sums up. Absent if there are none."""
     ignored: IgnoredJson | UnsetType = UNSET
     """Absent unless the policy ignores the problem."""
 
@@ -84,6 +86,7 @@ class ProblemJson(Struct, frozen=True, kw_only=True):
             source=problem.source,
             line=problem.line,
             path=problem.path or path or UNSET,
+            details=list(problem.details) or UNSET,
             ignored=IgnoredJson.from_suppression(problem.ignored_by),
         )
 

@@ -44,6 +44,8 @@ class ReportDiagnostic(Struct, frozen=True, kw_only=True):
     """Commands print these to stderr before the audit starts, so the text on stdout does not repeat them."""
     is_old: bool = False
     """Whether only roots that the change does not affect have the problem."""
+    is_checklist: bool = False
+    """Whether the reviewer has to read every note, so that a format should show as many as it can."""
     is_ignored: bool = False
     """Whether an `ignore` block hides the problem. Only a verbose report shows it, among the notes."""
 

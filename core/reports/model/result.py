@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from functools import cached_property
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Problem, SourceRef
@@ -25,6 +26,9 @@ from lockwarden.core.values.origins import UsedFile
 
 if TYPE_CHECKING:
     from lockwarden.core.modules.rules.review import ModuleReview
+    from lockwarden.core.review.rule_comparison import RuleComparison
+
+_EDIT_NOTE_CODES: Final = frozenset({ProblemCode.POLICY_PROPOSED, ProblemCode.APPROVALS_PROPOSED})
 
 
 class FileResult(Struct, frozen=True, kw_only=True):
@@ -112,6 +116,39 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     error_lines: dict[tuple[str, int], str] = {}
     """The redacted configuration lines that could not be read, by path and line number."""
     options: RepeatedOptions = NO_OPTIONS
+    rules: RuleComparison | None = None
+    """None unless the change since the base edits a policy or the approvals."""
+
+    def with_rules(self, rules: RuleComparison) -> RunResult:
+        """Add the comparison of the rules. It replaces the note about the edit that each lock file has."""
+        governed = frozenset[str]().union(*(edit.lock_files for edit in rules.edits))
+        files = []
+        for file in self.files:
+            if file.review is None or file.path not in governed:
+                files.append(file)
+                continue
+            context = file.review.context
+            problems = tuple(problem for problem in context.problems if problem.code not in _EDIT_NOTE_CODES)
+            files.append(replace(file, review=replace(file.review, context=replace(context, problems=problems))))
+        return replace(self, files=tuple(files), rules=rules)
+
+    @cached_property
+    def edited_results(self) -> dict[str, ExitCode]:
+        """The exit code of each lock file that the change edits."""
+        return {file.path: file.exit_code for file in self.files if file.review is not None and file.review.changed}
+
+    @cached_property
+    def rule_files(self) -> tuple[FileResult, ...]:
+        """The edited policies and approvals, with the warnings and notes of their comparison."""
+        if self.rules is None:
+            return ()
+        from lockwarden.core.reports.model.rule_problems import list_rule_problems
+
+        by_path: dict[str, list[Problem]] = {}
+        for problem in list_rule_problems(self.rules, self.edited_results):
+            by_path.setdefault(problem.path, []).append(problem)
+        checked = f"compared with {self.rules.base}"
+        return tuple(FileResult(path=path, problems=tuple(items), checked=checked) for path, items in by_path.items())
 
     @property
     def reviews(self) -> tuple[Review, ...]:

@@ -199,7 +199,7 @@ def summarize_root(file: FileResult, summarizer: EntrySummarizer | None = None) 
 
 
 def summarize_run(result: RunResult, summarizer: EntrySummarizer | None = None) -> Summary:
-    summary = summarize_files((*result.files, *result.unlocked_roots), summarizer)
+    summary = summarize_files((*result.files, *result.unlocked_roots, *result.rule_files), summarizer)
     # Module findings are not concerns of a lock file, but they are counted and decide the exit code.
     return replace(
         summary,

@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
@@ -19,6 +20,9 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import Action, suggests
+
+if TYPE_CHECKING:
+    from lockwarden.core.review.rule_comparison import RuleComparison
 
 
 def conclude(attention: Attention, text: str) -> Conclusion:
@@ -42,6 +46,8 @@ def build_headline(result: RunResult, summary: Summary, diagnostics: Sequence[Re
     problems = [diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE]
     if problems:
         return problems[0].message
+    if result.rule_files and not summary.counts.total:
+        return result.rule_files[0].problems[0].message
     if result.skipped_entries:
         return f"{summary.sentence}; {describe_skipped_entries(result.skipped_entries)}"
     return summary.sentence
@@ -70,10 +76,12 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         yield "No providers were added or changed"
     elif result.reviews:
         yield "No providers are locked"
-    elif not result.files and not result.skipped_roots:
+    elif not result.files and not result.skipped_roots and not _list_compared(result):
         yield "No lock files were checked"
-    if result.skipped_entries:
-        yield f"{describe_skipped_entries(result.skipped_entries)} (`--changed-only`)"
+    if skipped := _count_unverified(result):
+        yield f"{describe_skipped_entries(skipped)} (`--changed-only`)"
+    if result.rules is not None and result.rules.has_effect:
+        yield _describe_comparison(result.rules)
     if result.skipped_roots:
         yield f"Skipped {format_count(result.skipped_roots, 'root')} that the change does not affect"
     touched = [file.review for file in result.files if file.review is not None and not file.untouched]
@@ -98,6 +106,26 @@ def _describe_partly_read(problems: Sequence[Problem], *, is_comparison: bool) -
     if all(suggests(problem.hint, Action.FETCH_MODULES) for problem in problems):
         return f"{text} (add `--fetch-modules` to read remote modules)"
     return f"{text} (`-v` says why)"
+
+
+def _list_compared(result: RunResult) -> set[str]:
+    """Return the lock files whose result under the new rules is known."""
+    if result.rules is None:
+        return set()
+    return {outcome.path for outcome in result.rules.outcomes if outcome.is_known}
+
+
+def _count_unverified(result: RunResult) -> int:
+    compared = _list_compared(result)
+    return sum(len(file.review.skipped) for file in result.files if file.review and file.path not in compared)
+
+
+def _describe_comparison(rules: "RuleComparison") -> str:
+    checked = [outcome for outcome in rules.outcomes if outcome.is_known]
+    if not checked:
+        return "No root was checked under the new rules"
+    passing = sum(outcome.after is ExitCode.OK for outcome in checked)
+    return f"Under the new rules, {passing:,} of {format_count(len(checked), 'checked root')} will pass"
 
 
 def _describe_failing_platforms(result: RunResult) -> str:

@@ -58,6 +58,7 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
     else:
         diagnostics = [item for similar in _group_by_remedy(groups.values()) for item in builder.build_shared(similar)]
     diagnostics += _iter_module_diagnostics(result)
+    diagnostics[:0] = _iter_rule_diagnostics(result)
     diagnostics += [
         ReportDiagnostic(severity=Severity.NOTE, code=None, message=skipped.message, from_loading=True)
         for skipped in result.left_out
@@ -132,6 +133,20 @@ def _group_by_remedy(groups: Iterable[_Group]) -> Iterable[list[_Group]]:
         else:
             similar[identify_remedy(first.finding), first.provider is None, all(map(_is_old, group))].append(group)
     return similar.values()
+
+
+def _iter_rule_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:
+    """Each message names its file, and each detail its line, so these diagnostics need no location."""
+    for file in result.rule_files:
+        for problem in file.problems:
+            yield ReportDiagnostic(
+                severity=problem.severity,
+                code=problem.code,
+                message=problem.message,
+                notes=problem.details,
+                hints=tuple(filter(None, [problem.hint])),
+                is_checklist=True,
+            )
 
 
 def _iter_module_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:

@@ -10,7 +10,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import APPROVALS_FILE, SIGNATURE_FILES, Approval, Approvals
+from lockwarden.core.approvals.model import APPROVALS_FILE, SIGNATURE_FILES, Approval, Approvals, normalize_approval
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.approvals.signature_problems import report_approval_signature, report_signed_approvals
 from lockwarden.core.git.model import Commit
@@ -23,7 +23,6 @@ from lockwarden.core.workspace.baseline.policies import (
     BaseApprovals,
     BaseFileCache,
     load_base_approvals,
-    normalize_approval,
     read_committed_signature,
 )
 from lockwarden.core.workspace.files.effective_approvals import (

@@ -13,7 +13,7 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, SIGNATURE_FILES, Approval, Approvals
+from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, SIGNATURE_FILES, Approvals, normalize_approval
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.git.model import Commit
 from lockwarden.core.git.paths import resolve_parent
@@ -87,7 +87,7 @@ def find_base_policies(baselines: Sequence[Baseline], lock_file: LockFile) -> Ba
             files = []
             for git_path in _list_candidate_paths(baseline, revision, lock_file):
                 try:
-                    files.append(_find_nearest_policy(baseline, revision, git_path))
+                    files.append(find_nearest_policy(baseline, revision, git_path))
                 except GitError as error:
                     files.append(None)
                     unreadable[error.message] = raise_unless_unreadable(error)
@@ -111,7 +111,7 @@ def raise_unless_unreadable(error: GitError) -> GitError:
     return error
 
 
-def _find_nearest_policy(baseline: Baseline, revision: Commit, git_path: bytes) -> BaseFile | None:
+def find_nearest_policy(baseline: Baseline, revision: Commit, git_path: bytes) -> BaseFile | None:
     result = baseline.repository.read_nearest_file(revision, git_path, POLICY_FILE_NAME)
     return None if result is None else BaseFile(baseline=baseline, revision=revision, name=result[0], data=result[1])
 
@@ -254,8 +254,3 @@ def read_committed_signature(baseline: Baseline, revision: Commit) -> bytes | No
         if data is not None:
             return data if len(data) <= MAX_SIGNATURE_BYTES else b""
     return None
-
-
-def normalize_approval(record: Approval) -> Approval:
-    """Strip an approval's location and signature for comparison."""
-    return msgspec.structs.replace(record, path="", line=0, signature=None)

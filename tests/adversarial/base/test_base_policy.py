@@ -25,6 +25,10 @@ def repo(scene: Scene, parties: Parties) -> ReviewRepo:
     return ReviewRepo.of(scene, parties)
 
 
+def list_outcomes(result) -> list[tuple[int, int]]:
+    return [(root["before"], root["after"]) for root in result.report["rules"]["roots"]]
+
+
 class TestApprovals:
     def test_approval_added_by_change_is_ignored_and_reported(self, repo: ReviewRepo) -> None:
         repo.commit({LOCK: repo.lock()})
@@ -35,7 +39,7 @@ class TestApprovals:
         assert result.verdicts("widget")[PLANTED] == "unexplained"
         problems = file_problems(result)
         assert problems["approvals-proposed"]["severity"] == "note"
-        assert "0 instead of 1" in problems["proposed-standards"]["message"]
+        assert list_outcomes(result) == [(1, 0)]
         (row,) = [row for row in result.provider("widget")["hashes"] if row["hash"] == PLANTED]
         assert row["approval"] is None
         assert any("Mallory" in reason and "this change" in reason for reason in row["reasons"]), row["reasons"]
@@ -96,7 +100,7 @@ class TestPolicies:
         result = repo.check()
         assert result.code == 1
         assert "key-changed" in result.codes("widget")
-        assert "0 instead of 1" in file_problems(result)["proposed-standards"]["message"]
+        assert list_outcomes(result) == [(1, 0)]
         (repo.folder / POLICY).unlink()
         result = repo.check()
         assert result.code == 1
@@ -111,9 +115,9 @@ class TestPolicies:
         problems = file_problems(result)
         assert {problem["severity"] for problem in problems.values()} == {"note"}
         assert "adds the policy .lockwarden.hcl" in problems["policy-proposed"]["message"]
-        assert "would still be 0" in problems["proposed-standards"]["message"]
+        assert list_outcomes(result) == [(0, 0)]
         repo.commit({POLICY: pin_policy("AB" * 20)})
-        assert "1 instead of 0" in file_problems(repo.check())["proposed-standards"]["message"]
+        assert list_outcomes(repo.check()) == [(0, 1)]
 
     def test_key_pinned_after_branching_applies(self, repo: ReviewRepo, parties: Parties) -> None:
         text = serve_with_other_key(repo, parties)

@@ -71,7 +71,7 @@ def test_signed_approval_applies_and_reports_name_signer(repo: ReviewRepo) -> No
     assert row["signed_by_gpg_key_ids"] == []
     problems = file_problems(result)
     assert problems["approvals-signed"]["severity"] == "note"
-    assert "proposed-standards" not in problems
+    assert not problems["proposed-standards"]["hint"], "nothing has to be merged first"
     files = result.report["lock_files"][0]["standards"]["approvals"]
     assert [(file["proposed"], file["signature"]["counts"]) for file in files] == [(False, True)] * 2
     for report_format in ("text", "markdown", "sarif"):

@@ -166,7 +166,7 @@ class TestPolicy:
         change.write({".lockwarden.hcl": self.render_pin(three_providers.key.fingerprint)})
         output = change.check(expected=0).out
         assert "note[policy-proposed]" in output
-        assert "exit code would still be 0" in output
+        assert "1 root passes under both the old and the new rules" in output
         assert "after the merge: .lockwarden.hcl" in output
 
     def test_external_policy_overrides_repository_policy(

@@ -14,7 +14,6 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values.severity import Severity
 
 OWN = (h1("linux_amd64"), zh("linux_amd64"))
 GOOD = audit(origin_with(LINUX))
@@ -91,20 +90,8 @@ class TestProposed:
         context = ReviewContext(proposed=make_context(PINNED))
         result = review(OWN, OTHER_SIGNER, standards=context)
         assert result.exit_code is review(OWN, OTHER_SIGNER).exit_code
-        (problem,) = result.problems
-        assert (problem.code, problem.severity) == ("proposed-standards", Severity.NOTE)
-        assert f"1 instead of {int(result.exit_code)}" in problem.message
         assert result.providers[0].proposed is not None
         assert result.providers[0].proposed.key_changed
-
-    def test_unchanged_exit_code_is_reported(self) -> None:
-        result = review(OWN, GOOD, standards=ReviewContext(proposed=make_context(policy(requirement(schemes=["h1"])))))
-        (problem,) = result.problems
-        assert problem.code == "proposed-standards"
-        assert "would still be 0" in problem.message
-
-    def test_proposal_is_not_reported_before_audit(self) -> None:
-        assert review(OWN, standards=ReviewContext(proposed=make_context(PINNED))).problems == ()
 
     def test_proposed_approval_is_noted_on_its_hash(self) -> None:
         records = Approvals(path="approvals.hcl", records=(approval(h1("planted")),))
@@ -113,7 +100,6 @@ class TestProposed:
         row = next(row for row in result.providers[0].rows if row.hash == h1("planted"))
         assert (row.verdict, row.is_blocking, row.approval) == (Verdict.UNEXPLAINED, True, None)
         assert row.reasons[-1].kind is ReasonKind.APPROVAL_PROPOSED
-        assert "0 instead of 1" in result.problems[0].message
 
     def test_base_audits_are_shared_with_proposed_context(self) -> None:
         sides = (base(lock_file(entry_text(*OWN, version="1.2.3"))),)

@@ -1,0 +1,153 @@
+"""Compare the old and the new rules of a change that edits a policy or the approvals.
+
+Nothing here is predicted. Each governed root gets the check that the base branch runs, once under each version.
+"""
+
+import asyncio
+import os
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.batch import audit_files
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.plan import SourceGroup, plan_audit
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.commands.loading import LoadedState, Selection, list_roots_needing_modules, load_state
+from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.reports.model.summary import summarize_root
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.rule_comparison import RootOutcome, RuleComparison
+from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
+from lockwarden.core.workspace.affected_roots import AffectedRoots, Impact
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.lock_files import LoadedLockFile
+
+
+async def add_outcomes(
+    comparison: RuleComparison, selection: Selection, finder: ContextFinder, options: AuditOptions, runtime: Runtime
+) -> RuleComparison:
+    """Check the governed roots among the selected paths. Reports progress to `runtime.report`."""
+    if not comparison.has_effect:
+        return comparison
+    finder = finder.with_base(comparison.base)
+    affected = AffectedRoots(finder, comparison.base, with_rules=True)
+    governed = Selection(paths=selection.paths, recursive=selection.recursive, includes=affected.edits_rules)
+    checker = _Checker(governed, options, runtime)
+
+    # 1. Load the roots as a check without a base would. Unreadable rules make that check exit 2.
+    try:
+        new = await checker.load(finder.with_base(""))
+    except PolicyError:
+        return comparison  # The change deletes the `--policy` file, so there is no such check.
+    try:
+        old = await checker.load(finder.with_old_rules())
+    except (ApprovalsError, GitError, PolicyError):
+        old = LoadedState(selection=governed, files=())
+
+    # 2. Run both checks.
+    unqueried = await asyncio.to_thread(checker.find_new_sources, old, new, affected)
+    before = await checker.check(old)
+    after = await checker.check(replace(new, files=tuple(file for file in new.files if file.path not in unqueried)))
+
+    # 3. Compare them.
+    summarizer = EntrySummarizer()
+    outcomes = []
+    for path in sorted({*after, *unqueried}):
+        old_code = ExitCode.UNUSABLE_INPUT
+        if path in before:
+            old_code = before[path].exit_code
+        if path in unqueried:
+            reason = f"the new source {unqueried[path]} is queried only after the merge"
+            outcomes.append(RootOutcome(path=path, before=old_code, after=None, reasons=(reason,)))
+        else:
+            reasons = tuple(dict.fromkeys(_iter_reasons(after[path], summarizer)))
+            outcomes.append(RootOutcome(path=path, before=old_code, after=after[path].exit_code, reasons=reasons))
+    return replace(comparison, outcomes=tuple(outcomes))
+
+
+class _Checker:
+    def __init__(self, selection: Selection, options: AuditOptions, runtime: Runtime) -> None:
+        self._selection = selection
+        self._options = replace(options, changed_only=False, affected_only=False)
+        self._runtime = runtime
+
+    async def load(self, finder: ContextFinder) -> LoadedState:
+        state = await asyncio.to_thread(load_state, self._selection, finder)
+        if self._options.fetch_modules and not self._options.offline and finder.configurations is not None:
+            from lockwarden.core.module_audit.downloads import download_modules
+
+            roots = list_roots_needing_modules(state, finder)
+            await download_modules(finder.configurations.model, roots, self._options, self._runtime)
+            state = await asyncio.to_thread(load_state, self._selection, finder)
+        return replace(state, files=tuple(filter(_is_lock_file, state.files)))
+
+    async def check(self, state: LoadedState) -> dict[str, FileResult]:
+        """Return the result of each root by the path of its lock file."""
+        results = {str(Path(root.path).with_name(LOCK_FILE_NAME)): root for root in state.unlocked_roots}
+        if state.files:
+            run = await audit_files(state.files, self._options, self._runtime, self._runtime.report)
+            results |= {file.path: file for file in run.files}
+        return results
+
+    def find_new_sources(self, old: LoadedState, new: LoadedState, affected: AffectedRoots) -> dict[str, str]:
+        """Return the lock files that need a source which only the new policy names, each with that source.
+
+        A change must not choose the hosts that its own check contacts.
+        """
+        known = {_identify(spec) for group in self._plan(old.files) for spec in group.sources}
+        unqueried = {}
+        for group in self._plan(new.files):
+            new_sources = [spec for spec in group.sources if spec.saved and _identify(spec) not in known]
+            for lock_file, _ in group.files:
+                for spec in new_sources:
+                    if _is_chosen_by_change(spec, lock_file, affected):
+                        unqueried[lock_file.path] = _name_source(spec)
+        return unqueried
+
+    def _plan(self, files: Sequence[LoadedLockFile]) -> tuple[SourceGroup, ...]:
+        readable = ((file.lock_file, file.context) for file in files if file.lock_file is not None)
+        return plan_audit(readable, self._options, self._runtime)
+
+
+def _is_lock_file(file: LoadedLockFile) -> bool:
+    """The change's own check reports a path that has no lock file."""
+    return file.lock_file is not None or os.path.isfile(file.path)  # noqa: PTH113 - never raises
+
+
+def _identify(spec: SourceSpec) -> tuple[str, str]:
+    return spec.location, spec.unproxied_host
+
+
+def _name_source(spec: SourceSpec) -> str:
+    if spec.kind is SourceKind.DIRECT:
+        return "`with_origin`"
+    return spec.location
+
+
+def _is_chosen_by_change(spec: SourceSpec, lock_file: LockFile, affected: AffectedRoots) -> bool:
+    if not any(pattern.matches(entry.address) for pattern in spec.saved_for for entry in lock_file.entries):
+        return False
+    # The origin registries are the hosts in the lock file. If the change leaves the root alone, the base chose them.
+    if spec.kind is SourceKind.DIRECT:
+        return affected.find_impact(Path(lock_file.path)) is Impact.INPUTS
+    return True
+
+
+def _iter_reasons(file: FileResult, summarizer: EntrySummarizer) -> Iterator[str]:
+    summary = summarize_root(file, summarizer)
+    for problem in summary.problems:
+        decides_result = problem.concern.attention is summary.attention and summary.attention < Attention.WARNING
+        if not decides_result:
+            continue
+        if problem.release is None:
+            yield problem.concern.phrase
+        else:
+            address = problem.release.address
+            yield f"{address.namespace}/{address.type} {problem.release.version}: {problem.concern.phrase}"

@@ -1,0 +1,97 @@
+"""The steps for a change to the policy or the approvals that need no network. Every run with a base takes them."""
+
+import os
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.values import ProblemCode
+from lockwarden.core.values.errors import GitError
+from lockwarden.core.workspace.affected_roots import AffectedRoots, Impact
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
+from lockwarden.core.workspace.governing_files import GoverningFiles
+from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.roots import resolve_path
+
+if TYPE_CHECKING:
+    from lockwarden.core.review.rule_comparison import RuleComparison
+
+_FindFiles = Callable[[Path], GoverningFiles | None]
+_CODES_OF_THE_EDIT: Final = frozenset(
+    {
+        ProblemCode.ALLOWED_SIGNERS_VOID,
+        ProblemCode.APPROVALS_AGE_UNKNOWN,
+        ProblemCode.APPROVALS_CHANGED,
+        ProblemCode.APPROVALS_PROPOSED,
+        ProblemCode.APPROVALS_REPLAYED,
+        ProblemCode.APPROVALS_SIGNATURE_BAD,
+        ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED,
+        ProblemCode.APPROVALS_SIGNATURE_UNUSABLE,
+        ProblemCode.APPROVALS_SIGNED,
+        ProblemCode.APPROVALS_SIGNER_NOT_VALID,
+        ProblemCode.APPROVALS_SIGNER_UNKNOWN,
+        ProblemCode.POLICY_PROPOSED,
+    }
+)
+"""The problems of the edited rules themselves, which a lock file's context reports."""
+
+
+def limit_to_change(files: Iterable[LoadedLockFile], affected: AffectedRoots) -> Iterator[LoadedLockFile]:
+    """For `--affected-only`, drop the problems of each root that is affected only through its rules.
+
+    They are the base's problems. If they failed the change, no change to the rules could repair the base.
+    """
+    for file in files:
+        if not _is_only_governed(file, affected):
+            yield file
+        elif file.lock_file is not None:
+            problems = tuple(problem for problem in file.context.problems if problem.code in _CODES_OF_THE_EDIT)
+            context = replace(file.context, problems=problems, is_only_governed=True)
+            yield replace(file, problems=(), context=context, is_comparison_deferred=False)
+
+
+def _is_only_governed(file: LoadedLockFile, affected: AffectedRoots) -> bool:
+    # A deleted lock file, a mistyped path and a failed search are reported in any case.
+    if file.is_deleted or not os.path.isfile(file.path):  # noqa: PTH113 - never raises
+        return False
+    with suppress(GitError):  # A path that Git cannot compare has an error of its own.
+        return affected.find_impact(Path(file.path)) is Impact.RULES_ONLY
+    return False
+
+
+def find_rule_edits(
+    lock_files: Iterable[str], searched: Iterable[str], finder: ContextFinder, find_files: _FindFiles
+) -> "RuleComparison | None":
+    """Compare the rules of the lock files, and those in the `searched` directories. Return None if none is edited.
+
+    Raises InputError if the change makes a policy or the approvals invalid.
+    """
+    candidates = list(lock_files)
+    for top in filter(is_directory, searched):
+        candidates += (str(directory / LOCK_FILE_NAME) for directory in _iter_directories(Path(top), find_files))
+    governed = [path for path in dict.fromkeys(candidates) if _is_governed(Path(path), find_files, finder)]
+    if not governed:
+        return None
+    from lockwarden.core.workspace.rule_edits import compare_rule_files
+
+    return compare_rule_files(governed, finder)
+
+
+def _iter_directories(top: Path, find_files: _FindFiles) -> Iterator[Path]:
+    """A policy that governs no root yet needs a review too, because the next change can add a root there."""
+    yield top
+    with suppress(GitError):
+        if files := find_files(top):
+            yield from (path for path in files.list_policy_directories() if path.is_relative_to(resolve_path(top)))
+
+
+def _is_governed(lock_file: Path, find_files: _FindFiles, finder: ContextFinder) -> bool:
+    with suppress(GitError):
+        files = find_files(lock_file.parent)
+        return files is not None and files.have_rules_changed(finder.get_model().files.resolve(lock_file.parent))
+    return False

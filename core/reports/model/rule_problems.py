@@ -1,0 +1,193 @@
+"""Describe the comparison of the old and the new rules as warnings and notes. No `ignore` block applies to them."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import PurePath
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.policy.comparison.changes import RuleChange
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.rule_comparison import Effect, RootOutcome, RuleComparison, RuleEdit
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.hints import join_hints
+
+_MAX_ROOTS: Final = 20
+_SEE_DETAILS: Final = "for the details, run the check without `--base` and `--affected-only`"
+
+
+class _Wording(Struct, frozen=True):
+    code: ProblemCode
+    severity: Severity
+    one: str
+    many: str
+    hint: str = ""
+
+
+_WORDINGS: Final = {
+    Effect.WILL_FAIL: _Wording(
+        ProblemCode.ROOTS_WILL_FAIL,
+        Severity.WARNING,
+        "once this is merged, 1 root will fail",
+        "once this is merged, {} roots will fail",
+        _SEE_DETAILS,
+    ),
+    Effect.WILL_BE_INCOMPLETE: _Wording(
+        ProblemCode.ROOTS_WILL_FAIL,
+        Severity.WARNING,
+        "once this is merged, the check of 1 root will be incomplete",
+        "once this is merged, the check of {} roots will be incomplete",
+        _SEE_DETAILS,
+    ),
+    Effect.UNKNOWN: _Wording(
+        ProblemCode.NEW_RULES_UNCHECKED,
+        Severity.WARNING,
+        "could not check 1 root under the new rules",
+        "could not check {} roots under the new rules",
+        "before you merge, run the check on your own machine, without `--base` and `--affected-only`",
+    ),
+    Effect.WILL_PASS: _Wording(
+        ProblemCode.PROPOSED_STANDARDS,
+        Severity.NOTE,
+        "once this is merged, 1 root that fails today will pass",
+        "once this is merged, {} roots that fail today will pass",
+    ),
+    Effect.STILL_FAILS: _Wording(
+        ProblemCode.PROPOSED_STANDARDS,
+        Severity.NOTE,
+        "1 root fails under both the old and the new rules",
+        "{} roots fail under both the old and the new rules",
+    ),
+    Effect.STILL_PASSES: _Wording(
+        ProblemCode.PROPOSED_STANDARDS,
+        Severity.NOTE,
+        "1 root passes under both the old and the new rules",
+        "{} roots pass under both the old and the new rules",
+    ),
+}
+_AWAITS_MERGE: Final = _Wording(
+    ProblemCode.PROPOSED_STANDARDS,
+    Severity.NOTE,
+    "1 lock file that this change edits passes only under the new rules",
+    "{} lock files that this change edits pass only under the new rules",
+    "merge the policy and the approvals first, as a change of their own",
+)
+
+
+def list_rule_problems(comparison: RuleComparison, edited: Mapping[str, ExitCode]) -> list[Problem]:
+    """Return the problems of a run, warnings first. `edited` has the run's result for each edited lock file."""
+    problems = [problem for edit in comparison.edits for problem in describe_edit(edit, comparison.base)]
+    problems += describe_outcomes(comparison, comparison.outcomes, edited)
+    return sorted(problems, key=lambda problem: problem.severity is Severity.NOTE)
+
+
+def describe_edit(edit: RuleEdit, base: str) -> Iterator[Problem]:
+    """Yield a warning if the file is weaker, and a note with its other changes."""
+    if edit.old_error:
+        yield Problem(
+            code=ProblemCode.POLICY_WEAKENED,
+            severity=Severity.WARNING,
+            message=f"cannot tell whether {edit.path} is weaker, because its version at {base} is unreadable",
+            details=(edit.old_error,),
+            hint="review the whole file",
+            path=edit.path,
+        )
+    if weaker := [change for change in edit.changes if change.is_weaker]:
+        message = _describe_weakening(edit, base)
+        yield _report_changes(ProblemCode.POLICY_WEAKENED, Severity.WARNING, message, edit, weaker)
+
+    code = ProblemCode.APPROVALS_PROPOSED
+    if edit.is_policy:
+        code = ProblemCode.POLICY_PROPOSED
+    others = [change for change in edit.changes if not change.is_weaker]
+    yield _report_changes(code, Severity.NOTE, _name_edit(edit), edit, others)
+
+
+def _describe_weakening(edit: RuleEdit, base: str) -> str:
+    if edit.is_removed:
+        return f"this change removes {edit.path}, so the rules are weaker than at {base}"
+    if not edit.old_path:
+        return f"{edit.path} is weaker than {base}, which has no policy"
+    if edit.old_path != edit.path:
+        return f"{edit.path} replaces {edit.old_path} for some roots, and is weaker than that policy at {base}"
+    return f"{edit.path} is weaker than at {base}"
+
+
+def _name_edit(edit: RuleEdit) -> str:
+    name = f"the approvals file {edit.path}"
+    if edit.is_policy:
+        name = f"the policy {edit.path}"
+    if edit.is_removed:
+        return f"this change removes {name}"
+    if not edit.old_path:
+        return f"this change adds {name}"
+    if edit.old_path != edit.path:
+        return f"this change applies {name} to roots that had {edit.old_path}"
+    if not edit.has_effect:
+        return f"this change modifies {name}, but none of its rules"
+    return f"this change modifies {name}"
+
+
+def _report_changes(
+    code: ProblemCode, severity: Severity, message: str, edit: RuleEdit, changes: Sequence[RuleChange]
+) -> Problem:
+    return Problem(
+        code=code,
+        severity=severity,
+        message=message,
+        details=tuple(map(str, changes)),
+        hint=join_hints(change.hint for change in changes),
+        path=edit.path,
+        line=min((change.new_rule.line for change in changes if change.new_rule is not None), default=None),
+    )
+
+
+def describe_outcomes(
+    comparison: RuleComparison, outcomes: Iterable[RootOutcome], edited: Mapping[str, ExitCode]
+) -> Iterator[Problem]:
+    """Yield one problem for each effect that the new rules have on these roots."""
+    groups: dict[_Wording, list[RootOutcome]] = {wording: [] for wording in _WORDINGS.values()}
+    for outcome in outcomes:
+        groups.setdefault(_choose_wording(outcome, edited), []).append(outcome)
+
+    path = next((edit.path for edit in comparison.edits if edit.has_effect), "")
+    unaffected = _WORDINGS[Effect.STILL_PASSES]
+    reported = {wording: members for wording, members in groups.items() if members}
+    for wording, members in reported.items():
+        # The roots that keep passing are news only if there are no others.
+        if wording is unaffected and len(reported) > 1:
+            continue
+        message = wording.one
+        if len(members) > 1:
+            message = wording.many.format(f"{len(members):,}")
+        details = tuple(_iter_reasons(members))
+        if not details and wording is not unaffected:
+            message += f": {_name_roots(members)}"
+        yield Problem(
+            code=wording.code, severity=wording.severity, message=message, details=details, hint=wording.hint, path=path
+        )
+
+
+def _choose_wording(outcome: RootOutcome, edited: Mapping[str, ExitCode]) -> _Wording:
+    # The old rules were tried on the edited lock file, so that result does not say whether the base fails today.
+    if outcome.effect is not Effect.WILL_PASS or outcome.path not in edited:
+        return _WORDINGS[outcome.effect]
+    if edited[outcome.path] is ExitCode.OK:
+        return replace(_AWAITS_MERGE, hint="")  # The change's own approvals already apply.
+    return _AWAITS_MERGE
+
+
+def _iter_reasons(outcomes: Iterable[RootOutcome]) -> Iterator[str]:
+    by_reason: dict[str, list[RootOutcome]] = {}
+    for outcome in outcomes:
+        for reason in outcome.reasons:
+            by_reason.setdefault(reason, []).append(outcome)
+    for reason, members in by_reason.items():
+        yield f"{reason} (in {_name_roots(members)})"
+
+
+def _name_roots(outcomes: Iterable[RootOutcome]) -> str:
+    return summarize_names((PurePath(outcome.path).parent for outcome in outcomes), _MAX_ROOTS)

@@ -1,0 +1,103 @@
+"""Find the policies and approvals that a change edits, and compare them with their old versions. Needs no network."""
+
+import os
+from collections.abc import Hashable, Iterable, Iterator
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.policy.comparison.policies import compare_policies
+from lockwarden.core.review.rule_comparison import RuleComparison, RuleEdit, compare_approvals
+from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
+from lockwarden.core.values.line_ends import convert_crlf_to_lf
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.working_tree_context import WorkingTreeContext
+
+
+def compare_rule_files(lock_files: Iterable[str], finder: ContextFinder) -> RuleComparison | None:
+    """Compare the rules of these lock files, which need not exist. Return None if the change edits none of them.
+
+    Raises InputError if a new policy or the new approvals are invalid.
+    """
+    finder_of_edits = _EditFinder(finder)
+    governed: dict[RuleEdit, set[str]] = {}
+    for lock_file in lock_files:
+        for edit in finder_of_edits.iter_edits(Path(lock_file)):
+            governed.setdefault(edit, set()).add(lock_file)
+    if not governed:
+        return None
+    edits = [replace(edit, lock_files=frozenset(paths)) for edit, paths in governed.items()]
+    edits.sort(key=lambda edit: (not edit.is_policy, edit.path))
+    return RuleComparison(base=finder.base, edits=tuple(edits))
+
+
+class _EditFinder:
+    """Compares each pair of files once, however many roots it governs."""
+
+    def __init__(self, finder: ContextFinder) -> None:
+        self._finder = finder
+        self._known: dict[Hashable, RuleEdit | None] = {}
+
+    def iter_edits(self, lock_file: Path) -> Iterator[RuleEdit]:
+        new = self._finder.read_new_rules(lock_file)
+        yield from filter(None, (self._find_policy_edit(lock_file, new), self._find_approvals_edit(lock_file, new)))
+
+    def _find_policy_edit(self, lock_file: Path, new: WorkingTreeContext) -> RuleEdit | None:
+        try:
+            old = self._finder.restore_old_policy(new, lock_file)
+        except (GitError, PolicyError) as error:
+            path = self._format_path(self._finder.locate_policy(lock_file))
+            is_removed = new.policy_file is None
+            return RuleEdit(is_policy=True, path=path, old_path=path, is_removed=is_removed, old_error=error.message)
+        key = ("policy", old.policy_key, new.policy_key)
+        if key not in self._known:
+            self._known[key] = self._compare_policies(old, new)
+        return self._known[key]
+
+    def _compare_policies(self, old: WorkingTreeContext, new: WorkingTreeContext) -> RuleEdit | None:
+        # A policy with the same text can still differ in the key files that it names.
+        changes = compare_policies(old.policy, new.policy)
+        current = new.policy_file or old.policy_file
+        if current is None or (old.policy_key == new.policy_key and not changes):
+            return None
+        old_path = ""
+        if old.policy_file is not None:
+            old_path = self._format_path(old.policy_file.path)
+        return RuleEdit(
+            is_policy=True,
+            path=self._format_path(current.path),
+            old_path=old_path,
+            is_removed=new.policy_file is None,
+            changes=changes,
+            has_effect=old.policy.rules != new.policy.rules,
+        )
+
+    def _find_approvals_edit(self, lock_file: Path, new: WorkingTreeContext) -> RuleEdit | None:
+        key = ("approvals", new.approvals_path)
+        if key not in self._known:
+            self._known[key] = self._compare_approvals(lock_file, new)
+        return self._known[key]
+
+    def _compare_approvals(self, lock_file: Path, new: WorkingTreeContext) -> RuleEdit | None:
+        path, is_removed = self._format_path(new.approvals_path), not new.approvals.path
+        try:
+            old = self._finder.restore_old_approvals(new, lock_file)
+        except (ApprovalsError, GitError) as error:
+            return RuleEdit(is_policy=False, path=path, old_path=path, is_removed=is_removed, old_error=error.message)
+        has_same_signature = convert_crlf_to_lf(old.signature or b"") == convert_crlf_to_lf(new.signature or b"")
+        if old.approvals_key == new.approvals_key and has_same_signature:
+            return None
+
+        changes = tuple(compare_approvals(old.approvals, new.approvals))
+        is_signed = old.signature is not None or new.signature is not None  # Even a new comment breaks a signature.
+        return RuleEdit(
+            is_policy=False,
+            path=path,
+            old_path=path if old.approvals.path else "",
+            is_removed=is_removed,
+            changes=changes,
+            has_effect=bool(changes) or is_signed,
+        )
+
+    def _format_path(self, path: Path) -> str:
+        return os.path.relpath(path, os.path.realpath(self._finder.directory))
