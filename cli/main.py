@@ -9,12 +9,13 @@ import os
 import re
 import shlex
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import click
 
-from lockwarden.cli.definitions import audit, check, config, mirror, modules, packages, registry, review, write
+from lockwarden.cli.definitions import audit, check, config, listing, mirror, modules, packages, registry, review, write
 from lockwarden.cli.definitions.base import write_examples, write_options
+from lockwarden.cli.definitions.short_help import note_help_flag, shorten_options, wants_short_help
 from lockwarden.cli.definitions.suggestions import ALIASES, suggest_command
 from lockwarden.cli.shared.exit_handling import run_command
 from lockwarden.cli.shared.options import add_color_option
@@ -24,14 +25,25 @@ from lockwarden.core import __version__
 if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
 
+_EVERYDAY: Final = "Everyday commands"
 COMMAND_GROUPS = {
-    "Everyday commands": (check.check, write.fix, write.lock, audit.keys, write.resolve, config.explain, review.demo),
+    _EVERYDAY: (
+        check.check,
+        write.fix,
+        write.lock,
+        listing.list_,
+        audit.keys,
+        write.resolve,
+        config.explain,
+        review.demo,
+    ),
     "Policy and evidence": (write.init, write.approve_sign, audit.bundle),
     "Modules and packages": (mirror.fill_mirror, modules.modules, modules.get, packages.hash_, packages.package_diff),
     "Organisations and registries": (audit.organisation, audit.compare_registries, registry.registry),
     "Other commands": (review.serve, config.config, config.settings, packages.cache, config.completion, config.help_),
 }
 _COMMON_OPTIONS = {"recursive", "base", "policy", "source", "platform", "offline"}
+_SHORT_HELP_OPTIONS = {"recursive", "base", "offline"}
 _EPILOG = """\b
 Run `lockwarden help review` for all TUI options, or `lockwarden COMMAND -h`.
 Exit codes: 0 passed, 1 findings, 2 invalid input, 3 verification incomplete."""
@@ -41,6 +53,7 @@ class _PathOrCommand(click.Group):
     """Runs the default review command when the first argument is not a command name."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        note_help_flag(ctx, args)
         if not args and not ctx.resilient_parsing:
             args = ["."]
         elif args == ["version"] and not os.path.lexists("version"):
@@ -70,14 +83,24 @@ class _PathOrCommand(click.Group):
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         write_examples(formatter, review.review_.name)
-        width = max(map(len, self.commands))
-        for title, commands in COMMAND_GROUPS.items():
-            with formatter.section(title):
-                formatter.write_dl(
-                    [(f"{command.name:<{width}}", command.get_short_help_str(80)) for command in commands]
-                )
+        if wants_short_help(ctx):
+            self._write_commands(formatter, _EVERYDAY)
+            options = (param for param in review.review_.params if param.name in _SHORT_HELP_OPTIONS)
+            write_options(ctx, formatter, "Everyday options", shorten_options(options))
+            formatter.write_paragraph()
+            formatter.write_text("Use `--help` for all commands.")
+            return
+        for title in COMMAND_GROUPS:
+            self._write_commands(formatter, title)
         common = [param for param in review.review_.params if param.name in _COMMON_OPTIONS]
         write_options(ctx, formatter, "Common options", (*common, *self.get_params(ctx)))
+
+    def _write_commands(self, formatter: click.HelpFormatter, title: str) -> None:
+        width = max(map(len, self.commands))
+        with formatter.section(title):
+            formatter.write_dl(
+                [(f"{command.name:<{width}}", command.get_short_help_str(80)) for command in COMMAND_GROUPS[title]]
+            )
 
     def shell_complete(self, ctx: click.Context, incomplete: str) -> list[CompletionItem]:
         from click.shell_completion import CompletionItem

@@ -28,6 +28,7 @@ from lockwarden.core.reports.filled_mirror import MirrorJson
 from lockwarden.core.reports.json.explanation import ExplanationJson
 from lockwarden.core.reports.json.keys import KeysJson
 from lockwarden.core.reports.json.provider_diff import ProviderDiffJson
+from lockwarden.core.reports.json.provider_list import ProviderListJson
 from lockwarden.core.reports.json.report import ReportJson
 from lockwarden.core.reports.modules.json_listing import ModulesJson
 
@@ -36,6 +37,7 @@ ROOTS: Final[dict[str, type[Struct]]] = {
     "config.schema.json": ConfigJson,
     "explanation.schema.json": ExplanationJson,
     "keys.schema.json": KeysJson,
+    "list.schema.json": ProviderListJson,
     "mirror.schema.json": MirrorJson,
     "modules.schema.json": ModulesJson,
     "package-diff.schema.json": ProviderDiffJson,

@@ -6,6 +6,7 @@ from typing import Final
 import click
 
 from lockwarden.cli.definitions.examples import format_examples
+from lockwarden.cli.definitions.short_help import note_help_flag, select_everyday_options, wants_short_help
 from lockwarden.cli.definitions.suggestions import suggest_option
 from lockwarden.core.system.spelling import spell_as_on_disk
 
@@ -36,6 +37,20 @@ def write_examples(formatter: click.HelpFormatter, name: str | None) -> None:
 class Command(click.Command):
     """A command whose help starts with examples and everyday options."""
 
+    def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        everyday_options = select_everyday_options(self)
+        if not everyday_options or not wants_short_help(ctx):
+            super().format_help(ctx, formatter)
+            return
+        self.format_usage(ctx, formatter)
+        formatter.write_paragraph()
+        with formatter.indentation():
+            formatter.write_text((self.help or "").partition("\n\n")[0])
+        write_examples(formatter, self.name)
+        write_options(ctx, formatter, "Everyday options", everyday_options)
+        formatter.write_paragraph()
+        formatter.write_text("Use `--help` for the full description and all options.")
+
     def format_help_text(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         super().format_help_text(ctx, formatter)
         write_examples(formatter, self.name)
@@ -49,6 +64,7 @@ class Command(click.Command):
             write_options(ctx, formatter, title, (param for param in params if param.name in names))
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        note_help_flag(ctx, args)
         try:
             return super().parse_args(ctx, list(args))  # Click consumes the list.
         except click.NoSuchOption:
@@ -70,7 +86,7 @@ class Command(click.Command):
         from lockwarden.core.workspace.recursion import WithoutLockFile, should_recurse
 
         paths, without_lock_file = ctx.params["paths"], WithoutLockFile.FAIL
-        if self.name == "modules":
+        if self.name == "modules":  # Its arguments can also name module calls.
             from lockwarden.core.module_audit.pin import is_module_address
 
             paths = [path for path in paths if not is_module_address(path)]

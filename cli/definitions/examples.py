@@ -22,6 +22,11 @@ _EXAMPLES: Final = {
         "lock --platform linux_amd64 --platform darwin_arm64": "Lock for Linux and Apple silicon",
         "lock --platform all --dry-run": "Preview locking every platform",
     },
+    "list": {
+        "list --outdated": "See what can be upgraded",
+        "list hashicorp/aws@5.80.0": "Find the roots that lock a version",
+        "list --key 34365D9472D7468F": "Find the releases that a key signed",
+    },
     "keys": {"keys -r": "List the signing keys of all lock files"},
     "resolve": {
         "resolve": "Preview how a merge conflict would be resolved",

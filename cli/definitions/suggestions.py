@@ -14,6 +14,8 @@ _COMMAND_EQUIVALENTS: Final = {
     "diff": "check --base HEAD",
     "backfill": "registry backfill",
     "providers": "lock",
+    "ls": "list",
+    "outdated": "list --outdated",
 }
 _OPTION_EQUIVALENTS: Final = {
     **{name: ("--format", name) for name in ("json", "sarif", "junit", "markdown", "html")},

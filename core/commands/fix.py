@@ -1,6 +1,5 @@
 """The `fix` command, shared by the CLI, the TUI and the public API."""
 
-import asyncio
 import os
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
@@ -15,6 +14,7 @@ from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.commands.fix_targets import load_with_modules
 from lockwarden.core.commands.unchanged_roots import UnchangedRoots
 from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.evidence.source_answers import Problem
@@ -35,12 +35,10 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.system.project_files import save_project_file
-from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.argument_lists import split_lists
 from lockwarden.core.values.errors import LockwardenError, SaveError
 from lockwarden.core.workspace.affected_roots import AffectedRoots
-from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder, locate_installed_providers
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
@@ -87,29 +85,14 @@ async def fix_lock_files(
         return affected.select_for_repair(lock_file) and (requests_changes or not unchanged.skip(lock_file))
 
     load = partial(load_targets, paths, finder, recursive=recursive, is_selected=is_selected)
-    targets, unreadable, skipped = await asyncio.to_thread(load)
 
-    # 2. Add the remote modules. The lock file of a downloaded Terragrunt source can select the other client, which
-    #    takes a second round.
-    fetched = None
-    while fetches_modules and _has_pending_downloads(targets):
-        from lockwarden.core.module_audit.downloads import download_modules
-
-        roots = [(root, target.client) for target in targets for root in target.roots]
-        fetched = await download_modules(checker.model, roots, options, replace(runtime, report=report), fetched)
-        targets, unreadable, skipped = await asyncio.to_thread(load)
+    # 2. Add the remote modules.
+    targets, unreadable, skipped = await load_with_modules(load, checker, options, replace(runtime, report=report))
 
     # 3. Apply the user's requests.
     upgrades = match_upgrades(upgrade, targets, upgrade_all=upgrade_all) if targets else {}
     targets = [
-        replace(
-            target,
-            dropped_platforms=dropped,
-            prunes=prune,
-            has_failed_download=fetches_modules and _has_failed_download(target, checker),
-        )
-        for target in targets
-        if _is_in_scope(target, upgrades)
+        replace(target, dropped_platforms=dropped, prunes=prune) for target in targets if _is_in_scope(target, upgrades)
     ]
 
     # 4. Repair the entries in memory, and check the result.
@@ -144,18 +127,6 @@ async def fix_lock_files(
     # 5. Write.
     result = FixResult(run=run, files=tuple(files))
     return result if dry_run else save_fixes(result)
-
-
-def _has_pending_downloads(targets: Sequence[FixTarget]) -> bool:
-    return any(not unread.failure for target in targets for unread in target.requirements.unread_calls)
-
-
-def _has_failed_download(target: FixTarget, checker: ConfigurationChecker) -> bool:
-    """A changed call that cannot be downloaded at all, such as one to an S3 bucket, counts as a failed download."""
-    unread_calls = target.requirements.unread_calls
-    if any(unread.cause is UnreadCause.DOWNLOAD_FAILED for unread in unread_calls):
-        return True
-    return bool(unread_calls) and any(checker.find_unread_changes(root, target.client).calls for root in target.roots)
 
 
 def _is_in_scope(target: FixTarget, upgrades: Collection[ProviderAddress]) -> bool:

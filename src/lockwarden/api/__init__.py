@@ -37,12 +37,22 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.package_files import OpenFile
 from lockwarden.core.cache.unpacked_packages import inspect_directory
 from lockwarden.core.commands import fill_mirror as mirroring
+from lockwarden.core.commands import list_providers as listing
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.commands.check import run_check
 from lockwarden.core.commands.fix import fix_lock_files
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.filled_mirror import MirroredPackage
+from lockwarden.core.review.listing.model import (
+    ListedRelease,
+    ListingNote,
+    ProviderList,
+    ProviderUse,
+    ReleaseSigner,
+    RequiredAt,
+)
+from lockwarden.core.review.listing.search import Search
 from lockwarden.core.review.mirrors.selection import FillStatus
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.system.spelling import spell_as_on_disk
@@ -66,6 +76,8 @@ __all__ = [
     "Finding",
     "FixResult",
     "InputError",
+    "ListedRelease",
+    "ListingNote",
     "LockFile",
     "LockResult",
     "LockwardenError",
@@ -74,8 +86,12 @@ __all__ = [
     "MissingPlatform",
     "Options",
     "PackageHashes",
+    "ProviderList",
+    "ProviderUse",
     "PrunedProvider",
+    "ReleaseSigner",
     "RemovedHash",
+    "RequiredAt",
     "Severity",
     "ToolError",
     "Verdict",
@@ -84,6 +100,7 @@ __all__ = [
     "fill_mirror",
     "fix",
     "hash_package",
+    "list_providers",
     "read_lock_file",
 ]
 
@@ -170,6 +187,27 @@ def check(
         allow_removal=allow_removal,
     )
     return convert_result(run_check(names, parsed, runtime, recursive=options.recursive, with_modules=modules), notices)
+
+
+def list_providers(
+    paths: _StrPath | Iterable[_StrPath] = ".",
+    options: Options = _DEFAULTS,
+    *,
+    providers: str | Iterable[str] = (),
+    keys: str | Iterable[str] = (),
+    outdated: bool = False,
+    fetch_modules: bool = True,
+) -> ProviderList:
+    """List the locked releases with their roots, signers and newer versions, like `lockwarden list`.
+
+    Downloads no provider package, and checks no locked hash. Raises as `check` does, or InputError for a bad search.
+    """
+    search = Search.parse(_to_strings(providers), _to_strings(keys), outdated=outdated)
+    names = _to_paths(paths)
+    options = _imply_recursion(names, options)
+    parsed, runtime, notices = _prepare(names, options, fetch_modules=fetch_modules)
+    result = asyncio.run(listing.list_providers(names, search, parsed, runtime, recursive=options.recursive))
+    return replace(result, notices=(*notices, *result.notices))
 
 
 def add_hashes(

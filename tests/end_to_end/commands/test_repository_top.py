@@ -15,6 +15,7 @@ ARGUMENTS = {
     "check": [("check",), ("check", "--modules")],
     "fix": [("fix", "--dry-run", *UPGRADE)],
     "lock": [("lock", "--dry-run")],
+    "list": [("list",), ("list", "acme/widget@1.0.0")],
     "keys": [("keys",), ("keys", "--release=widget=1.1.0")],
     "resolve": [("resolve",)],
     "init": [("init",)],

@@ -11,7 +11,9 @@ import pytest
 from command_docs import walk_commands
 from servers.in_process import run_in_process
 
+from lockwarden.cli.definitions import short_help
 from lockwarden.cli.definitions.examples import format_examples
+from lockwarden.cli.definitions.review import review_
 from lockwarden.cli.main import lockwarden, main
 from lockwarden.core import __version__
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
@@ -41,9 +43,25 @@ def test_help_lists_every_option_and_valid_examples(name: str, tmp_path: Path) -
         command.make_context(name, shlex.split(example.removeprefix(name).partition("|")[0]))
 
 
+@pytest.mark.parametrize("name", [*COMMANDS, "lockwarden ."])
+def test_short_help_fits_a_screen(name: str, tmp_path: Path) -> None:
+    arguments = name.removeprefix("lockwarden")
+    code, short, _ = run(f"{arguments} -h", tmp_path)
+    assert code == 0
+    assert len(short.splitlines()) <= 42
+    full = run(f"{arguments} --help", tmp_path)[1]
+    assert short == full or "`--help`" in short
+
+
+def test_short_help_names_only_options_that_exist() -> None:
+    commands = {command.name: command for command in (*COMMANDS.values(), review_)}
+    for name, options in short_help._EVERYDAY_OPTIONS.items():
+        assert {option.name for option in short_help.select_everyday_options(commands[name])} == options
+
+
 def test_main_help_is_short_and_starts_with_check(tmp_path: Path) -> None:
     _, stdout, _ = run("--help", tmp_path)
-    assert len(stdout.splitlines()) <= 71
+    assert len(stdout.splitlines()) <= 72
     assert min(lockwarden.commands, key=lambda name: stdout.index(f"\n  {name}  ")) == "check"
 
 

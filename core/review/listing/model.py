@@ -1,0 +1,110 @@
+"""The result of `lockwarden list`. `lockwarden.api` publishes these types."""
+
+from enum import StrEnum
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.source_answers import Problem, SourceRef
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.signers.trusted_keys import KeyKind
+from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values.signing_keys import SignatureState
+
+
+class Column(StrEnum):
+    ALLOWED = "allowed"
+    LATEST = "latest"
+    SIGNERS = "signers"
+
+
+class ListingNote(Struct, frozen=True, kw_only=True):
+    """Why a column has no value, or an uncertain one."""
+
+    column: Column
+    message: str
+    hint: str = ""
+    exit_code: ExitCode = ExitCode.OK
+    cause: Cause | None = None
+    """Set if a source failed."""
+
+
+class ReleaseSigner(Struct, frozen=True, kw_only=True):
+    """A key whose signature of the release's checksums was verified."""
+
+    fingerprint: str
+    """Of the primary key."""
+    signing_fingerprint: str
+    """Of the key or subkey that made the signature."""
+    standing: KeyKind
+    state: SignatureState
+    is_accepted: bool
+    """False if the key was revoked, for example. `standing` says whether the policy trusts the key."""
+
+
+class RequiredAt(Struct, frozen=True, kw_only=True):
+    """A place in the configuration that requires a provider."""
+
+    path: str
+    line: int
+    constraint: str | None
+    """Empty if there is none, and None if it cannot be read."""
+    module: str = ""
+    """The remote module that has the requirement. `path` and `line` then locate its call."""
+
+
+class ProviderUse(Struct, frozen=True, kw_only=True):
+    """A root that locks a release."""
+
+    root: str | None
+    """None for a lock file that no root uses."""
+    lock_file: str
+    line: int
+    required_at: tuple[RequiredAt, ...]
+
+
+class ListedRelease(Struct, frozen=True, kw_only=True):
+    """One row. A release has several rows if its roots differ in their constraints or policies."""
+
+    provider: ProviderAddress
+    version: Version
+    allowed: Version | None = None
+    """The version that `fix --upgrade` would choose. If None, `notes` says why."""
+    latest: Version | None = None
+    """The newest version that the sources list, not counting pre-releases unless there is nothing else."""
+    is_latest_denied: bool = False
+    signers: tuple[ReleaseSigner, ...] = ()
+    is_signer_known: bool = False
+    """If False, any key may have signed the release. If True without `signers`, the release is unsigned."""
+    denials: tuple[Problem, ...] = ()
+    notes: tuple[ListingNote, ...] = ()
+    uses: tuple[ProviderUse, ...] = ()
+
+    @property
+    def roots(self) -> tuple[str, ...]:
+        return tuple(use.root for use in self.uses if use.root is not None)
+
+    def has_failed(self, column: Column) -> bool:
+        return any(note.column is column and note.exit_code is not ExitCode.OK for note in self.notes)
+
+
+class UnreadableLockFile(Struct, frozen=True, kw_only=True):
+    path: str
+    problems: tuple[Problem, ...]
+
+
+class ProviderList(Struct, frozen=True, kw_only=True):
+    """What the lock files say, and what the sources say about those releases. No locked hash was checked."""
+
+    exit_code: ExitCode
+    """0 complete, 1 `init` would reject a signature, 2 unreadable lock file, 3 incomplete. A denial gives 0."""
+    releases: tuple[ListedRelease, ...]
+    """A search keeps the rows that it cannot rule out, such as those whose signer is unknown."""
+    paths: tuple[str, ...]
+    """The lock files that were read."""
+    unreadable: tuple[UnreadableLockFile, ...]
+    unlocked_roots: tuple[str, ...]
+    """The roots that require a selected provider but do not lock it, so that `init` may install any version."""
+    sources: tuple[SourceRef, ...]
+    notices: tuple[str, ...] = ()
+    """Messages about the run itself, such as skipped files."""

@@ -1,0 +1,85 @@
+"""Say who signed a release, or why that is unknown."""
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from lockwarden.core.evidence.observations import SignedBy
+from lockwarden.core.evidence.source_answers import Audit, SourceResult
+from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.listing.model import Column, ListingNote, ReleaseSigner
+from lockwarden.core.review.signers.trusted_keys import get_key_standing
+from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
+from lockwarden.core.values.signing_keys import ConclusionKind
+
+
+class Signers(NamedTuple):
+    keys: tuple[ReleaseSigner, ...] = ()
+    is_known: bool = False
+    note: ListingNote | None = None
+
+
+def identify_signers(audit: Audit, policy: Policy) -> Signers:
+    """Read the signers from an audit, which needs no package. The first matching rule wins."""
+    origin, host = audit.origin, audit.address.hostname.ascii
+
+    # 1. Only the origin registry serves GPG signatures. Not querying it is a choice, not a failure.
+    if is_placeholder_host(host):
+        return Signers(note=_build_note("the provider has no registry"))
+    if origin is None:
+        return Signers(note=_build_note("mirrors serve no GPG signatures", WITH_ORIGIN_HINT))
+
+    # 2. The registry failed, or does not have the release or its checksums.
+    if not origin.signatures:
+        return Signers(note=_explain_missing_signature(origin))
+
+    # 3. `init` would reject the signature. A revoked key still identifies the signer.
+    keys = tuple(dict.fromkeys(_iter_signers(audit, origin, policy)))
+    conclusions = [signature.conclusion for signature in origin.signatures]
+    if refusal := next((item for item in conclusions if item.kind is ConclusionKind.REFUSED), None):
+        message = f"`init` would reject the release, because {refusal.reason}{_describe_claim(origin, keys)}"
+        return Signers(keys, bool(keys), _build_note(message, "run `lockwarden check` for details", ExitCode.FINDINGS))
+
+    # 4. OpenTofu installs a release without verifying its signature if its own registry has no key.
+    if claim := _describe_claim(origin, keys):
+        return Signers(note=_build_note(f"the registry has no key to verify the signature with{claim}"))
+
+    # 5. A proxy can sign a release again with its own key, which hides the publisher's.
+    if origin.proxy and host in DEFAULT_REGISTRIES and not policy.keys_for(audit.address):
+        return Signers(keys, note=_build_note("a proxy can replace the signature", WITH_ORIGIN_HINT))
+    return Signers(keys, is_known=True)
+
+
+def _iter_signers(audit: Audit, origin: SourceResult, policy: Policy) -> Iterator[ReleaseSigner]:
+    for _, observation in origin.observations:
+        if isinstance(observation, SignedBy):
+            yield ReleaseSigner(
+                fingerprint=observation.fingerprint,
+                signing_fingerprint=observation.signing_fingerprint,
+                standing=get_key_standing(policy, audit.address, observation.fingerprint).kind,
+                state=observation.state,
+                is_accepted=observation.vouches,
+            )
+
+
+def _describe_claim(origin: SourceResult, verified: tuple[ReleaseSigner, ...]) -> str:
+    """Name the keys that an unverified signature claims. Return an empty string if there is no such signature."""
+    issuers = sorted({issuer for signature in origin.signatures for issuer in signature.issuers})
+    if verified or not issuers:
+        return ""
+    return f". The signature names key {', '.join(issuers)}"
+
+
+def _explain_missing_signature(origin: SourceResult) -> ListingNote:
+    return ListingNote(
+        column=Column.SIGNERS,
+        message=origin.detail or "the registry served no signed checksums",
+        hint=origin.hint,
+        exit_code=ExitCode.INCOMPLETE,
+        cause=origin.cause,
+    )
+
+
+def _build_note(message: str, hint: str = "", exit_code: ExitCode = ExitCode.OK) -> ListingNote:
+    return ListingNote(column=Column.SIGNERS, message=message, hint=hint, exit_code=exit_code)
