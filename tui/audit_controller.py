@@ -14,6 +14,7 @@ from textual.message import Message
 from textual.timer import Timer
 from textual.worker import Worker
 
+from lockwarden.core.audit.audit_log import log_run_problems
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import (
@@ -24,10 +25,12 @@ from lockwarden.core.evidence.events import (
     RequestSent,
 )
 from lockwarden.core.evidence.pulse import DownloadAdvisor, ProgressSnapshot, ProgressTracker
+from lockwarden.core.system.log import LOG, is_logging
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.amounts import format_size
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import find_expected_error, run_in_worker, wait_for_worker
 from lockwarden.tui.state import files as transitions
@@ -169,6 +172,10 @@ class AuditController:
         files = self._apply_pending_events()
         if run is self._run:
             files = transitions.end_audit(files, phase, failure)
+            if failure is not None:
+                LOG.error("the audit failed", exc_info=failure)
+            if phase is Phase.FINISHED and is_logging():
+                log_run_problems(build_run_result(files, self._app.setup))
         self._app.show(files)
         self._last_flush_at = monotonic()
 

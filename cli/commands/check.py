@@ -95,7 +95,7 @@ def run_check_command(
     if SBOM_FORMAT in formats:
         from lockwarden.cli.commands.sbom import build_sbom
 
-        sbom = build_sbom(result, options, runtime)
+        sbom = build_sbom(result, options, runtime, recursive=recursive)
     if output_format == SBOM_FORMAT:
         output = sbom
     elif explain is None:

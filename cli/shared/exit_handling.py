@@ -1,6 +1,7 @@
 """Turn exceptions into error messages and exit codes, without tracebacks."""
 
 import signal
+import sys
 from collections.abc import Callable, Iterator
 
 import click
@@ -28,8 +29,8 @@ def _run_with_log(run: Callable[[], int | None]) -> int:
     from lockwarden.cli.shared.bug_log import log_start
     from lockwarden.core.system.log import LOG, write_log
 
-    with write_log(get_environ()):
-        log_start()
+    with write_log(get_environ(), sys.argv[1:]):
+        log_start(sys.argv[1:])
         code = _run_and_report(run)
         LOG.info("exit code %d", code)
     return code

@@ -135,8 +135,10 @@ def _write(stream: TextIO | None, text: str) -> None:
 
 def print_diagnostic(message: str, *, hint: str = "", prefix: str = "lockwarden: error: ", excerpt: str = "") -> None:
     """Write a message, with an optional source excerpt and hint, to stderr."""
+    from lockwarden.core.system.log import LOG
     from lockwarden.core.values.terminals import GlyphSet, convert_to_ascii
 
+    LOG.info("%s%s", prefix, message)
     lines = [f"{prefix}{message}", *([excerpt] if excerpt else []), *([f"  hint: {hint}"] if hint else [])]
     text = "".join(f"{escape_log_line(line)}\n" for line in lines)
     escaped_prefix = escape_log_line(prefix)

@@ -13,6 +13,8 @@ _MACH_O_MACHINES: Final = {0x01000007: "x86-64", 0x0100000C: "arm64", 0x07: "386
 _PE_MACHINES: Final = {0x014C: "386", 0x8664: "x86-64", 0xAA64: "arm64", 0x01C4: "arm"}
 _PE_OFFSET: Final = 0x3C
 _UNKNOWN: Final = "unknown machine"
+_NO_PROGRAM: Final = "no known program"
+_OTHER_EXECUTABLES: Final = (b"\xca\xfe\xba\xbe", b"#!")
 
 
 def program_kind(head: bytes) -> str:
@@ -30,4 +32,9 @@ def program_kind(head: bytes) -> str:
         if head[offset : offset + 4] == b"PE\0\0" and len(head) >= offset + 6:
             (machine,) = struct.unpack_from("<H", head, offset + 4)
             return f"PE {_PE_MACHINES.get(machine, _UNKNOWN)}"
-    return "no known program"
+    return _NO_PROGRAM
+
+
+def is_executable(head: bytes) -> bool:
+    """Check for a program in a known format, a universal macOS binary or a script."""
+    return program_kind(head) != _NO_PROGRAM or head.startswith(_OTHER_EXECUTABLES)

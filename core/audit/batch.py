@@ -7,6 +7,7 @@ from itertools import product
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.audit_log import log_file_problems
 from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
@@ -70,6 +71,7 @@ async def audit_files(
     reviews = {id(review.lock_file): review for review in finished}
     results = [build_file_result(file.path, reviews.get(id(file.lock_file)), file.problems) for file in loaded]
     run = build_run_result(groups, _with_other_providers(results), options, runtime)
+    log_file_problems(run.files)
     return replace(run, evidence=_summarize_evidence(run.evidence, run.reviews))
 
 

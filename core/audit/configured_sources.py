@@ -28,7 +28,7 @@ from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAd
 from lockwarden.core.values.clients import CLIENT_NAMES, is_placeholder_host
 from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.origins import BY_DEFAULT
-from lockwarden.core.values.urls import redact_url
+from lockwarden.core.values.urls import format_mirror_url
 
 if TYPE_CHECKING:
     from lockwarden.core.values.oci_templates import RepositoryNames
@@ -57,7 +57,7 @@ def _build_spec(method: Method, client_env: ClientEnvironment) -> SourceSpec:
                 kind=SourceKind.FILESYSTEM_MIRROR, location=location, method=method, is_vendored=is_vendored
             )
         case NetworkMirror():
-            kind, location = SourceKind.NETWORK_MIRROR, _redact_url(method)
+            kind, location = SourceKind.NETWORK_MIRROR, _format_location(method)
         case OciMirror():
             kind, location = SourceKind.OCI_MIRROR, f"oci://{method.template.text}"
         case _:
@@ -90,11 +90,11 @@ def add_vendored_mirror(specs: Sequence[SourceSpec], root: Path, untrusted: Untr
     return (mirror, *specs)
 
 
-def _redact_url(mirror: NetworkMirror) -> str:
+def _format_location(mirror: NetworkMirror) -> str:
     import httpx
 
     try:
-        return redact_url(httpx.URL(mirror.base_url))
+        return format_mirror_url(httpx.URL(mirror.base_url))
     except httpx.InvalidURL:
         return mirror.redacted_url
 

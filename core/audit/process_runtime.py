@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.audit_log import log_tool_versions
 from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
 from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.audit.options import AuditOptions
@@ -47,6 +48,7 @@ def build_guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, r
     untrusted = UntrustedPaths.from_paths(paths, recursive=recursive) if options.base else NO_UNTRUSTED_PATHS
     directory = str(Path.cwd())
     environ = sanitize_environment(get_environ(), directory, untrusted)
+    log_tool_versions(environ)
     if site.ENABLE_USER_SITE:
         check_user_site(site.getusersitepackages(), directory, untrusted)
     for source in options.sources:

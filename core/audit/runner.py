@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, assert_never
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.audit_log import log_audits, log_sources
 from lockwarden.core.audit.configured_sources import (
     apply_dev_override,
     get_repository_template,
@@ -103,6 +104,7 @@ class AuditRunner:
         signatures only once. Raises ToolError if a source needs gpg and it is missing.
         """
         refs = name_sources(specs)
+        log_sources(settings.client, refs)
         specs_by_id = {ref.id: spec for ref, spec in zip(refs, specs, strict=True)}
         planned = await asyncio.to_thread(self._assign_sources, releases, specs_by_id, settings)
         if self._runtime.package_store is not None:  # A reported hash is no substitute for a package to copy.
@@ -140,6 +142,7 @@ class AuditRunner:
             return await run_recorded(plan, report or self._report, evidence.recorded)
         run = _run_offline if self._options.offline else run_audit
         audits = await run(plan, report or self._report)
+        log_audits(audits)
         if self._history is not None:
             await asyncio.to_thread(self._history.record, audits, now=self._runtime.now().timestamp())
         return await self._check_plugin_cache(planned, audits)

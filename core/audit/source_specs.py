@@ -14,6 +14,8 @@ from lockwarden.core.evidence.source_answers import DIRECT, SourceKind, SourceRe
 from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.mirror_locations import MAX_LENGTH, SCHEME, network_mirror_location, oci_mirror_location
+from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.url_tokens import hide_url_tokens
 
 if TYPE_CHECKING:
     from lockwarden.core.values.provider_patterns import ProviderPattern
@@ -93,8 +95,11 @@ def _resolve_directory(text: str, directory: Path) -> str:
         exists = False
     if not text or not exists:
         looks_like_url = "/" in text and "." in text.split("/", maxsplit=1)[0].strip(".")
-        hint = f"for a network mirror, use https://{text}" if looks_like_url else _SYNTAX_HINT
-        raise InputError(f"invalid source “{text}”: no such directory", hint=hint)
+        shown, hint = redact_source(text), _SYNTAX_HINT
+        if looks_like_url:
+            shown = redact_source(f"https://{text}").removeprefix("https://")
+            hint = f"for a network mirror, use https://{shown}"
+        raise InputError(f"invalid source “{shown}”: no such directory", hint=hint)
     return str(make_absolute_directory(text, directory))
 
 
@@ -125,7 +130,7 @@ def _iter_location_names(spec: SourceSpec) -> Iterator[str]:
     elif spec.kind.traits.is_remote:
         parts = urlsplit(spec.location)
         yield parts.netloc
-        yield f"{parts.netloc}{parts.path}".rstrip("/")
+        yield f"{parts.netloc}{urlsplit(hide_url_tokens(spec.location)).path}".rstrip("/")
     else:
         path_parts = PurePath(spec.location).parts
         if path_parts[-2:] != _INSTALLED and path_parts[-1] != DIRECT:

@@ -7,6 +7,7 @@ from typing import Final, assert_never
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, NetworkMirror, OciMirror
 from lockwarden.core.values import Client
 from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.core.values.url_tokens import hide_url_tokens
 
 _CLIENTS: Final = {Client.OPENTOFU.default_registry: "OpenTofu", Client.TERRAFORM.default_registry: "Terraform"}
 
@@ -19,7 +20,7 @@ def describe_method(method: Method) -> str:
             return f"filesystem mirror {method.path}"
         case NetworkMirror():
             trusted = " (all hashes trusted)" if method.trust_all_hashes else ""
-            return f"network mirror {method.redacted_url}{trusted}"
+            return f"network mirror {hide_url_tokens(method.redacted_url)}{trusted}"
         case OciMirror():
             return f"OCI mirror {method.template.text.removesuffix(':')}"
         case _:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.audit_log import log_run_problems
 from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_checking_loader
@@ -114,6 +115,7 @@ def run_check(
         from lockwarden.core.commands.rule_comparison import add_outcomes
 
         result = result.with_rules(run_step(partial(add_outcomes, rules, selection, finder, options), runtime))
+    log_run_problems(result)
     return result
 
 

@@ -11,8 +11,10 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.release_packages import PackageReader, ReleaseInRoot, open_package_reader
+from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.inventory import InventoryRelease, PackageContents, Release, build_inventory
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -25,6 +27,7 @@ from lockwarden.core.review.verified_packages import (
 )
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.go_builds import DeclaredBuild
+from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
 
 
 class _PackageToRead(Struct, frozen=True, kw_only=True):
@@ -70,6 +73,19 @@ async def read_inventory(
     for (release, platform, h1), build in zip(wanted, builds, strict=True):
         contents[release].append(PackageContents(platform=platform, h1=h1, build=build))
     return build_inventory(reviews, contents)
+
+
+def list_skipped_unlocked_roots(result: RunResult, options: AuditOptions, runtime: Runtime) -> list[str]:
+    """Return the roots without a lock file that `--affected-only` left out. The check did not look for them. Blocks."""
+    # A skipped lock file already marks the SBOM as incomplete, which saves parsing every root.
+    if result.skipped_roots:
+        return []
+    finder = create_context_loader(options, runtime)
+    if finder.model is None:
+        return []
+    roots = find_unlocked_roots(runtime.paths, [file.path for file in result.files], finder, finder.model)
+    reported = {root.path for root in result.unlocked_roots}
+    return [str(root.file) for root in roots if str(root.file) not in reported]
 
 
 async def _read_builds(

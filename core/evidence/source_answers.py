@@ -17,6 +17,7 @@ from lockwarden.core.values import Client, Hash, Platform, ProblemCode, Provider
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.signing_keys import Conclusion, KeyEvaluation, KeySeen
+from lockwarden.core.values.url_tokens import hide_url_tokens
 
 DIRECT: Final = "direct"
 """Source ID for each provider's origin registry."""
@@ -91,6 +92,13 @@ class SourceRef(Struct, frozen=True, kw_only=True):
     @property
     def is_origin(self) -> bool:
         return self.kind is SourceKind.DIRECT
+
+    @property
+    def display_location(self) -> str:
+        """The location for reports. A mirror's URL can have a token in its path."""
+        if self.kind is SourceKind.NETWORK_MIRROR:
+            return hide_url_tokens(self.location)
+        return self.location
 
     @property
     def name(self) -> str:

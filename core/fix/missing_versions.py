@@ -27,6 +27,7 @@ from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hints import suggest_fill_mirror, suggest_unhiding, suggest_version
+from lockwarden.core.values.source_redaction import redact_source
 
 _MODULES_HINT: Final = "run `terraform init` or `tofu init` in the root module to create the lock file"
 _UNIT_HINT: Final = "run `terragrunt init` in the unit to create the lock file"
@@ -145,7 +146,7 @@ async def blame_lagging_mirror(
         return error
     hiding = releases.list_hiding_mirrors(address)
     mirror = (hiding or sources)[0]
-    message = f"the mirror {mirror.location} has no {error.wanted}"
+    message = f"the mirror {redact_source(mirror.location)} has no {error.wanted}"
 
     # The user never configured this directory, and may not know that `init` prefers it to the registry.
     if hiding:

@@ -27,6 +27,7 @@ from lockwarden.core.git.process import (
     run_git_process,
     start_git_process,
 )
+from lockwarden.core.system.log import LOG
 from lockwarden.core.system.processes import ProcessLimits, find_program, get_search_path
 from lockwarden.core.values.errors import ToolError
 
@@ -116,7 +117,7 @@ class Git(Struct, frozen=True, kw_only=True):
 
         Raises ToolError if Git cannot start, and GitError if it times out or prints more than `max_bytes`.
         """
-        return run_git_process(
+        result = run_git_process(
             [*self._base_command, *arguments],
             environ=self.environ,
             directory=self.directory,
@@ -124,6 +125,9 @@ class Git(Struct, frozen=True, kw_only=True):
             limits=self.get_process_limits(max_bytes),
             operation=operation,
         )
+        if result.exit_code != 0 and result.stderr:
+            LOG.debug("git could not %s: %s", operation, result.stderr.strip())
+        return result
 
     def start(self, *arguments: str, operation: str) -> PersistentProcess:
         """Start a persistent batch command. Raises ToolError if Git cannot start."""

@@ -36,9 +36,11 @@ from lockwarden.core.http.transport.connections import open_client
 from lockwarden.core.http.transport.proxies import bypasses_proxy, select_proxy, uses_proxy
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.http.transport.tls import fetch_certificate_issuer
+from lockwarden.core.system.log import LOG, ONCE, describe_error
 from lockwarden.core.values import Action, Hint, ProblemCode
-from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, Stage
+from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.path_secrets import list_path_secrets
+from lockwarden.core.values.source_redaction import redact_source
 from lockwarden.core.values.urls import get_url_host, parse_http_url, redact_url, validate_request_url
 
 if TYPE_CHECKING:
@@ -90,6 +92,7 @@ class HttpClient:
 
     async def __aenter__(self) -> Self:
         """Load the trusted certificates. Raises InputError if they or a proxy variable are invalid."""
+        _log_settings(self.settings)
         self._client = await asyncio.to_thread(open_client, self.settings, self._transport)
         return self
 
@@ -276,6 +279,7 @@ class HttpClient:
     ) -> _T:
         """Repeat `attempt` while it returns Retry. Raise its last error once the budget is exhausted."""
         while isinstance(outcome := await attempt(), Retry):
+            _log_attempt(url, budget.attempts, outcome.error)
             delay = budget.take_delay(outcome.after)
             if delay is None:
                 raise budget.make_final_error(outcome.error)
@@ -398,3 +402,14 @@ class HttpClient:
 
         issuer = await fetch_certificate_issuer(url.host, url.port or 443, seconds=_ISSUER_LOOKUP_TIMEOUT)
         return add_certificate_issuer(failure, issuer)
+
+
+def _log_settings(settings: HttpSettings) -> None:
+    proxies = (f"{scheme} {redact_source(url)}" for scheme, url in sorted(settings.proxies.items()))
+    LOG.info("proxies: %s", ", ".join(proxies) or "none", extra=ONCE)
+    certificates = ", ".join(filter(None, (settings.ca_file, settings.ca_folders)))
+    LOG.info("trusted certificates: %s", certificates or "the system's", extra=ONCE)
+
+
+def _log_attempt(url: str, number: int, error: SourceError) -> None:
+    LOG.debug("attempt %d of %s failed [%s]: %s", number, redact_url(url), error.code, describe_error(error))

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import logging
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Mapping
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
@@ -22,7 +21,7 @@ from lockwarden.core.http.redirect_policy import (
 )
 from lockwarden.core.http.request_reporting import NULL_REQUEST_REPORTER, RequestReporter
 from lockwarden.core.http.transport.content_encoding import decode_content
-from lockwarden.core.system.log import LOG
+from lockwarden.core.system.log import LOG, describe_error, is_logging
 from lockwarden.core.system.release_timeouts import queue_for
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.urls import get_url_host, redact_url
@@ -30,6 +29,7 @@ from lockwarden.core.values.urls import get_url_host, redact_url
 _MAX_CONTENT_LENGTH_DIGITS: Final = 18
 _CHUNKS_PER_YIELD: Final = 64
 """Chunks to read before yielding to the event loop."""
+_MAX_LOGGED_HEADER_LENGTH: Final = 100
 _MAX_DRAIN_SIZE: Final = 16 * 1024
 """Unneeded bodies up to this size are read so that the connection can be reused."""
 
@@ -165,21 +165,30 @@ async def _send(
 ) -> httpx.Response:
     start = time.monotonic()
     outcome = "failed"
-    cause = ""
+    details = "cancelled or invalid"
     try:
         async with stopwatch.run():
             response = await client.send(request, stream=True, auth=None, follow_redirects=False)
-        outcome = str(response.status_code)
+        outcome, details = str(response.status_code), _describe_body(response)
     except (httpx.TransportError, OSError) as error:
-        cause = f" ({type(error).__name__})"
+        details = describe_error(error)
         raise SendError(request.url, error) from error
     except (httpx.InvalidURL, UnicodeError) as error:  # httpx parses the Location header before we can
         raise make_invalid_redirect_error(request.url, stage) from error
     finally:
-        if LOG.isEnabledFor(logging.DEBUG):
+        if is_logging():
             milliseconds = (time.monotonic() - start) * 1000
-            LOG.debug("%s %s %s after %d ms%s", request.method, redact_url(request.url), outcome, milliseconds, cause)
+            url = redact_url(request.url)
+            LOG.debug("%s %s %s after %d ms (%s)", request.method, url, outcome, milliseconds, details)
     return response
+
+
+def _describe_body(response: httpx.Response) -> str:
+    media_type: str = response.headers.get("content-type", "no content type")[:_MAX_LOGGED_HEADER_LENGTH]
+    length = _parse_content_length(response)
+    if length < 0:
+        return media_type
+    return f"{media_type}, {length} bytes announced"
 
 
 def iter_body(reply: HttpResponse) -> AsyncGenerator[bytes, None]:

@@ -11,7 +11,7 @@ import msgspec
 from lockwarden.core.values.go_addresses import percent_decode
 from lockwarden.core.values.go_json import BodyError, read_json
 from lockwarden.core.values.late_patterns import LazyPattern
-from lockwarden.core.values.path_secrets import hide_path_secrets
+from lockwarden.core.values.url_tokens import hide_quoted_tokens
 
 MAX_SERVER_MESSAGE_LENGTH: Final = 300
 _GENERIC_NOT_FOUND: Final = frozenset({"not found", "404 not found", "404", "404 page not found"})
@@ -46,7 +46,7 @@ def extract_server_message(body: bytes, *, secrets: Collection[str] = (), status
         return ""
     if contains_secret(message, secrets):
         return WITHHELD
-    message = hide_path_secrets(_QUERY.sub("", _USER.sub("", message)))
+    message = hide_quoted_tokens(_QUERY.sub("", _USER.sub("", message)))
     return message if len(message) <= MAX_SERVER_MESSAGE_LENGTH else f"{message[:MAX_SERVER_MESSAGE_LENGTH]}…"
 
 

@@ -1,10 +1,13 @@
 """Render an SBOM in CycloneDX 1.6 JSON.
 
-The document has no timestamp or serial number, so that the same inputs give the same bytes. Facts that CycloneDX has no
-field for are properties. Their names and values are listed in docs/package-contents.md and must not change.
+The same inputs give the same bytes, so the document has no timestamp, and its serial number is derived from its
+content. Facts that CycloneDX has no field for are properties. Their names and values are listed in
+docs/package-contents.md and must not change.
 """
 
+import hashlib
 import re
+import uuid
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 from urllib.parse import quote
@@ -13,6 +16,7 @@ from lockwarden.core.reports.model.json_text import Json, format_json
 from lockwarden.core.reports.model.release_groups import format_root
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.inventory import InventoryRelease, PackageContents
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.go_builds import GoBuild, GoModule
 from lockwarden.core.values.hashes import ZH
 
@@ -20,52 +24,78 @@ _DISCLAIMER: Final = "Each provider's executable declares its own Go modules. Lo
 _GO_RELEASE: Final = re.compile(r"(?P<minor>\d+\.\d+)(?P<patch>\.\d+)?(?:(?P<stage>beta|rc)(?P<number>\d+))?", re.ASCII)
 _MAX_VERSION_LENGTH: Final = 1024
 """The schema's limit."""
+_ROOT: Final = {"type": "application", "bom-ref": "configuration", "name": "infrastructure-configuration"}
+"""Stands for the checked roots. The name of the checkout's directory would differ between machines."""
 
 _Property = tuple[str, str]
 
 
-def render_cyclonedx(result: RunResult, inventory: Sequence[InventoryRelease], *, version: str) -> str:
+def render_cyclonedx(
+    result: RunResult, inventory: Sequence[InventoryRelease], *, version: str, skipped_unlocked: Sequence[str] = ()
+) -> str:
+    """`skipped_unlocked` are the roots without a lock file that `--affected-only` left out of `result`."""
     libraries: dict[str, Json] = {}
-    dependencies = []
+    dependencies: list[Json] = []
+    # In CycloneDX, an empty list would claim that a component has no dependencies.
+    if inventory:
+        dependencies.append({"ref": _ROOT["bom-ref"], "dependsOn": list(map(_identify_release, inventory))})
     for release in inventory:
         used = {library["bom-ref"]: library for build in release.builds for library in _list_libraries(build)}
         libraries |= used
-        # In CycloneDX, an empty list would claim that the release has no dependencies.
         if used:
             dependencies.append({"ref": _identify_release(release), "dependsOn": sorted(used)})
-    return format_json(
-        {
-            "$schema": "http://cyclonedx.org/schema/bom-1.6.schema.json",
-            "bomFormat": "CycloneDX",
-            "specVersion": "1.6",
-            "version": 1,
-            "metadata": {
-                "tools": {"components": [{"type": "application", "name": "lockwarden", "version": version}]},
-                "properties": _format_properties(_describe_run(result)),
-            },
-            "components": [*map(_format_release, inventory), *(libraries[ref] for ref in sorted(libraries))],
-            "dependencies": dependencies,
-            "compositions": list(_list_gaps(result, inventory)),
-        }
-    )
+
+    missing_roots = list(_describe_missing_roots(result, skipped_unlocked))
+    properties = [*_describe_run(result), *missing_roots]
+    content = {
+        "version": 1,
+        "metadata": {
+            "tools": {"components": [{"type": "application", "name": "lockwarden", "version": version}]},
+            "component": _ROOT,
+            "properties": _format_properties(properties),
+        },
+        "components": [*map(_format_release, inventory), *(libraries[ref] for ref in sorted(libraries))],
+        "dependencies": dependencies,
+        "compositions": list(_list_gaps(inventory, lacks_roots=bool(missing_roots))),
+    }
+    header = {
+        "$schema": "http://cyclonedx.org/schema/bom-1.6.schema.json",
+        "bomFormat": "CycloneDX",
+        "specVersion": "1.6",
+        "serialNumber": _derive_serial_number(content),
+    }
+    return format_json(header | content)
+
+
+def _derive_serial_number(content: Json) -> str:
+    digest = hashlib.sha256(format_json(content).encode(errors="surrogatepass")).hexdigest()
+    return uuid.uuid5(uuid.NAMESPACE_URL, f"sha256:{digest}").urn
 
 
 def _describe_run(result: RunResult) -> Iterator[_Property]:
     yield "note", _DISCLAIMER
     yield "exit-code", str(int(result.exit_code))
-    yield from (("unreadable-lock-file", file.path) for file in result.files if file.unreadable)
-    yield from (("unlocked-root", root.path) for root in result.unlocked_roots)
     for file in result.rule_files:
         yield from (
             (f"rules:{problem.code}", "; ".join((problem.message, *problem.details))) for problem in file.problems
         )
 
 
-def _list_gaps(result: RunResult, inventory: Sequence[InventoryRelease]) -> Iterator[Json]:
+def _describe_missing_roots(result: RunResult, skipped_unlocked: Sequence[str]) -> Iterator[_Property]:
+    yield from (("unreadable-lock-file", file.path) for file in result.files if file.unreadable)
+    yield from (("unlocked-root", root.path) for root in result.unlocked_roots)
+    yield from (("unlocked-root", path) for path in skipped_unlocked)
+    if result.skipped_roots:
+        yield "skipped-roots", str(result.skipped_roots)
+
+
+def _list_gaps(inventory: Sequence[InventoryRelease], *, lacks_roots: bool) -> Iterator[Json]:
     """Say what the SBOM lacks. It never claims to be complete, because executables declare their own contents."""
-    if result.unlocked_roots or any(file.unreadable for file in result.files):
+    if lacks_roots:
         yield {"aggregate": "incomplete"}
-    if unread := [_identify_release(release) for release in inventory if not release.has_all_contents]:
+    if partly_read := [_identify_release(release) for release in inventory if release.has_other_executables]:
+        yield {"aggregate": "incomplete", "dependencies": partly_read}
+    if unread := [_identify_release(release) for release in inventory if release.has_unread_packages]:
         yield {"aggregate": "unknown", "dependencies": unread}
 
 
@@ -110,6 +140,11 @@ def _describe_package(package: PackageContents) -> Iterator[_Property]:
         yield f"not-read:{platform}", package.omission
         return
     yield f"read:{platform}", str(package.h1)
+    if build.other_executables:
+        yield (
+            f"not-read:{platform}",
+            f"the package has other executables: {summarize_names(build.other_executables, 5)}",
+        )
     # The main module is no component, because its version rarely matches the release and would mislead a scanner.
     if build.main_module:
         yield f"main-module:{platform}", build.main_module

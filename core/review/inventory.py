@@ -62,8 +62,16 @@ class InventoryRelease(Struct, frozen=True, kw_only=True):
         return tuple(package.build for package in self.packages if isinstance(package.build, GoBuild))
 
     @property
+    def has_unread_packages(self) -> bool:
+        return not self.packages or len(self.builds) < len(self.packages)
+
+    @property
+    def has_other_executables(self) -> bool:
+        return any(build.other_executables for build in self.builds)
+
+    @property
     def has_all_contents(self) -> bool:
-        return bool(self.packages) and len(self.builds) == len(self.packages)
+        return not self.has_unread_packages and not self.has_other_executables
 
 
 def build_inventory(

@@ -5,7 +5,7 @@ import os
 import re
 import shlex
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import cache
 from typing import Any, Final
@@ -13,24 +13,29 @@ from typing import Any, Final
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.path_secrets import hide_path_secrets
 from lockwarden.core.values.printable import escape_controls
-from lockwarden.core.values.secret import SECRET_PLACEHOLDER, list_secret_values
+from lockwarden.core.values.secret import hide_secrets, list_secret_values
 from lockwarden.core.values.source_redaction import has_secret_name, redact_source
 
 LOG_VARIABLE: Final = "LOCKWARDEN_LOG"
 LOG: Final = logging.getLogger("lockwarden")
 LOG.addHandler(logging.NullHandler())
 
+ONCE: Final = {"is_unique": True}
+"""Pass this as `extra` for a fact that a run can come across many times."""
+
 _FORMAT: Final = "%(asctime)s %(process)d %(module)s: %(message)s"
-_URL: Final = re.compile(r"[A-Za-z][A-Za-z0-9+.:-]{0,30}://[^\s'\"<>]+")
-_PASSWORD_IN_ADDRESS: Final = re.compile(r"(?:[a-z0-9]+://)?[^:/@]*:(?P<password>.+)@")
+_URL: Final = re.compile(r"[A-Za-z][A-Za-z0-9+.:-]{0,30}://\S*[^\s'\"`>”),.:;\]]")
+"""A password can contain any punctuation, so only what ends a quotation or a sentence is left out."""
+_PASSWORD_IN_ADDRESS: Final = re.compile(r"(?:[^:/]*://)?[^:/]*:(?!//)(?P<password>.+)@", re.DOTALL)
 _MIN_SECRET_LENGTH: Final = 4
 """Replacing a shorter value, such as `1`, would make the log unreadable."""
+_MAX_CAUSES: Final = 10
 _KNOWN_PROGRAMS: Final = frozenset({"git", "gpg", "gpg2", "ssh-keygen"})
 """We choose the arguments of these programs. Those of a credentials helper or an editor may be secret."""
 
 
 @contextmanager
-def write_log(environ: Mapping[str, str]) -> Iterator[None]:
+def write_log(environ: Mapping[str, str], arguments: Sequence[str] = ()) -> Iterator[None]:
     """Append to the file that LOCKWARDEN_LOG names. Raises InputError if it cannot be opened."""
     path = environ[LOG_VARIABLE]
     flags = os.O_WRONLY | os.O_APPEND | os.O_CREAT
@@ -47,7 +52,8 @@ def write_log(environ: Mapping[str, str]) -> Iterator[None]:
 
     stream = os.fdopen(descriptor, "a", encoding="utf-8")
     handler = _QuietHandler(stream)
-    handler.setFormatter(_RedactingFormatter(environ))
+    handler.setFormatter(_RedactingFormatter({*_iter_environment_secrets(environ), *_iter_passwords(arguments)}))
+    handler.addFilter(_RepetitionFilter())
     LOG.addHandler(handler)
     LOG.setLevel(logging.DEBUG)
     _watch_subprocesses()
@@ -58,6 +64,20 @@ def write_log(environ: Mapping[str, str]) -> Iterator[None]:
         LOG.removeHandler(handler)
         with suppress(OSError):  # A full disk must not change the command's result.
             stream.close()
+
+
+def is_logging() -> bool:
+    return LOG.isEnabledFor(logging.DEBUG)
+
+
+def describe_error(error: BaseException) -> str:
+    """Name an error and its innermost cause. HTTP libraries wrap the system's error several times."""
+    cause = error
+    for _ in range(_MAX_CAUSES):
+        # An implicit context is not followed, because `from None` often hides one that quotes a secret.
+        cause = cause.__cause__ or cause
+    descriptions = (f"{type(item).__name__}: {item}".removesuffix(": ") for item in (error, cause))
+    return ", caused by ".join(dict.fromkeys(descriptions))
 
 
 def suggest_bug_report(environ: Mapping[str, str]) -> str:
@@ -73,19 +93,30 @@ class _QuietHandler(logging.StreamHandler):  # type: ignore[type-arg]
         """Ignore a full disk. The default would print an unredacted traceback over the TUI."""
 
 
+class _RepetitionFilter(logging.Filter):
+    def __init__(self) -> None:
+        super().__init__()
+        self._seen: set[str] = set()
+
+    def filter(self, record: logging.LogRecord) -> bool:
+        if not getattr(record, "is_unique", False):
+            return True
+        message = record.getMessage()
+        is_new = message not in self._seen
+        self._seen.add(message)
+        return is_new
+
+
 class _RedactingFormatter(logging.Formatter):
     """Redacts the finished text, because an exception's message can quote a URL or a header."""
 
-    def __init__(self, environ: Mapping[str, str]) -> None:
+    def __init__(self, secrets: set[str]) -> None:
         super().__init__(_FORMAT)
-        self._environment_secrets = frozenset(_iter_environment_secrets(environ))
+        self._secrets = secrets
 
     def format(self, record: logging.LogRecord) -> str:
-        text = super().format(record)
-        # The longest come first, so that a secret that contains another one is hidden completely.
-        for secret in sorted(self._environment_secrets | list_secret_values(), key=len, reverse=True):
-            if len(secret) >= _MIN_SECRET_LENGTH:
-                text = text.replace(secret, SECRET_PLACEHOLDER)
+        secrets = (secret for secret in self._secrets | list_secret_values() if len(secret) >= _MIN_SECRET_LENGTH)
+        text = hide_secrets(super().format(record), secrets)
         text = _URL.sub(lambda match: redact_source(match[0]), text)
         # Later lines are indented, so that outside text cannot pass for a record.
         return "\n    ".join(map(escape_controls, hide_path_secrets(text).split("\n")))
@@ -95,8 +126,16 @@ def _iter_environment_secrets(environ: Mapping[str, str]) -> Iterator[str]:
     for name, value in environ.items():
         if has_secret_name(name):
             yield value.strip()
-        elif name.lower().endswith("_proxy") and (match := _PASSWORD_IN_ADDRESS.match(value)):
+        elif name.lower().endswith("_proxy"):
+            yield from _iter_passwords([value])
+
+
+def _iter_passwords(addresses: Iterable[str]) -> Iterator[str]:
+    """An error can quote an address that is too malformed to be recognized as a URL."""
+    for address in addresses:
+        if match := _PASSWORD_IN_ADDRESS.match(address):
             yield match["password"]
+            yield repr(match["password"])[1:-1]
 
 
 @cache  # An audit hook cannot be removed, so it is added only once.
@@ -105,7 +144,7 @@ def _watch_subprocesses() -> None:
 
 
 def _log_subprocess(event: str, arguments: tuple[Any, ...]) -> None:
-    if event == "subprocess.Popen" and LOG.isEnabledFor(logging.DEBUG):
+    if event == "subprocess.Popen" and is_logging():
         _, command, directory, _ = arguments
         LOG.debug("starting %s in %s", _describe_command(list(map(os.fsdecode, command))), directory or ".")
 

@@ -38,6 +38,8 @@ class GoBuild(Struct, frozen=True, kw_only=True):
     has_uncommitted_changes: bool = False
     modules: tuple[GoModule, ...] = ()
     """The dependencies. Their paths are distinct."""
+    other_executables: tuple[str, ...] = ()
+    """The paths of the package's other executables, which the provider can start. They were not read."""
 
 
 class MissingBuild(LabelledEnum):

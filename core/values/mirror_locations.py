@@ -11,6 +11,7 @@ from lockwarden.core.values.errors import InputError, InvalidAddressError
 from lockwarden.core.values.go_addresses import read_url
 from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.oci_templates import UriTemplate
+from lockwarden.core.values.url_tokens import hide_url_tokens
 from lockwarden.core.values.urls import is_host_listed, is_loopback, normalise_host
 
 MAX_LENGTH: Final = 4_096
@@ -111,8 +112,11 @@ def network_mirror_location(text: str, scheme: str, insecure_hosts: frozenset[st
 
 def oci_mirror_location(template: str) -> str:
     """Validate and normalise an OCI mirror template. Errors never quote credentials."""
-    _, at, registry = template.partition("/")[0].rpartition("@")
-    if at:
+    authority = template.partition("/")[0]
+    # A password can contain a slash. The text before that slash then looks like a host with an invalid port.
+    has_invalid_port = ":" in authority and not authority.rpartition(":")[2].isdigit()
+    if "@" in authority or (has_invalid_port and "@" in template):
+        registry = template.rpartition("@")[2].partition("/")[0]
         raise InputError(
             f"the OCI mirror template for {registry} contains a username or password",
             hint="move the credentials to an `oci_credentials` block in the CLI configuration",
@@ -125,8 +129,9 @@ def _validate_url(text: str, format_hint: str) -> tuple[SplitResult, str]:
     try:
         parts = urlsplit(text)
         host = normalise_host(parts.netloc.rpartition("@")[2])
-    except (ValueError, InvalidAddressError) as error:
-        raise InputError("the network mirror URL has no valid hostname", hint=format_hint) from error
+    except (ValueError, InvalidAddressError):
+        # The cause quotes the supposed host, which is part of the password if that has a `#`, `?` or `/`.
+        raise InputError("the network mirror URL has no valid hostname", hint=format_hint) from None
     if parts.username is not None or parts.password is not None:
         raise InputError(
             f"the network mirror URL for {host} contains a username or password",
@@ -147,7 +152,7 @@ def _validate_url(text: str, format_hint: str) -> tuple[SplitResult, str]:
     if parts.path and not parts.path.endswith("/"):
         raise InputError(
             f"the network mirror URL for {host} must end with a slash, or `init` will drop its last path segment",
-            hint=f"change the URL to https://{host}{parts.path}/",
+            hint=f"change the URL to {hide_url_tokens(f'https://{host}{parts.path}')}/",
         )
     if read_url(text) is None:
         raise InputError(

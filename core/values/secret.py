@@ -1,6 +1,7 @@
 """A wrapper that keeps tokens and passwords out of output."""
 
 import hmac
+from collections.abc import Iterable
 from typing import Any, Final, NoReturn, Self, final
 
 SECRET_PLACEHOLDER: Final = "(secret)"
@@ -10,6 +11,13 @@ _values: Final[set[str]] = set()
 def list_secret_values() -> frozenset[str]:
     """Return every secret that this process has read, so that the log can hide them in any text."""
     return frozenset(_values)
+
+
+def hide_secrets(text: str, secrets: Iterable[str]) -> str:
+    # The longest come first, so that a secret that contains another one is hidden completely.
+    for secret in sorted(secrets, key=len, reverse=True):
+        text = text.replace(secret, SECRET_PLACEHOLDER)
+    return text
 
 
 @final

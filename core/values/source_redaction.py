@@ -9,6 +9,7 @@ from typing import Final
 from lockwarden.core.values.go_addresses import percent_decode, split_forced_getter
 from lockwarden.core.values.path_secrets import hide_path_secrets
 from lockwarden.core.values.secret import SECRET_PLACEHOLDER
+from lockwarden.core.values.url_tokens import hide_url_tokens
 
 LONGEST_SHOWN: Final = 500
 """Longer addresses are truncated."""
@@ -29,7 +30,7 @@ def redact_source(text: str) -> str:
         address, mark, query = rest, "", ""  # the "?" may be part of a password
     if hash_ and "@" in text[len(rest) :] and not _has_plain_authority(address):
         address, hash_ = text, ""
-    redacted = hide_path_secrets(_redact_userinfo(address))
+    redacted = _redact_path(_redact_userinfo(address))
     if mark:
         redacted += f"?{'&'.join(map(_redact_parameter, query.split('&')))}"
     if hash_:
@@ -39,6 +40,15 @@ def redact_source(text: str) -> str:
 
 def has_secret_name(name: str) -> bool:
     return _SECRET_NAME.search(name) is not None
+
+
+def _redact_path(address: str) -> str:
+    """Only a server can use a token, so a local path and the subdirectory after `//` have none."""
+    scheme, separator, rest = address.partition("://")
+    if not separator:
+        return hide_path_secrets(address)
+    package, slashes, subdirectory = rest.partition("//")
+    return hide_url_tokens(f"{scheme}://{package}") + hide_path_secrets(slashes + subdirectory)
 
 
 def _redact_parameter(pair: str) -> str:

@@ -15,6 +15,7 @@ from lockwarden.core.values.hints import Action, Hint
 from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.path_secrets import hide_path_secrets
 from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.url_tokens import hide_url_tokens
 
 if TYPE_CHECKING:
     import httpx  # imported lazily, since offline commands do not need it
@@ -55,7 +56,16 @@ def _parse_cached(text: str) -> httpx.URL:
 
 @lru_cache(_CACHE_SIZE)
 def redact_url(url: str | httpx.URL) -> str:
-    """Format a URL for display without credentials, query or fragment, truncating it if necessary."""
+    """Format a URL for display without credentials, query, fragment or possible tokens, truncating it if necessary."""
+    return _truncate(hide_url_tokens(_remove_credentials(url)))
+
+
+def format_mirror_url(url: str | httpx.URL) -> str:
+    """Like `redact_url`, but keep the path, by which policies and approvals identify a mirror."""
+    return _truncate(hide_path_secrets(_remove_credentials(url)))
+
+
+def _remove_credentials(url: str | httpx.URL) -> str:
     import httpx
 
     try:
@@ -65,7 +75,10 @@ def redact_url(url: str | httpx.URL) -> str:
             text = str(parsed.copy_with(username=None, password=None, query=None, fragment=None))
     except (httpx.InvalidURL, UnicodeError):
         return "(invalid URL)"
-    text = hide_path_secrets(text)
+    return text
+
+
+def _truncate(text: str) -> str:
     return text if len(text) <= _MAX_DISPLAY_LENGTH else f"{text[:_MAX_DISPLAY_LENGTH]}…"
 
 

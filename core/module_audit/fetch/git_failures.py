@@ -9,8 +9,9 @@ from msgspec.structs import replace
 from lockwarden.core.git.errors import extract_git_message
 from lockwarden.core.git.process import GitOutput
 from lockwarden.core.modules.model.resolution import Unresolved
+from lockwarden.core.system.log import LOG
 from lockwarden.core.values.errors import GitError, ToolError
-from lockwarden.core.values.secret import SECRET_PLACEHOLDER
+from lockwarden.core.values.secret import hide_secrets
 from lockwarden.core.values.source_redaction import has_secret_name
 
 _HOST_FAILURES: Final = (
@@ -24,6 +25,7 @@ _HOST_FAILURES: Final = (
     "permission denied (publickey",
 )
 """Messages of Git and SSH that concern a host, not one repository. Git has no exit codes for these."""
+_SSH_FAILURE: Final = re.compile(r"ssh: |kex_exchange|Host key verification failed|\S+: Permission denied \(")
 _HTTP_STATUS: Final = re.compile(r"returned error: (\d{3})")
 _LOGIN_FAILURES: Final = ("could not read username", "could not read password", "authentication failed")
 """Git reports HTTP 401 with these messages instead of the status."""
@@ -69,9 +71,8 @@ def describe_git_failure(
         hint = scoping_hint
     if ignored:
         hint = f"Lockwarden ignored {', '.join(sorted(ignored))}. Use files and programs outside the working tree"
-    message = extract_git_message(replace(result, stderr=_redact(_select_own_message(result.stderr), environ)))
     return Unresolved(
-        reason=f"git could not {operation}: {message}",
+        reason=f"git could not {operation}: {_extract_message(result, environ)}",
         hint=hint,
         unreachable=any(marker in stderr for marker in _HOST_FAILURES),
         status=status,
@@ -83,6 +84,14 @@ def describe_git_error(error: GitError | ToolError, timeout_hint: str) -> Unreso
     if isinstance(error, GitError) and error.code == "timeout":
         return Unresolved(reason=error.message, hint=timeout_hint, unreachable=True)
     return Unresolved(reason=error.message, hint=error.hint)
+
+
+def log_git_failure(result: GitOutput, operation: str, environ: Mapping[str, str]) -> None:
+    """Git's own message does not say why SSH failed, so the known messages of SSH are logged too."""
+    LOG.debug("git could not %s: %s", operation, _extract_message(result, environ))
+    for line in result.stderr.splitlines():
+        if _SSH_FAILURE.match(line):
+            LOG.debug("SSH failed: %s", _redact(line, environ))
 
 
 def may_need_login(result: GitOutput) -> bool:
@@ -98,6 +107,10 @@ def find_login_prompt(result: GitOutput) -> str:
     return prompt[1]
 
 
+def _extract_message(result: GitOutput, environ: Mapping[str, str]) -> str:
+    return extract_git_message(replace(result, stderr=_redact(_select_own_message(result.stderr), environ)))
+
+
 def _select_own_message(stderr: str) -> str:
     """Git writes last. What comes before can be the output of a credential helper or an SSH command."""
     fatal_lines = [line for line in stderr.splitlines() if line.startswith("fatal: ")]
@@ -108,7 +121,5 @@ def _select_own_message(stderr: str) -> str:
 
 def _redact(text: str, environ: Mapping[str, str]) -> str:
     text = _URL.sub(r"://\1", text)
-    for name, value in environ.items():
-        if has_secret_name(name) and len(value) >= _MIN_SECRET_LENGTH:
-            text = text.replace(value, SECRET_PLACEHOLDER)
-    return text
+    secrets = (value for name, value in environ.items() if has_secret_name(name) and len(value) >= _MIN_SECRET_LENGTH)
+    return hide_secrets(text, secrets)

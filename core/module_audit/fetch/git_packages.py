@@ -20,6 +20,7 @@ from lockwarden.core.modules.model.resolution import GitRepository, Unresolved, 
 from lockwarden.core.system.processes import ProcessLimits
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.errors import GitError, ToolError
+from lockwarden.core.values.source_redaction import redact_source
 
 _LIMITS: Final = build_process_limits(seconds=120.0, output_bytes=32 * 1024 * 1024)
 _MAX_FILES: Final = 50_000
@@ -52,7 +53,7 @@ class GitPackages:
         object_format = self._find_object_format(url, commit)
         if isinstance(object_format, Unresolved):
             return object_format
-        operation = f"fetch {commit} from {url}"
+        operation = f"fetch {commit} from {redact_source(url)}"
         scratch = ScratchRepository(self._user, directory, url, limits=self._limits, operation=operation)
         try:
             created = scratch.create(object_format)

@@ -19,6 +19,7 @@ from lockwarden.core.modules.model.resolution import (
 )
 from lockwarden.core.system.processes import ProcessLimits, get_temp_dir
 from lockwarden.core.values.errors import GitError, ToolError
+from lockwarden.core.values.source_redaction import redact_source
 
 BRANCHES_AND_TAGS: Final = ("refs/heads/*", "refs/tags/*")
 _LIMITS: Final = build_process_limits(seconds=30.0, output_bytes=1024 * 1024)
@@ -52,7 +53,8 @@ class GitRemotes:
 def list_remote_refs(user: UserGit, url: str, patterns: Sequence[str], limits: ProcessLimits) -> bytes | Unresolved:
     """Return the output of `git ls-remote`. Blocks."""
     with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=get_temp_dir()) as directory:
-        scratch = ScratchRepository(user, Path(directory), url, limits=limits, operation=f"list the refs of {url}")
+        operation = f"list the refs of {redact_source(url)}"
+        scratch = ScratchRepository(user, Path(directory), url, limits=limits, operation=operation)
         try:
             result = scratch.create()
             if result.exit_code == 0:

@@ -8,7 +8,12 @@ from typing import Final
 from lockwarden.core.audit.login_hosts import get_login_host
 from lockwarden.core.git.executable import find_git
 from lockwarden.core.git.process import GitOutput, run_git_process
-from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure, find_login_prompt, may_need_login
+from lockwarden.core.module_audit.fetch.git_failures import (
+    describe_git_failure,
+    find_login_prompt,
+    log_git_failure,
+    may_need_login,
+)
 from lockwarden.core.module_audit.fetch.git_logins import (
     find_unscoped_logins,
     iter_rewrites,
@@ -19,6 +24,7 @@ from lockwarden.core.module_audit.fetch.git_logins import (
 from lockwarden.core.module_audit.fetch.git_netrc import hide_default_entry
 from lockwarden.core.module_audit.fetch.git_settings import GitSetting, UserGit, parse_settings, replace_settings
 from lockwarden.core.modules.model.resolution import Unresolved
+from lockwarden.core.system.log import LOG
 from lockwarden.core.system.processes import ProcessLimits
 
 _CONFIG_OVERRIDES: Final = ("core.hooksPath=/dev/null", "core.fsmonitor=false", "core.symlinks=true", "gc.auto=0")
@@ -99,6 +105,7 @@ class ScratchRepository:
             if may_need_login(result):
                 hosts.has_refused = True
                 self._scoping_hint = suggest_scoping(unscoped, refused)
+                LOG.debug("%s", self._scoping_hint)
             return result
 
         # 3. Try again with every login. Without a prompt, it is unknown where a redirect would lead.
@@ -137,7 +144,10 @@ class ScratchRepository:
         variables |= _choose_certificates(environ, settings, self.url)
         variables |= _choose_ssh_command(environ, settings)
         variables |= _choose_protocols(environ, settings, self.url)
-        return self._run_as_clone(variables, arguments)
+        result = self._run_as_clone(variables, arguments)
+        if result.exit_code != 0:
+            log_git_failure(result, self._operation, self._user.environ)
+        return result
 
     def _run_as_clone(self, environ: Mapping[str, str], arguments: Sequence[str]) -> GitOutput:
         """A clone has a remote, which `includeIf "hasconfig:remote.*.url:…"` tests."""

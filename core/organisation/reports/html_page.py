@@ -146,7 +146,7 @@ def _render_tile(target: str, count: int, singular: str, plural: str, *, tone: s
 def _render_about(result: OrganisationResult, version: str) -> Html:
     configuration = result.run.configuration
     lines = [f"Policy: {describe_policies(result)}"]
-    lines += [f"Source: {source.id} ({source.kind.label}, {source.location})" for source in result.run.sources]
+    lines += [f"Source: {source.id} ({source.kind.label}, {source.display_location})" for source in result.run.sources]
     if configuration is not None:
         files = [describe_used_file(file) for file in configuration.files] or ["no CLI configuration file"]
         lines += [f"Configuration: {file}" for file in files]

@@ -36,7 +36,7 @@ class SourceJson(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def from_source(cls, source: SourceRef) -> Self:
-        return cls(id=source.id, kind=source.kind, location=source.location)
+        return cls(id=source.id, kind=source.kind, location=source.display_location)
 
 
 class IgnoredJson(Struct, frozen=True, kw_only=True):

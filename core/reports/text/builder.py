@@ -178,7 +178,9 @@ def _describe_inputs(result: RunResult, *, verbose: bool) -> Iterator[str]:
     if result.configuration is not None and (verbose or _is_worth_naming(result.configuration, result)):
         yield f"Configuration: {describe_configuration(result.configuration, short=not verbose)}"
     if verbose:
-        yield from (f"Source {source.id}: {source.location}" for source in result.sources if not source.is_origin)
+        yield from (
+            f"Source {source.id}: {source.display_location}" for source in result.sources if not source.is_origin
+        )
 
 
 def _is_worth_naming(configuration: UsedConfiguration, result: RunResult) -> bool:

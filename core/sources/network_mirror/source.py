@@ -18,7 +18,7 @@ from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive, Mi
 from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, NotThereError, SourceError, Stage
-from lockwarden.core.values.urls import redact_url
+from lockwarden.core.values.urls import format_mirror_url, redact_url
 
 _MAX_EXAMPLES: Final = 5
 
@@ -42,7 +42,7 @@ class NetworkMirrorSource:
         Share `probes` between sources so that each host is probed only once.
         """
         self._documents = MirrorDocuments(http, base_url, probes or ProtocolProber(http))
-        location = redact_url(base_url)
+        location = format_mirror_url(base_url)
         self.ref = SourceRef(id=id or self._documents.host, kind=SourceKind.NETWORK_MIRROR, location=location)
         self._http = http
         self._store = store

@@ -6,16 +6,18 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX
-from end_to_end.fix_project import Project
+from end_to_end.fix_project import PLANTED_H1, Project
 from end_to_end.live_review import LiveRepository
+from end_to_end.remote_modules import MODULE_HOST, render_call
 from fakes.driver import Driver
 from servers.https import make_world_handler
 
 from lockwarden.core import __version__
-from lockwarden.core.system.log import write_log
+from lockwarden.core.system.log import LOG, write_log
 from lockwarden.demo.world import Response
 
 REGISTRY = "registry.terraform.io"
+PATH_TOKEN = "x7Kq2mZ9pLw4Rt8v"
 SECRETS = (
     "token-in-variable",
     "token-in-file",
@@ -24,8 +26,9 @@ SECRETS = (
     "signed-query",
     "helper-argument",
     "url-password",
+    PATH_TOKEN,
 )
-SIGNED_PATH = "/signed.zip?X-Amz-Signature=signed-query&Expires=signed-query"
+SIGNED_PATH = f"/{PATH_TOKEN}/signed.zip?X-Amz-Signature=signed-query&Expires=signed-query"
 
 
 @pytest.fixture
@@ -36,7 +39,7 @@ def log(project: Project, tmp_path: Path) -> Path:
     def respond(host, path, headers) -> Response:
         if path == old.package_path(LINUX):
             return Response.from_status(302, headers=(("Location", f"https://{host}{SIGNED_PATH}"),))
-        if path.startswith("/signed.zip"):
+        if path.startswith(f"/{PATH_TOKEN}/signed.zip"):
             return Response.from_bytes(old.packages[LINUX].archive)
         return origin(host, path, headers)
 
@@ -70,6 +73,10 @@ def test_log_has_versions_requests_processes_and_cache_decisions(project: Projec
     assert re.search(r"starting \S*git .*rev-parse", first)
     assert re.search(r"starting \S*gpg ", first)
     assert "not cached" in first
+    assert re.search(r"git version \d", first)
+    assert re.search(r"gpg \(GnuPG\S*\) \d", first)
+    assert re.search(r"proxies: .*https http://\S+@127\.0\.0\.1:\d+", first)
+    assert first.count("client terraform, source direct") == 1
     assert first.endswith("exit code 0\n")
     assert stat.S_IMODE(log.stat().st_mode) == 0o600
 
@@ -116,10 +123,14 @@ def test_tui_logs_requests_and_errors(project: Project, log: Path) -> None:
         await d.until_shown("Internal error", "LOCKWARDEN_LOG")
 
     with write_log(project.lockwarden.environment):
-        LiveRepository.create(project, "old").open(scenario)
+        repository = LiveRepository.create(project, "old")
+        for lock_file in project.directory.rglob(project.lock_file.name):
+            lock_file.write_text(project.render("old", PLANTED_H1))
+        repository.open(scenario)
     text = read_log(log)
     assert "GET https://" in text
     assert "in crash" in text
+    assert "error[unexplained]" in text
 
 
 def test_log_is_not_written_through_a_symlink(project: Project, log: Path) -> None:
@@ -127,3 +138,61 @@ def test_log_is_not_written_through_a_symlink(project: Project, log: Path) -> No
     log.symlink_to(project.lock_file)
     assert "LOCKWARDEN_LOG" in project.check(expected=2).err
     assert project.lock_file.read_text() == before
+
+
+@pytest.mark.parametrize("names", [("A_TOKEN", "B_TOKEN"), ("B_TOKEN", "A_TOKEN")])
+def test_secret_that_starts_with_another_is_hidden_completely(tmp_path: Path, names: tuple[str, str]) -> None:
+    environ = {"LOCKWARDEN_LOG": str(tmp_path / "log"), **dict(zip(names, ("sesame", "sesame-remainder"), strict=True))}
+    with write_log(environ):
+        LOG.info("%s and %s", "sesame-remainder", "sesame")
+    assert (tmp_path / "log").read_text().endswith(": (secret) and (secret)\n")
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "https://ada:url-password'x@mirror.example.test/",
+        "https://ada@example.test:url-password#x@mirror.example.test/",
+        pytest.param("https://ada:x<url-password@mirror.example.test/", marks=pytest.mark.thorough),
+        pytest.param("https://ada:x y/url-password@mirror.example.test/", marks=pytest.mark.thorough),
+        pytest.param("https://url-password'?x@mirror.example.test/", marks=pytest.mark.thorough),
+        pytest.param("oci://ada:url-password/x@oci.example.test/{namespace}/{type}", marks=pytest.mark.thorough),
+        pytest.param("ada:url-password@mirror.example.test/", marks=pytest.mark.thorough),
+        pytest.param(f"https://mirror.example.test/{PATH_TOKEN}", marks=pytest.mark.thorough),
+    ],
+)
+def test_rejected_source_reveals_no_password(project: Project, log: Path, source: str) -> None:
+    result = project.lockwarden.run_subprocess("check", f"--source={source}", folder=project.directory, expected=2)
+    assert "mirror.example.test" in read_log(log) or "oci.example.test" in read_log(log)
+    assert [secret for secret in SECRETS if secret in result.err] == []
+
+
+@pytest.mark.parametrize("output_format", ["text", "json"])
+def test_token_in_the_path_of_a_mirror_is_hidden(project: Project, log: Path, tmp_path: Path, output_format) -> None:
+    world = project.publish("old", mirrored=["old"])
+
+    def respond(host, path, _) -> Response:
+        if not path.startswith(f"/{PATH_TOKEN}/"):
+            return Response.from_status(403)
+        return world.respond(host, path.removeprefix(f"/{PATH_TOKEN}"))
+
+    project.server.serve(respond)
+    mirror = f'network_mirror {{\n url = "https://mirror.example.test/{PATH_TOKEN}/"\n }}'
+    (tmp_path / "terraformrc").write_text(f"provider_installation {{\n {mirror}\n}}\n")
+    result = project.check("-v", f"--format={output_format}", expected=None)
+    assert f"https://mirror.example.test/REDACTED/{REGISTRY}/acme/widget/1.0.0.json 200" in read_log(log)
+    assert "mirror.example.test/REDACTED/" in result.out
+    assert PATH_TOKEN not in result.out + result.err
+
+
+@pytest.mark.parametrize(
+    "location", [f"https://{MODULE_HOST}/{PATH_TOKEN}/net.zip", f"git::https://{MODULE_HOST}/{PATH_TOKEN}/net.git"]
+)
+def test_token_in_the_path_of_a_module_download_is_hidden(project: Project, log: Path, location: str) -> None:
+    page = Response(status=204, headers=(("X-Terraform-Get", location),))
+    project.publish("old", sites=[(MODULE_HOST, {"/net": page})])
+    project.require("", render_call(f"https://{MODULE_HOST}/net"))
+    result = project.check("--modules", "-v", expected=None)
+    assert f"{MODULE_HOST}/REDACTED/net." in read_log(log)
+    assert f"{MODULE_HOST}/REDACTED/net." in result.out
+    assert PATH_TOKEN not in result.out + result.err

@@ -42,6 +42,13 @@ from lockwarden.tui.review.builds_screen import BuildsScreen
 OLD, NEW = "acme/widget@1.0.0", "acme/widget@1.1.0"
 REF = f"{ADDRESS}@1.0.0"
 OLD_URLS = [f"pkg:golang/example.test/{LINUX}@v1.0.0", "pkg:golang/example.test/net@v0.1.0", "pkg:golang/stdlib@1.24.3"]
+OTHER_FILES = {
+    "LICENSE": b"MIT",
+    "bin/helper": b"\x7fELF" + bytes(60),
+    "empty": b"",
+    "run.sh": b"#!/bin/sh\n",
+    "terraform-provider-widget_v2": b"of an unknown format",
+}
 
 
 @pytest.fixture(scope="module")
@@ -49,10 +56,11 @@ def widget_releases(key_maker) -> dict[str, Release]:
     """Replace the releases of the `project` fixture. Each platform's executable has a module of its own."""
     key = make_key(key_maker, "publisher")
 
-    def publish(version: str, *lines: str, platforms=PLATFORMS) -> Release:
+    def publish(version: str, *lines: str, platforms=PLATFORMS, files=()) -> Release:
         packages = {
             platform: zip_package(
-                {f"terraform-provider-widget_v{version}": executable(f"dep example.test/{platform} v1.0.0", *lines)},
+                {f"terraform-provider-widget_v{version}": executable(f"dep example.test/{platform} v1.0.0", *lines)}
+                | dict(files),
                 modified=datetime(2024, 1, 2, tzinfo=UTC),
             )
             for platform in platforms
@@ -64,6 +72,7 @@ def widget_releases(key_maker) -> dict[str, Release]:
         "old": publish("1.0.0", "dep example.test/net v0.1.0"),
         "new": publish("1.1.0", "dep example.test/net v0.2.0", "dep example.test/uuid\x1b[2J v1.6.0"),
         "tampered": publish("1.0.0", "dep example.test/net v0.1.0", "dep example.test/miner v1.0.0"),
+        "with helpers": publish("1.0.0", files=OTHER_FILES.items()),
         "windows only": publish("1.1.0", platforms=[WINDOWS]),
     }
 
@@ -230,6 +239,34 @@ class TestSbom:
         sbom = read_sbom(project, "--base=HEAD", "--changed-only")
         assert (sbom.list_properties(REF, "check"), sbom.components[REF]["hashes"]) == (["skipped"], [])
         assert project.list_downloads() == []
+
+    def test_roots_that_affected_only_leaves_out_are_marked(self, project: Project) -> None:
+        def read_gaps() -> tuple[list, list[str]]:
+            document = read_sbom(project, "-r", "--base=HEAD", "--affected-only").document
+            gaps = [gap for gap in document["compositions"] if "dependencies" not in gap]
+            return gaps, [item["name"] for item in document["metadata"]["properties"][2:]]
+
+        incomplete = [{"aggregate": "incomplete"}]
+        project.commit()
+        assert read_gaps() == (incomplete, ["lockwarden:skipped-roots"])
+        project.require(">= 0.1")
+        assert read_gaps() == ([], [])
+        project.write({"unlocked/main.tf": 'provider "aws" {}\n'})
+        project.commit()
+        project.require(">= 0.2")
+        assert read_gaps() == (incomplete, ["lockwarden:unlocked-root"])
+
+    def test_other_executables_are_named(self, project: Project) -> None:
+        project.publish("with helpers")
+        project.lock_file.write_text(drop_zh(project.render("with helpers")))
+        for source in "direct", write_mirror(project, "with helpers", write_unpacked):
+            sbom = read_sbom(project, "--source", source)
+            (reason,) = sbom.list_properties(REF, f"not-read:{LINUX}")
+            assert [name for name in OTHER_FILES if name in reason] == [
+                "bin/helper",
+                "run.sh",
+                "terraform-provider-widget_v2",
+            ]
 
     def test_evidence_bundle_needs_a_mirror_for_the_contents(self, project: Project) -> None:
         project.publish("old", mirrored=["old"])

@@ -8,6 +8,7 @@ import pytest
 from builders.go_executables import HEADERS, MAGIC, build, executable, module
 from builders.memory import MIB, assert_peak_memory
 from builders.zips import Entry, Zip
+from msgspec.structs import replace
 
 from lockwarden.core.archives.go_build_info import MAX_TABLE_SIZE, read_go_build
 from lockwarden.core.archives.writable_data import HEADERS_SIZE, find_writable_data
@@ -126,7 +127,8 @@ def test_archive_is_read_at_the_executable_that_a_client_would_run(tmp_path: Pat
         ("terraform-provider-widget_v1", OTHER),
         ("./terraform-provider-widget_v1", OWN),
     ]
-    assert read_archive(tmp_path, "widget", *entries) == OWN_BUILD
+    others = ("terraform-provider-gadget", "terraform-provider-widget_v2")
+    assert read_archive(tmp_path, "widget", *entries) == replace(OWN_BUILD, other_executables=others)
     assert read_archive(tmp_path, "wid", *entries) is MissingBuild.NO_EXECUTABLE
     assert read_archive(tmp_path, "", ("README", OTHER), ("terraform-provider-any", OWN)) == OWN_BUILD
 

@@ -271,6 +271,6 @@ def test_redact_source(text: str, redacted: str) -> None:
 
 
 def test_long_source_is_truncated() -> None:
-    redacted = redact_source(f"https://example.test/{'a' * 10_000}")
+    redacted = redact_source(f"https://example.test/{'a/' * 5_000}")
     assert len(redacted) < 600
     assert redacted.endswith("… (10021 characters)")

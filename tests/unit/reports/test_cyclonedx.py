@@ -80,7 +80,28 @@ def test_gaps_are_marked() -> None:
     ]:
         sbom = render(*builds)
         assert (sbom.list_properties(REF, "contents"), sbom.document["compositions"]) == ([contents], compositions)
-    assert render(MissingBuild.INVALID).document["dependencies"] == []
+    assert REF not in [item["ref"] for item in render(MissingBuild.INVALID).document["dependencies"]]
+
+
+def test_second_executable_makes_the_release_incomplete() -> None:
+    sbom = render(build(other_executables=("bin/helper",)))
+    assert sbom.document["compositions"] == [{"aggregate": "incomplete", "dependencies": [REF]}]
+    assert sbom.list_properties(REF, "contents") == ["partial"]
+    assert "bin/helper" in sbom.list_properties(REF, "not-read:linux_amd64")[0]
+    assert sbom.list_package_urls(REF) == [STDLIB]
+
+
+def test_graph_starts_at_the_metadata_component() -> None:
+    sbom = render(MissingBuild.INVALID)
+    assert sbom.list_libraries(sbom.document["metadata"]["component"]["bom-ref"]) == [sbom.components[REF]]
+    assert Sbom(render_cyclonedx(RunResult(sources=(), files=()), [], version="1")).document["dependencies"] == []
+
+
+def test_serial_number_depends_only_on_the_content() -> None:
+    sboms = [render(build()), render(build()), render(build(module("a"))), render(build(), skipped_roots=1)]
+    first, same, *others = (sbom.document["serialNumber"] for sbom in sboms)
+    assert first == same
+    assert len({first, *others}) == 3
 
 
 @pytest.mark.parametrize("field", ["files", "unlocked_roots"])

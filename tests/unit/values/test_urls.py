@@ -110,7 +110,7 @@ def test_listed_host_without_port_matches_any_port(host: str, expected: bool) ->
     ("url", "expected"),
     [
         ("https://user:s3cret@example.test/a?token=s3cret#s3cret", "https://example.test/a"),
-        ("https://example.test:8443/" + "a" * 400, "https://example.test:8443/" + "a" * 274 + "…"),
+        ("https://example.test:8443/" + "a/" * 200, "https://example.test:8443/" + "a/" * 137 + "…"),
         ("https://example.test:port/s3cret", "(invalid URL)"),
     ],
 )

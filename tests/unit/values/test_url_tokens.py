@@ -1,0 +1,89 @@
+"""A path segment that could be a token is hidden, unless a protocol defines it."""
+
+import base64
+import random
+
+import pytest
+
+from lockwarden.core.http.server_messages import extract_server_message
+from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.urls import format_mirror_url, redact_url
+
+HOST = "https://files.example.test"
+HEX = "0123456789abcdef" * 4
+TOKENS = [
+    "eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJkdW1teSJ9.ZHVtbXk",
+    "550e8400-e29b-41d4-a716-446655440000",
+    HEX[:32],
+    "x7Kq2mZ9",
+    "abcdefghijklmnop",
+    "pat_abcdefghijklmnopqrstuvwxyz",
+    "user:s3cr3t",
+    "key=abcd",
+    "read-Token",
+]
+
+
+@pytest.mark.parametrize("token", TOKENS)
+@pytest.mark.parametrize(
+    "path",
+    [
+        "/{}",
+        "/{}/net.zip",
+        "/dl/{}/terraform-provider-widget_1.0.0_linux_amd64.zip",
+        "/{}/registry.terraform.io/acme/widget/index.json",
+        "/{}/v1/providers/acme/widget/versions",
+        "/{}/v1/modules/acme/net/aws/1.0.0/download",
+    ],
+)
+def test_token_is_hidden(token: str, path: str) -> None:
+    url, hidden = HOST + path.format(token), HOST + path.format("REDACTED")
+    assert redact_url(url) == redact_source(url) == hidden
+    message = f'{{"error": "{url} (or {path.format(token)}) expired"}}'
+    assert extract_server_message(message.encode()) == f"{hidden} (or {path.format('REDACTED')}) expired"
+
+
+def test_random_tokens_are_hidden() -> None:
+    generator = random.Random(1)
+    for size in 12, 15, 24, 48:
+        for _ in range(250):
+            data = generator.randbytes(size)
+            for token in data.hex(), base64.urlsafe_b64encode(data).decode():
+                assert redact_url(f"{HOST}/{token}/net.zip") == f"{HOST}/REDACTED/net.zip"
+
+
+@pytest.mark.parametrize(
+    "url",
+    [
+        f"{HOST}/x7Kq2mZ/.well-known/terraform.json",
+        f"{HOST}/v1/providers/0x4c6565/opentelekomcloud/1.0.0-beta.20250101120000/download/linux/amd64",
+        f"{HOST}/api/registry/v1/modules/GoogleCloudPlatform2/k8s2s3x9/aws/versions",
+        f"{HOST}/artifactory/api/terraform/tf-remote1/providers/registry.terraform.io/0x4c6565/widget/1.0.0.json",
+        f"{HOST}/v2/0x4c6565/widget/blobs/sha256:{HEX}",
+        f"{HOST}/1.0.0/terraform-provider-opentelekomcloud_1.0.0_SHA256SUMS.72D7468F.sig",
+        f"{HOST}/F5Networks/widget/releases/download/v1.0.0/SHA256SUMS",
+        f"{HOST}/acme/net/archive/{HEX[:40]}.tar.gz",
+        f"{HOST}/MyOrganization/AWSModules/eu-west-1/20240101/terraform-aws-route53-v1.2.0-rc1.zip",
+        "https://github.com/0x4c6565/F5Networks.git",
+    ],
+)
+def test_names_and_protocol_paths_are_shown(url: str) -> None:
+    assert redact_url(url) == redact_source(url) == url
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "./modules/x7Kq2mZ9",
+        "/modules/x7Kq2mZ9",
+        "git::ssh://git@git.example.test/x7Kq2mZ9.git",
+        "s3::https://s3.amazonaws.com/modules-123456789012/net.zip",
+        f"git::{HOST}/net.git//modules/x7Kq2mZ9?ref=x7Kq2mZ9",
+    ],
+)
+def test_part_of_a_source_that_cannot_be_a_token_is_shown(source: str) -> None:
+    assert redact_source(source) == source
+
+
+def test_mirrors_that_differ_only_in_a_token_stay_distinct() -> None:
+    assert format_mirror_url(f"{HOST}/x7Kq2mZ9/?key=1") == f"{HOST}/x7Kq2mZ9/"
