@@ -86,6 +86,8 @@ class LockwardenApp(App[int]):
 
     resolving: var[ConflictState] = var(ConflictState(), always_update=True)
 
+    message_seconds = 4.0
+
     _current_theme: Theme | None = None
 
     def __init__(self, setup: ReviewSetup) -> None:

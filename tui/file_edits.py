@@ -6,12 +6,13 @@ from pathlib import Path
 
 from msgspec import Struct
 
+from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.text import format_relative_path
+from lockwarden.tui.state.history import WrittenFile
 from lockwarden.tui.state.ports import ContextStore
 
 _MAX_NAMED_EDITS = 3
@@ -19,10 +20,22 @@ _MAX_NAMED_EDITS = 3
 
 class FileEdit(Struct, frozen=True):
     path: Path
-    before: bytes
+    before: bytes | None
+    """None if the file does not exist."""
     after: bytes
     save: Callable[[bytes], None]
     """Writes the file, unless it has changed on disk. Blocks and may raise LockwardenError."""
+    is_lock_file: bool = False
+
+    def describe_write(self) -> WrittenFile:
+        return WrittenFile(path=self.path, before=self.before, after=self.after, is_lock_file=self.is_lock_file)
+
+
+def get_content(file: Policy | Approvals) -> bytes | None:
+    """Return None for a file that does not exist. Undo then deletes it, and does not leave an empty one."""
+    if not file.path:
+        return None
+    return file.data
 
 
 def group_by_path(reviews: Iterable[Review], get_path: Callable[[Review], Path]) -> dict[Path, list[Review]]:
@@ -41,14 +54,14 @@ def edit_policies(
     for path, governed in group_by_path(reviews, lambda review: store.get_policy_path(review.lock_file)).items():
         lock_file, policy = governed[0].lock_file, governed[0].context.editable_policy
         save = partial(store.save_policy, lock_file, before=policy)
-        edits.append(FileEdit(path, policy.data, edit(policy, path, governed), save))
+        edits.append(FileEdit(path, get_content(policy), edit(policy, path, governed), save))
     return edits
 
 
 def diff_edits(edits: Sequence[FileEdit]) -> tuple[DiffLine, ...]:
     if len(edits) == 1:
-        return compute_diff(edits[0].before, edits[0].after)
-    return compute_file_diffs((format_relative_path(edit.path), edit.before, edit.after) for edit in edits)
+        return compute_diff(edits[0].before or b"", edits[0].after)
+    return compute_file_diffs((format_relative_path(edit.path), edit.before or b"", edit.after) for edit in edits)
 
 
 def name_edits(edits: Sequence[FileEdit]) -> str:
@@ -60,15 +73,3 @@ def name_files(paths: Sequence[Path]) -> str:
     if len(paths) > _MAX_NAMED_EDITS:
         return format_count(len(paths), "file")
     return ", ".join(map(format_relative_path, paths))
-
-
-def save_edits(edits: Sequence[FileEdit]) -> None:
-    """Write the files in order. Blocks. Raises LockwardenError, which names the files that were already written."""
-    for index, edit in enumerate(edits):
-        try:
-            edit.save(edit.after)
-        except LockwardenError as error:
-            if len(edits) == 1:
-                raise
-            written = summarize_names((format_relative_path(done.path) for done in edits[:index]), None) or "nothing"
-            raise LockwardenError(f"{error.message} (written before this error: {written})", hint=error.hint) from error

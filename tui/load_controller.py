@@ -94,6 +94,7 @@ class LoadController:
             rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions}
             self._adopt(loaded)
             files = apply_load(with_sessions(app.files, rebased), loaded, setup.settings_for)
+            files = replace(files, reload_count=files.reload_count + 1)
             self._audits.restart(replace(files, freshness=Freshness.CURRENT, loading=""))
 
     async def _load(
@@ -130,6 +131,8 @@ class LoadController:
     def _show(self, loaded: LoadResult, files: Files) -> None:
         before = self._app.files
         is_new = self._has_changed is None or files.sessions is not before.sessions
+        if is_new and self._has_changed is not None:
+            files = replace(files, reload_count=before.reload_count + 1)
         self._adopt(loaded)
         files = replace(files, freshness=Freshness.CURRENT, loading="")
         if is_new and needs_new_audit(before, files):

@@ -28,7 +28,7 @@ from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.tui.file_edits import FileEdit, diff_edits, edit_policies, group_by_path, name_edits, save_edits
+from lockwarden.tui.file_edits import FileEdit, diff_edits, edit_policies, get_content, group_by_path, name_edits
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import format_sentence, render_message
 from lockwarden.tui.render.reasons import format_provider_name
@@ -73,6 +73,7 @@ class PolicyController:
                 files = self._app.files
                 self._app.show(replace(files, own_pins=files.own_pins | {use.key.fingerprint}))
                 self._change_policies(
+                    "the pin",
                     [review for review in users if _locks_any(review, patterns)] or users,
                     lambda policy: with_signing_key(policy, use.key.fingerprint, owner, patterns),
                     "Keys that are already pinned stay pinned. Any other key is rejected for these providers",
@@ -119,15 +120,18 @@ class PolicyController:
                 return
             comment = f"Package mismatch accepted by {draft.by} on {review.context.today}: {draft.reason}"
         self._change_policies(
+            "the trust in the mirror",
             [review for review in reviews if _locks_any(review, patterns)] or reviews[:1],
             lambda policy: with_mirror(policy, spec.location, True, patterns, comment=comment),
             "Packages from this mirror will be trusted for these providers, even if they differ from the "
             "origin registry",
         )
 
-    def _change_policies(self, reviews: Sequence[Review], edit: Callable[[Policy], bytes], *notes: str) -> None:
+    def _change_policies(
+        self, name: str, reviews: Sequence[Review], edit: Callable[[Policy], bytes], *notes: str
+    ) -> None:
         build = partial(edit_policies, self._store, reviews, lambda policy, *_: edit(policy))
-        self._start_preview(build, ("Adds one rule to the policy", *map(format_sentence, filter(None, notes))))
+        self._start_preview(name, build, ("Adds one rule to the policy", *map(format_sentence, filter(None, notes))))
 
     def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None:
         """Prompt for a reason, preview the change and record an approval of the hashes."""
@@ -147,7 +151,9 @@ class PolicyController:
             groups = group_by_path([review, *matching], lambda item: self._store.get_approvals_path(item.lock_file))
             for path, (first, *_) in groups.items():
                 approvals = first.context.editable_approvals
-                edits.append(FileEdit(path, approvals.data, append_approval(approvals, approval), partial(save, first)))
+                edits.append(
+                    FileEdit(path, get_content(approvals), append_approval(approvals, approval), partial(save, first))
+                )
             return edits
 
         def save(target: Review, data: bytes) -> None:
@@ -159,7 +165,7 @@ class PolicyController:
                 notes = ("Adds one approval", "The approval applies only to these hashes and this provider version")
                 is_signed = any(item.context.editable_approvals.serial for item in (review, *matching))
                 follow_up = "; re-sign the file with `approve-sign`" if is_signed else ""
-                self._start_preview(partial(build_edits, draft), notes, follow_up)
+                self._start_preview("the approval", partial(build_edits, draft), notes, follow_up)
 
         get_identity = partial(self._store.get_identity, review.lock_file)
         self._host.push_screen(
@@ -178,12 +184,14 @@ class PolicyController:
                 hint="review the hashes again before approving them",
             )
 
-    def _start_preview(self, build: Callable[[], list[FileEdit]], notes: tuple[str, ...], follow_up: str = "") -> None:
+    def _start_preview(
+        self, name: str, build: Callable[[], list[FileEdit]], notes: tuple[str, ...], follow_up: str = ""
+    ) -> None:
         """`build` blocks and may raise LockwardenError. `follow_up` is appended to the success message."""
-        run_in_worker(self._host, partial(self._preview_and_write, build, notes, follow_up), group="look")
+        run_in_worker(self._host, partial(self._preview_and_write, name, build, notes, follow_up), group="look")
 
     async def _preview_and_write(
-        self, build: Callable[[], list[FileEdit]], notes: tuple[str, ...], follow_up: str
+        self, name: str, build: Callable[[], list[FileEdit]], notes: tuple[str, ...], follow_up: str
     ) -> None:
         try:
             edits = await asyncio.to_thread(build)
@@ -194,13 +202,11 @@ class PolicyController:
         if not await self._host.push_screen_wait(FileDiffScreen(diff_edits(edits), title=title, notes=notes)):
             return
         try:
-            await asyncio.to_thread(save_edits, edits)
+            await self._app.writer.save(name, edits)
         except LockwardenError as error:
             title = "Nothing was written" if len(edits) == 1 else "Not every file was written"
             self._host.push_screen(build_error_dialog(title, error))
             return
-        self._app.note_written(edit.path for edit in edits)
-        await self._app.loader.reload_now()
         self._app.show_message(f"wrote {name_edits(edits)}{follow_up}")
 
     def save_armor(self, key: KeySeen, path: Path) -> None:

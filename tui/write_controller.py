@@ -1,4 +1,4 @@
-"""Write lock files, unless they have changed on disk since they were read."""
+"""Write files unless they have changed on disk since they were read, and revert those writes."""
 
 import asyncio
 import os
@@ -9,16 +9,17 @@ from typing import Any
 
 from textual.app import App
 
-from lockwarden.core.fix.model import FixedFile
-from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.editing.writing import LastWrite
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import LockFileChangedError, LockwardenError
-from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
+from lockwarden.tui.file_edits import FileEdit
+from lockwarden.tui.render.text import format_relative_path
+from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.file_changes import PendingChange
+from lockwarden.tui.state.files import Freshness
+from lockwarden.tui.state.history import Write, WrittenFile
 
 
 class LockFileWriter:
@@ -31,92 +32,98 @@ class LockFileWriter:
         """Write each file independently, continuing after failures."""
         self._start_worker(partial(self._write_each, changed))
 
-    def revert(self, before: LockFile, last: LastWrite) -> None:
-        """Revert the last write, unless the file has changed on disk since."""
-        self._start_worker(partial(self._revert, before, last))
+    async def record(self, write: Write) -> None:
+        """Reload the files that have just been written, and make the write the one that undo reverts next."""
+        if write.files:
+            self._app.note_written(file.path for file in write.files)
+            await self._app.loader.reload_now(partial(transitions.record_write, write=write))
 
-    async def _revert(self, before: LockFile, last: LastWrite) -> None:
-        path = self._app.files.current
+    async def save(self, name: str, edits: Sequence[FileEdit]) -> None:
+        """Write the files in order, and record the write as `name`.
+
+        Raises LockwardenError, which names the files that were already written.
+        """
+        written: list[WrittenFile] = []
         try:
-            await self._write(before, last.before)
+            for edit in edits:
+                await asyncio.to_thread(edit.save, edit.after)
+                written.append(edit.describe_write())
         except LockwardenError as error:
-            self._show_error(error)
+            if len(edits) == 1:
+                raise
+            names = summarize_names((format_relative_path(file.path) for file in written), None) or "nothing"
+            raise LockwardenError(f"{error.message} (written before this error: {names})", hint=error.hint) from error
+        finally:
+            await self.record(Write(name=name, files=tuple(written)))
+
+    def revert(self, write: Write) -> None:
+        """Revert a write, except in the files that have changed on disk since."""
+        self._start_worker(partial(self._revert, write))
+
+    async def _revert(self, write: Write) -> None:
+        # HEAD may have changed since the last poll, while the files still have the written content.
+        await self._app.loader.poll(may_ask=False)
+        files = self._app.files
+        if files.freshness is not Freshness.CURRENT or not files.session.is_loaded or write not in files.history:
+            error = LockwardenError("HEAD or the files changed while the preview was open", hint="review them again")
+            self._host.push_screen(build_error_dialog("Nothing was reverted", error))
             return
-        await self._app.loader.reload_now(partial(transitions.apply_revert, path=path, last=last))
-        self._app.show_message("reverted the lock file; your decisions are kept and can be written again")
 
-    def revert_fix(self, files: Sequence[FixedFile]) -> None:
-        """Revert what `fix` wrote, except in the files that have changed on disk since."""
-        self._start_worker(partial(self._revert_fix, files))
-
-    async def _revert_fix(self, files: Sequence[FixedFile]) -> None:
-        fixes = self._app.setup.fixes
-        assert fixes is not None  # noqa: S101 - it has written these files
         failures: dict[Path, LockwardenError] = {}
-        for file in files:
+        for file in reversed(write.files):
             try:
-                await asyncio.to_thread(fixes.revert, file)
+                await asyncio.to_thread(self._restore, file)
             except LockwardenError as error:
-                failures[Path(file.result.path)] = error
-        await self._app.loader.reload_now(partial(transitions.record_fix, fixed=()))
-        summary = f"reverted the fix in {format_count(len(files) - len(failures), 'lock file')}"
+                failures[file.path] = error
+        await self._app.loader.reload_now(partial(transitions.record_revert, write=write, failed=failures))
         if failures:
-            self._show_failures(failures, len(files), summary)
+            self._show_failures(failures, len(write.files), "reverted")
+        elif write.reviews:
+            self._app.show_message("reverted the write; your decisions are kept and can be written again")
         else:
-            self._app.show_message(summary)
+            self._app.show_message(f"reverted {write.name}")
+
+    def _restore(self, file: WrittenFile) -> None:
+        setup = self._app.setup
+        if file.is_lock_file and file.before is not None:  # It may be a symlink.
+            setup.save(file.path, file.before, expected=file.after)
+        else:
+            setup.restore(file.path, file.before, expected=file.after)
 
     def _start_worker(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:
         run_in_worker(self._host, task, group="write")
 
     async def _write_each(self, changed: Sequence[PendingChange]) -> None:
         failures: dict[Path, LockwardenError] = {}
-        saved: set[tuple[str, bytes]] = set()
+        written: dict[tuple[str, bytes], WrittenFile] = {}
         for change in changed:
             # Roots that share a lock file through symlinks have the same decisions. The file is written once.
             target = (os.path.realpath(change.before.path), change.after)
+            if target in written:
+                continue
+            path, before = Path(change.before.path), change.before.data
             try:
-                if target not in saved:
-                    await self._write(change.before, change.after)
-                saved.add(target)
+                await asyncio.to_thread(self._app.setup.save, path, change.after, expected=before)
+                written[target] = WrittenFile(path=path, before=before, after=change.after, is_lock_file=True)
             except LockwardenError as error:
                 failures[change.path] = error
-        if written := {change.path: change.review for change in changed if change.path not in failures}:
-            await self._app.loader.reload_now(partial(transitions.record_writes, written=written))
-        summary = f"wrote {format_count(len(changed) - len(failures), 'lock file')}"
-        if failures and len(changed) == 1:
-            self._show_error(failures[changed[0].path])
-        elif failures:
-            self._show_failures(failures, len(changed), summary)
+        reviews = {change.path: change.review for change in changed if change.path not in failures}
+        await self.record(Write(name="the last write", files=tuple(written.values()), reviews=reviews))
+        if failures:
+            self._show_failures(failures, len(changed), "written")
         else:
-            self._app.show_message(summary)
+            self._app.show_message(f"wrote {format_count(len(changed), 'lock file')}")
 
-    def _show_failures(self, failures: Mapping[Path, LockwardenError], total: int, summary: str) -> None:
-        stale = any(isinstance(error, LockFileChangedError) for error in failures.values())
+    def _show_failures(self, failures: Mapping[Path, LockwardenError], total: int, participle: str) -> None:
+        title = f"Nothing was {participle}"
+        if len(failures) < total:
+            title = f"Only {total - len(failures)} of {format_count(total, 'file')} could be {participle}"
+        is_stale = any(isinstance(error, LockFileChangedError) for error in failures.values())
         dialog = Confirmation(
-            title=f"{len(failures)} of {format_count(total, 'file')} "
-            f"{'was' if len(failures) == 1 else 'were'} not written",
-            rows=((summary, ""), *((error.message, error.hint) for error in failures.values())),
+            title=title,
+            rows=tuple((error.message, error.hint) for error in failures.values()),
             safe="Back",
-            risky="Reload" if stale else "",
-        )
-
-        def on_dismiss(reload: bool | None) -> None:
-            if reload:
-                self._app.loader.reload()
-
-        self._host.push_screen(ConfirmScreen(dialog), on_dismiss)
-
-    async def _write(self, before: LockFile, after: bytes) -> None:
-        await asyncio.to_thread(self._app.setup.save, Path(before.path), after, expected=before.data)
-        self._app.note_written([Path(before.path)])
-
-    def _show_error(self, error: LockwardenError) -> None:
-        changed = isinstance(error, LockFileChangedError)
-        dialog = Confirmation(
-            title="Nothing was written",
-            rows=((error.message, error.hint),),
-            safe="Back",
-            risky="Reload" if changed else "",
+            risky="Reload" if is_stale else "",
         )
 
         def on_dismiss(reload: bool | None) -> None:

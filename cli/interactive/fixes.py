@@ -1,7 +1,5 @@
 """Run `fix` for the TUI."""
 
-from pathlib import Path
-
 from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
@@ -11,7 +9,6 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.model import FixedFile, FixResult
-from lockwarden.core.workspace.files.lock_file_saving import remove_lock_file, save_lock_file
 
 
 class FixesOnDisk:
@@ -33,10 +30,3 @@ class FixesOnDisk:
         from lockwarden.core.commands.fix import save_fixed_file
 
         save_fixed_file(file)
-
-    def revert(self, file: FixedFile) -> None:
-        path, written = Path(file.result.path), file.after or b""
-        if file.before is None:
-            remove_lock_file(path, expected=written)
-        else:
-            save_lock_file(path, file.before, expected=written)

@@ -2,13 +2,16 @@
 
 import asyncio
 from collections.abc import Callable, Hashable
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
+from pathlib import Path
 from time import monotonic
 from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.cli.interactive.working_directory import WorkingDirectory, is_removed
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
@@ -21,6 +24,7 @@ from lockwarden.core.commands.loading import (
     load_state,
 )
 from lockwarden.core.evidence.events import AuditEvent, ModuleProgress
+from lockwarden.core.git.revisions import get_current_branch
 from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.system.watching import InputWatch
 from lockwarden.core.tfconfig.downloads import DownloadedModules
@@ -45,12 +49,29 @@ class StateLoader:
     runtime: Runtime
     downloads: DownloadedModules = field(default_factory=DownloadedModules)
     """Shared by all loads, so that a reload downloads no module again."""
+    directory: WorkingDirectory = field(default_factory=WorkingDirectory)
 
     @property
     def can_fetch_modules(self) -> bool:
         return self.options.read_configuration and not self.options.offline and self.runtime.evidence is None
 
     async def __call__(self, request: LoadRequest, report: Callable[[str], None]) -> LoadResult:
+        while True:
+            try:
+                self.directory.enter()
+            except LockwardenError as error:
+                return LoadResult(error=error, has_changed=self.directory.exists)
+            # If the directory is removed during the load, neither its result nor its error means anything.
+            try:
+                result = await self._load(request, report)
+            except OSError:
+                if not is_removed():
+                    raise
+            else:
+                if not is_removed():
+                    return result
+
+    async def _load(self, request: LoadRequest, report: Callable[[str], None]) -> LoadResult:
         fetches_modules = self.options.fetch_modules or request.fetches_modules
         options = replace(self.options, base=request.base, fetch_modules=fetches_modules)
         if request.retries_downloads:
@@ -61,10 +82,9 @@ class StateLoader:
         try:
             if fetches_modules and self.can_fetch_modules:
                 await load.download_modules()
-            state, sources = await run_stoppable(load.read)
+            return await run_stoppable(load.read)
         except LockwardenError as error:
             return LoadResult(error=error, has_changed=load.watch.has_changed)
-        return LoadResult(state=state, sources=sources, has_changed=load.watch.has_changed)
 
 
 class _Load:
@@ -90,22 +110,24 @@ class _Load:
             roots = await asyncio.to_thread(list_roots_needing_modules, state, self._finder)
             await download_modules(model, roots, self._options, replace(self._loader.runtime, report=report_modules))
 
-    def read(self, is_cancelled: Callable[[], bool]) -> tuple[LoadedState, dict[str, Hashable]]:
-        """Return the state, and the sources of each lock file. Blocks."""
+    def read(self, is_cancelled: Callable[[], bool]) -> LoadResult:
+        """Blocks."""
         runtime = self._loader.runtime
         with self.watch.recording():
             state = self._load_state(is_cancelled)
             if state.unread:
-                return state, {}
+                return LoadResult(state=state, has_changed=self.watch.has_changed)
             files = [file.lock_file for file in state.files if file.lock_file is not None]
             if runtime.evidence is not None:
                 runtime.evidence.check_lock_files(files)
             # A bundle has no evidence for the versions at HEAD.
             state = describe_change(state, self._finder, shows_uncommitted=runtime.evidence is None)
+            heads = _read_heads(state, self._finder)
 
         readable = ((file.lock_file, file.context) for file in state.files if file.lock_file is not None)
         groups = plan_audit(readable, self._options, runtime)
-        return state, {lock_file.path: group.sources for group in groups for lock_file, _ in group.files}
+        sources = {lock_file.path: group.sources for group in groups for lock_file, _ in group.files}
+        return LoadResult(state=state, sources=sources, heads=heads, has_changed=self.watch.has_changed)
 
     def _load_state(self, is_cancelled: Callable[[], bool], *, defer_configurations: bool = False) -> LoadedState:
         paths = self._loader.paths
@@ -120,3 +142,15 @@ class _Load:
             text = f"{progress.done:,} of {format_count(progress.total, 'lock file')} read"
             self._loop.call_soon_threadsafe(self._report, text)
         return not is_cancelled()
+
+
+def _read_heads(state: LoadedState, finder: ContextFinder) -> dict[Path, Hashable]:
+    """Return the branch and the commit of each repository that has a lock file or a root."""
+    heads: dict[Path, Hashable] = {}
+    for path in (*(file.path for file in state.files), *(root.path for root in state.unlocked_roots)):
+        with suppress(LockwardenError):  # For example, there is no commit yet.
+            repository = finder.find_repository(Path(path))
+            if repository is not None and repository.root not in heads:
+                heads[repository.root] = None
+                heads[repository.root] = (get_current_branch(repository.git), repository.resolve_commit("HEAD").id)
+    return heads

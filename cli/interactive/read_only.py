@@ -26,6 +26,7 @@ def make_read_only(setup: ReviewSetup) -> ReviewSetup:
         setup,
         is_read_only=True,
         save=_reject_write,
+        restore=_reject_write,
         store=_ReadOnlyProxy(setup.store, ContextReader),
         modules=None if setup.modules is None else _ReadOnlyProxy(setup.modules, ModuleReader),
         fixes=None if setup.fixes is None else _ReadOnlyProxy(setup.fixes, FixReader),

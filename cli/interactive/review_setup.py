@@ -10,6 +10,7 @@ import msgspec.structs
 
 from lockwarden.cli.interactive.fixes import FixesOnDisk
 from lockwarden.cli.interactive.loading import StateLoader
+from lockwarden.cli.interactive.working_directory import WorkingDirectory
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.cli.shared.signals import ignore_keyboard_interrupts
 from lockwarden.cli.shared.theme_choice import remember_theme
@@ -76,6 +77,7 @@ class ReviewRun:
     runtime_for: RuntimeFactory | None = None
     """Builds the runtime for a new base. If None, the TUI cannot change the base."""
     downloads: DownloadedModules = field(default_factory=DownloadedModules)
+    directory: WorkingDirectory = field(default_factory=WorkingDirectory)
 
     def build_setup(self) -> ReviewSetup:
         options, runtime = self.options, self.runtime
@@ -83,7 +85,12 @@ class ReviewRun:
         is_online = not options.offline and runtime.evidence is None
         paths = tuple(map(str, self.paths))
         loader = StateLoader(
-            paths=paths, recursive=self.recursive, options=options, runtime=runtime, downloads=self.downloads
+            paths=paths,
+            recursive=self.recursive,
+            options=options,
+            runtime=runtime,
+            downloads=self.downloads,
+            directory=self.directory,
         )
         return ReviewSetup(
             paths=self.paths,
@@ -173,6 +180,7 @@ class ReviewRun:
 
     def _switch_base(self, runtime_for: RuntimeFactory, base: str, typed: Sequence[SourceSpec], /) -> ReviewSetup:
         """Rebuild the setup for another base, with the same trust restrictions as `--base`."""
+        self.directory.enter()
         options = msgspec.structs.replace(self.options, base=base)
         runtime = msgspec.structs.replace(runtime_for(options), second_reader=self.runtime.second_reader)
         for spec in typed:

@@ -43,13 +43,12 @@ def _compare_origins(before: GoBuild, after: GoBuild) -> Iterator[str]:
     if before.main_module != after.main_module:
         yield f"Main module {_format_step(before.main_module, after.main_module)}"
 
-    # The commit does not identify the source of such a build.
     if before.has_uncommitted_changes and after.has_uncommitted_changes:
-        yield "Both builds had uncommitted changes"
+        yield "Both builds had uncommitted changes, so their commits do not identify all of their source"
     elif before.has_uncommitted_changes:
-        yield "The old build had uncommitted changes"
+        yield "The old build had uncommitted changes, so its commit does not identify all of its source"
     elif after.has_uncommitted_changes:
-        yield "The new build had uncommitted changes"
+        yield "The new build had uncommitted changes, so its commit does not identify all of its source"
 
 
 def _compare_commits(before: GoBuild, after: GoBuild) -> str:

@@ -86,6 +86,20 @@ def save_project_file(path: Path, data: bytes, *, expected: bytes | None) -> Non
     sync_directory(path.parent)
 
 
+def restore_project_file(path: Path, data: bytes | None, *, expected: bytes) -> None:
+    """Undo a write of `expected`. None deletes the file. Raises like `save_project_file`."""
+    if data is not None:
+        save_project_file(path, data, expected=expected)
+        return
+    _check_unchanged(path, expected)
+    try:
+        path.unlink()
+    except OSError as error:
+        raise SaveError(
+            f"cannot delete {path}: {describe_os_error(error)}", hint="make sure that the directory is writable"
+        ) from error
+
+
 def _publish_new_file(temporary: Path, path: Path) -> None:
     """Put the file at `path` without overwriting. Raises FileExistsError or another OSError."""
     try:

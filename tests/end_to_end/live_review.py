@@ -1,6 +1,7 @@
 """A repository with several roots that a test edits while the real TUI is open on it."""
 
 import asyncio
+import json
 import re
 from contextlib import chdir
 from dataclasses import dataclass
@@ -16,6 +17,7 @@ from lockwarden.tui.app import LockwardenApp
 
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 POLICY = ".lockwarden.hcl"
+REJECTIONS = ("Cannot be read", "Do not commit yet", "Not everything was checked")
 
 
 @dataclass
@@ -58,9 +60,11 @@ class LiveRepository:
         blocks = (f'signing_key "{self.fingerprint(name)}" {{\n  providers = ["{ADDRESS}"]\n}}\n' for name in releases)
         self.project.write({POLICY: "".join(blocks)})
 
-    def open(self, scenario: Scenario, *, base: str = "", size: tuple[int, int] = (120, 30)) -> int:
-        """Run the TUI from the top of the repository, and return its exit code."""
-        with chdir(self.project.directory):
+    def open(
+        self, scenario: Scenario, *, base: str = "", directory: str = ".", size: tuple[int, int] = (120, 30)
+    ) -> int:
+        """Run the TUI in a directory of the repository, and return its exit code."""
+        with chdir(self.project.directory / directory):
             setup = self.project.build_setup(self.world, paths=(".",), base=base or None)
             return drive(LockwardenApp(replace(setup, reaction_seconds=0)), scenario, size=size)
 
@@ -71,6 +75,18 @@ class LiveRepository:
         result = await asyncio.to_thread(run, "check", *options, folder=self.project.directory)
         last_line = result.out.strip().rpartition("\n")[2]
         return result.code, last_line.partition(":")[0], find_counts(last_line)
+
+    async def list_rejected(self, base: str) -> set[str]:
+        """Return the lock files for which `check --base` does not exit with 0."""
+        run = self.project.lockwarden.run_subprocess
+        arguments = ("check", "--base", base, "--format", "json")
+        result = await asyncio.to_thread(run, *arguments, folder=self.project.directory)
+        if not result.out:
+            return set()  # There is no lock file, or the policy is invalid.
+        report = json.loads(result.out)
+        rejected = {file["path"] for file in report["lock_files"] if file["answer"] in REJECTIONS}
+        assert bool(rejected) <= bool(result.code)
+        return rejected
 
 
 def find_counts(text: str) -> str:

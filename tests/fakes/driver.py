@@ -354,6 +354,7 @@ def drive(app: LockwardenApp, *scenarios: Scenario, size: tuple[int, int] = (120
 
     async def run() -> int:
         share_styles(app)
+        app.message_seconds = PATIENCE * 10  # A slow machine must not hide a message before the test has read it.
         with render_on_demand():
             async with app.run_test(size=size) as pilot:
                 driver = Driver(app, pilot)

@@ -18,6 +18,7 @@ from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.workspace.lock_files import LoadedLockFile, convert_lock_file_error, cross_reference
 from lockwarden.tui.state import files, session
 from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.history import Write
 from lockwarden.tui.state.ports import LoadResult
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.reloading import apply_load
@@ -66,7 +67,8 @@ def load_session(current: Session, lock_file: LockFile, context: ReviewContext =
 
 def write_session(current: Session, lock_file: LockFile) -> Session:
     """Return the session after its decisions were written as `lock_file`."""
-    return session.record_write(load_session(current, lock_file), require_review(current))
+    write = Write(name="the last write", files=(), reviews={PATH: require_review(current)})
+    return files.record_write(create_files([PATH], load_session(current, lock_file)), write).sessions[PATH]
 
 
 def unaudited_session() -> Session:

@@ -30,7 +30,7 @@ async def check_initial_state_and_decision_cycle(d: Driver) -> None:
     assert d.row.hash == MADE_UP
     assert isinstance(d.screen.focused, ReviewList)
     assert "Failed" in d.lines[0]
-    assert "Signed by registry locally" in d.detail
+    assert "Signed by Listed Verified" in d.detail
     for key, reason in (
         ("w", "no unsaved changes"),
         ("z", "nothing to undo"),
@@ -285,7 +285,7 @@ def test_second_ctrl_q_confirms_quit() -> None:
 
 
 async def check_palette_runs_actions(d: Driver) -> None:
-    await d.run_from_palette("undo the last", "Undo the last decision, or revert the last write or fix")
+    await d.run_from_palette("undo the last", "Undo the last decision, or revert the last write")
     await d.until(lambda: "nothing to undo" in d.lines[-1])
     await d.run_from_palette("show only new", "Show only new hashes")
     await d.until(lambda: d.state.filter.verdicts == {Verdict.NEW})

@@ -33,7 +33,7 @@ def test_cursor_focus_and_marks_do_not_rely_on_colour(theme: str, monkeypatch: p
     async def scenario(d: Driver) -> None:
         d.app.theme = "lockwarden-dark" if theme == "no colours" else theme
         await d.settle()
-        assert find_line(d, "acme/relay 0.9.1") in find_reversed_lines(d)
+        assert find_line(d, "acme/relay  ") in find_reversed_lines(d)
         assert len(d.lines) - 1 in find_reversed_lines(d), "the footer's keys"
         await d.press("l")
         first = find_line(d, MADE_UP.text[:8])

@@ -23,7 +23,7 @@ def test_custom_keys_and_columns_are_applied() -> None:
         await d.press("f2")
         assert d.decision is Decision.DROP
         assert "Signed by" not in d.text
-        assert "Listed by" not in d.text
+        assert "Listed" not in d.text
         assert "Platform" in d.text
         assert d.row.hash.text[:40] in d.text
 

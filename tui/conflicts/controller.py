@@ -23,6 +23,7 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
 from lockwarden.tui.state import resolving as transitions
+from lockwarden.tui.state.history import Write, WrittenFile
 from lockwarden.tui.state.ports import ConflictFiles
 from lockwarden.tui.state.resolving import ConflictState
 
@@ -167,8 +168,9 @@ class ConflictController:
             return
         if isinstance(self._host.screen, ConflictScreen):
             self._host.screen.dismiss(None)
-        self._app.note_written([self._app.files.current])
-        await self._app.loader.reload_now()
+        before, after = resolved.resolution.conflict.data, resolved.after or b""
+        file = WrittenFile(path=self._app.files.current, before=before, after=after, is_lock_file=True)
+        await self._app.writer.record(Write(name="the resolution of the merge conflict", files=(file,)))
         self._app.show_message("lock file written. Run `git add` to mark the conflict as resolved")
 
 

@@ -26,7 +26,7 @@ _INDICATORS: Final = {
 }
 _COUNT_LABELS: Final = {
     MirrorStatus.IDENTICAL: "identical to the registry's",
-    MirrorStatus.MISSING: "missing from the mirror",
+    MirrorStatus.MISSING: "not mirrored (no approval needed)",
 }
 _PLATFORM_WIDTH: Final = 13
 _FIXED_COLUMNS_WIDTH: Final = 46

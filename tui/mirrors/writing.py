@@ -14,7 +14,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
-from lockwarden.tui.file_edits import FileEdit, diff_edits, edit_policies, group_by_path, name_edits, save_edits
+from lockwarden.tui.file_edits import FileEdit, diff_edits, edit_policies, get_content, group_by_path, name_edits
 from lockwarden.tui.mirrors.render import render_mismatches
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
@@ -61,7 +61,7 @@ async def approve_mirror(
         edits = [*await asyncio.to_thread(_edit_approvals, setup, mismatches, draft), *edits]
     if save_source:
         edits += await asyncio.to_thread(edit_policies, setup.store, reviews, partial(_add_source, mirror, by_file))
-    edits = [edit for edit in edits if edit.before != edit.after]
+    edits = [edit for edit in edits if (edit.before or b"") != edit.after]
     if not edits:
         return "nothing to write: these packages are already approved"
     notes = (
@@ -70,9 +70,7 @@ async def approve_mirror(
     )
     if not await screen.app.push_screen_wait(FileDiffScreen(diff_edits(edits), title=name_edits(edits), notes=notes)):
         return ""
-    await asyncio.to_thread(save_edits, edits)
-    screen.lockwarden.note_written(edit.path for edit in edits)
-    screen.lockwarden.loader.reload()
+    await screen.lockwarden.writer.save("the approval of the mirror's packages", edits)
     return f"wrote {name_edits(edits)}"
 
 
@@ -91,7 +89,11 @@ def _group_by_lock_file(packages: Iterable[MirrorPackage]) -> _PackagesByFile:
 def _edit_lock_file(setup: ReviewSetup, review: Review) -> FileEdit:
     path, before = Path(review.lock_file.path), review.lock_file.data
     return FileEdit(
-        path, before, review.render_lock_file(setup.second_reader), partial(setup.save, path, expected=before)
+        path,
+        before,
+        review.render_lock_file(setup.second_reader),
+        partial(setup.save, path, expected=before),
+        is_lock_file=True,
     )
 
 
@@ -107,7 +109,7 @@ def _edit_approvals(setup: ReviewSetup, packages: Sequence[MirrorPackage], draft
         approvals = review.context.editable_approvals
         after = record_mismatches(review, own, reason=draft.reason, by=draft.by, at=setup.now(), until=draft.until)
         save = partial(setup.store.save_approvals, review.lock_file, before=approvals)
-        edits.append(FileEdit(path, approvals.data, after, save))
+        edits.append(FileEdit(path, get_content(approvals), after, save))
     return edits
 
 

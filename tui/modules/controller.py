@@ -13,6 +13,7 @@ from textual.worker import Worker
 from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
 from lockwarden.core.module_audit.accept import Acceptance
 from lockwarden.core.modules.model.listing import ListedCall
+from lockwarden.core.modules.model.pins import PinnedFile
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.reports.model.diffs import compute_diff, compute_file_diffs
 from lockwarden.core.values.amounts import format_count
@@ -26,6 +27,7 @@ from lockwarden.tui.screens.file_diff import RESULTS_CHANGED, FileDiffScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
 from lockwarden.tui.state import modules as transitions
+from lockwarden.tui.state.history import Write, WrittenFile
 from lockwarden.tui.state.modules import ModulesState
 from lockwarden.tui.state.ports import ModuleAccess
 
@@ -195,7 +197,10 @@ class ModulesController:
             notes=_build_acceptance_notes(acceptance, calls, self._state),
         )
         if await self._host.push_screen_wait(screen):
-            await self._write([(partial(self._files.save_acceptance, acceptance), acceptance.current_lock.path)], calls)
+            file = _describe_acceptance(acceptance)
+            await self._write(
+                "the locking of modules", [(partial(self._files.save_acceptance, acceptance), file)], calls
+            )
 
     def pin(self, calls: Sequence[ListedCall]) -> None:
         """Pin the calls to their current revisions after the user confirms the diff."""
@@ -227,27 +232,41 @@ class ModulesController:
             notes=notes,
         )
         if await self._host.push_screen_wait(screen):
-            await self._write([(partial(self._files.save_pins, file), Path(file.path)) for file in pins.files], calls)
+            saves = [(partial(self._files.save_pins, file), _describe_pins(file)) for file in pins.files]
+            await self._write("the pinning of modules", saves, calls)
 
-    async def _write(self, files: Iterable[tuple[Callable[[], None], Path]], calls: tuple[ListedCall, ...]) -> None:
+    async def _write(
+        self, name: str, files: Iterable[tuple[Callable[[], None], WrittenFile]], calls: tuple[ListedCall, ...]
+    ) -> None:
         """Write each file independently, unless the calls have changed since the preview."""
         current_ids = {id(entry) for entry in self._state.entries}
         if any(id(call) not in current_ids for call in calls):
             self._app.show_message(RESULTS_CHANGED)
             return
-        written: list[Path] = []
-        for save, path in files:
+        written: list[WrittenFile] = []
+        for save, file in files:
             try:
                 await asyncio.to_thread(save)
             except LockwardenError as error:
-                self._host.push_screen(build_error_dialog(f"{format_relative_path(path)} was not written", error))
+                self._host.push_screen(build_error_dialog(f"{format_relative_path(file.path)} was not written", error))
             else:
-                written.append(path)
+                written.append(file)
         if written:
-            self._app.note_written(written)
-            self._app.loader.reload()
+            await self._app.writer.record(Write(name=name, files=tuple(written)))
             await self._read()
-            self._app.show_message(f"wrote {name_files(written)}")
+            self._app.show_message(f"wrote {name_files([file.path for file in written])}")
+
+
+def _describe_acceptance(acceptance: Acceptance) -> WrittenFile:
+    before = None
+    if acceptance.current_lock.lock is not None:
+        before = acceptance.before
+    return WrittenFile(path=acceptance.current_lock.path, before=before, after=acceptance.after)
+
+
+def _describe_pins(file: PinnedFile) -> WrittenFile:
+    redacted = (file.redacted_before, file.redacted_after)
+    return WrittenFile(path=Path(file.file), before=file.before, after=file.after, redacted=redacted)
 
 
 def _build_acceptance_notes(

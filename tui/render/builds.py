@@ -8,7 +8,9 @@ from textual.content import Content
 from lockwarden.core.reports.build_summary import BUILD_HEADING, list_module_changes, summarize_builds
 from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.review.build_comparison import BuildComparison
-from lockwarden.tui.render.prose import QUIET, wrap_hanging
+from lockwarden.core.values import Severity
+from lockwarden.tui.render.prose import QUIET, render_message, wrap_hanging
+from lockwarden.tui.render.styles import SEVERITIES
 from lockwarden.tui.render.text import render_plain
 
 _MAX_MODULES: Final = 2_000
@@ -16,7 +18,8 @@ _NEW_CODE: Final = ("added", "replaced")
 
 
 def render_builds(comparison: BuildComparison, platform: str, width: int) -> Iterator[Content]:
-    yield from wrap_hanging(Content(""), render_plain(f"{BUILD_HEADING}, for {platform}", QUIET), width)
+    warning = SEVERITIES[Severity.WARNING]
+    yield from render_message(warning, f"{BUILD_HEADING}, for {platform}", width, f"bold {warning.style}")
     for line in summarize_builds(comparison):
         yield from wrap_hanging(Content(""), render_plain(line, "bold"), width)
     yield Content("")

@@ -28,22 +28,22 @@ class Column(Struct, frozen=True):
     width: int
 
     @property
-    def header(self) -> tuple[str, str]:
-        """Two lines. The last header may be wider than its column, because the note after it has none."""
-        return _HEADERS.get(self.name, ("", self.name.value))
+    def header(self) -> str:
+        return _HEADERS.get(self.name, self.name.value)
 
 
 _HEADERS: Final = {
-    ColumnName.MARKS: ("", ""),
-    ColumnName.REGISTRY: ("Listed by", "registry"),
-    ColumnName.LOCAL: ("Verified", "locally"),
-    ColumnName.NOTE: ("", ""),
+    ColumnName.MARKS: "",
+    ColumnName.REGISTRY: "Listed",
+    ColumnName.LOCAL: "Verified",
+    ColumnName.NOTE: "Note",
 }
 
 _PLATFORM: Final = Column(ColumnName.PLATFORM, 13)
 _KEY_ID: Final = Column(ColumnName.SIGNED_BY, 17)
 _SHORT_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 10)
-_FLAGS: Final = (Column(ColumnName.REGISTRY, 9), Column(ColumnName.LOCAL, 3))
+_FLAGS: Final = (Column(ColumnName.REGISTRY, 6), Column(ColumnName.LOCAL, 10))
+_SHORT_FLAGS: Final = (Column(ColumnName.REGISTRY, 6), Column(ColumnName.LOCAL, 8))
 _NOTE: Final = Column(ColumnName.NOTE, 10)
 _SHORT_NOTE: Final = Column(ColumnName.NOTE, 4)
 _LONG_NOTE_WIDTH: Final = 34
@@ -52,8 +52,8 @@ _MAX_HASH_WIDTH: Final = 67
 _LAYOUTS: Final = (
     (Column(ColumnName.HASH, 11), _PLATFORM, _KEY_ID, *_FLAGS, _NOTE),
     (Column(ColumnName.HASH, 10), _PLATFORM, _KEY_ID, *_FLAGS, _SHORT_NOTE),
-    (Column(ColumnName.HASH, 7), _PLATFORM, _SHORT_KEY_ID, *_FLAGS, _SHORT_NOTE),
-    (Column(ColumnName.HASH, 8), _SHORT_KEY_ID, *_FLAGS, _SHORT_NOTE),
+    (Column(ColumnName.HASH, 7), Column(ColumnName.PLATFORM, 11), _SHORT_KEY_ID, *_SHORT_FLAGS, _SHORT_NOTE),
+    (Column(ColumnName.HASH, 8), _SHORT_KEY_ID, *_SHORT_FLAGS, _SHORT_NOTE),
     (Column(ColumnName.HASH, 8), _SHORT_NOTE),
 )
 """Layouts from widest to narrowest. The detail screen shows any omitted columns."""

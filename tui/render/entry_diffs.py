@@ -7,7 +7,7 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.reports.model.concerns import Attention, list_phrases
+from lockwarden.core.reports.model.concerns import list_phrases
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.review.decisions import Decision
@@ -31,6 +31,7 @@ _NOTE_WIDTH: Final = 30
 """Reserved after every hash, so that the results line up."""
 _MAX_NAMED_ROOTS: Final = 3
 _HEADING: Final = "bold $text-primary"
+_SIGN_STYLES: Final = {Sign.ADDED: "$text-success", Sign.REMOVED: "$text-error"}
 
 
 def render_diffs(
@@ -96,7 +97,9 @@ def _render_rows(rows: Sequence[DiffRow], width: int, *, is_unfolded: bool) -> I
         run = list(same_kind)
         if run[0].is_foldable and len(run) >= _MIN_FOLDED and not is_unfolded:
             text = f"    … {len(run)} hashes{_describe_run(run[0])}"
-            yield from wrap_hanging(_render_gutter(run[0]), render_plain(text, QUIET), width)
+            yield from wrap_hanging(
+                _render_gutter(run[0]), render_plain(text, _SIGN_STYLES.get(run[0].sign, QUIET)), width
+            )
         else:
             for row in run:
                 yield from _render_row(row, width)
@@ -109,24 +112,34 @@ def _describe_run(row: DiffRow) -> str:
 
 
 def _render_gutter(row: DiffRow) -> Content:
-    """Render the result's symbol and the diff sign. Only the symbol is coloured, since green would suggest a pass."""
+    """Render the result's symbol and the diff sign."""
+    sign = Content.styled(f" {row.sign} ", _SIGN_STYLES.get(row.sign, ""))
     if row.result is None or row.result.attention is None:
-        return Content(f"  {row.sign} ")
+        return Content(" ") + sign
     indicator = get_result_indicator(row.result)
-    return Content.assemble((indicator.glyph, indicator.style), f" {row.sign} ")
+    # Red and green text means removed and added. A problem's mark is in reverse video, which also works without colour.
+    style = QUIET
+    if _is_problem(row.result):
+        style = f"bold reverse {indicator.style}"
+    return Content.styled(indicator.glyph, style) + sign
+
+
+def _is_problem(result: HashResult) -> bool:
+    return result.attention is not None and result.attention.is_problem
 
 
 def _render_row(row: DiffRow, width: int) -> Iterator[Content]:
     gutter = _render_gutter(row)
-    text_style = QUIET if row.sign is not Sign.ADDED else ""
-    if row.result is None:
-        note = "" if row.old_version is None else f"version {row.old_version}"
-        note_style = QUIET
-    else:
+    text_style = _SIGN_STYLES.get(row.sign, QUIET)
+    note, note_style = "", QUIET
+    if row.result is not None:
         note = ", ".join(filter(None, (row.result.text, row.platform)))
-        is_problem = row.result.attention is not None and row.result.attention.is_problem
-        note_style = get_result_indicator(row.result).style if is_problem else QUIET
-        text_style = f"bold {note_style}" if row.result.attention is Attention.FAILED else text_style
+        if _is_problem(row.result):
+            note_style = f"bold {get_result_indicator(row.result).style}"
+        if _is_problem(row.result) and row.sign is not Sign.REMOVED:
+            text_style = "bold"  # Green would suggest a pass.
+    elif row.old_version is not None:
+        note = f"version {row.old_version}"
     if not note:
         return wrap_hanging(gutter, render_plain(row.text, text_style), width)
 
@@ -134,9 +147,11 @@ def _render_row(row: DiffRow, width: int) -> Iterator[Content]:
     text = row.text
     if text.count('"') == 2 and text.lstrip().startswith('"') and text.rstrip(",␍ ").endswith('"'):
         indent = text[: len(text) - len(text.lstrip())]
-        available = width - gutter.cell_length - len(indent) - _NOTE_WIDTH
+        available = width - gutter.cell_length - len(indent) - max(_NOTE_WIDTH, len(note) + 2)
         text = indent + shorten_hash(text.lstrip(), max(_MIN_HASH_WIDTH, available))
-    return wrap_hanging(gutter, render_plain(text, text_style) + render_plain(f"  {note}", note_style), width)
+    return wrap_hanging(
+        gutter, Content("  ").join((render_plain(text, text_style), render_plain(note, note_style))), width
+    )
 
 
 def render_unsaved_edits(sessions: Mapping[Path, Session], width: int) -> Iterator[Content]:

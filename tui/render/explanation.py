@@ -6,31 +6,19 @@ from typing import Final
 from msgspec import Struct
 from textual.content import Content
 
-from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
 from lockwarden.core.reports.model.entry_concerns import KEY_CODES
-from lockwarden.core.reports.model.entry_summaries import EntrySummary
-from lockwarden.core.reports.model.upgrades import Upgrade
-from lockwarden.core.review.bumps import SignerChange, find_bumps
-from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.signers.key_use import list_signer_fingerprints
-from lockwarden.core.review.signers.trusted_keys import KeyKind, get_key_standing
-from lockwarden.core.values import Action, ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values import Action, Severity
 from lockwarden.core.values.hints import suggests
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
-from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
+from lockwarden.tui.render.prose import format_sentence, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION, SEVERITIES, STYLES, ColorRole, Indicator
 from lockwarden.tui.render.text import join_spaced, render_plain
-from lockwarden.tui.render.upgrade import render_next_steps, render_step
 
 _STEP_STYLE: Final = f"bold {STYLES[ColorRole.ACCENT]}"
-_KEY_ID_DIGITS: Final = 16
-_SAME_SIGNER: Final = {SignerChange.SAME: "same key as", SignerChange.DIFFERENT: "a different key from"}
 
 
 class Situation(Struct, frozen=True, kw_only=True):
@@ -42,27 +30,18 @@ class Situation(Struct, frozen=True, kw_only=True):
     """Why an earlier preview of `fix` left this entry alone."""
     is_in_key_tab: bool = False
     has_unsaved: bool = False
-    can_compare_builds: bool = False
+    activity: str = ""
+    """Work other than the audit that the user is waiting for."""
 
 
-def render_explanation(
-    concerns: Sequence[Concern], steps: Sequence[str], facts: Sequence[str | Content], width: int, max_lines: int
-) -> list[Content]:
-    """Render the first problem in full. Add the other problems, and then the facts, for as long as they fit."""
+def render_concerns(concerns: Sequence[Concern], steps: Sequence[str], width: int, max_lines: int) -> list[Content]:
+    """Render the first problem in full, and the others for as long as they fit."""
     lines: list[Content] = []
     for index, (concern, step) in enumerate(zip(concerns, steps, strict=True)):
         block = list(render_concern(concern, step, width))
         is_last = index == len(concerns) - 1
         if index and len(lines) + len(block) + (0 if is_last else 1) > max_lines:
             return [*lines, *_render_omitted(concerns[index:], width)]
-        lines += block
-    for fact in facts:
-        text = fact
-        if isinstance(text, str):
-            text = render_plain(text, QUIET)
-        block = list(wrap_hanging(Content("  "), text, width))
-        if len(lines) + len(block) > max_lines:
-            break
         lines += block
     return lines
 
@@ -116,70 +95,3 @@ def is_dropped(concern: Concern, review: Review, provider: ProviderReview) -> bo
     """Return whether the user has decided to drop all the hashes at fault."""
     rows = [row for row in provider.rows if row.hash in concern.hashes]
     return bool(rows) and all(review.get_decision(provider, row) is Decision.DROP for row in rows)
-
-
-def describe_pass(provider: ProviderReview, summary: EntrySummary) -> str:
-    """Return a sentence such as "All 14 hashes confirmed. Checked against registry.terraform.io"."""
-    results = () if provider.audit is None else provider.audit.source_answers
-    answered = [result for result in results if result.outcome is Outcome.ANSWERED]
-    sources = []
-    for result in answered:
-        name = result.describe_source(provider.address)
-        # A mirror often has only a few platforms, and must not seem to confirm the rest.
-        known = sum(_is_known_to(row, result.source.id) for row in provider.rows if row.locked)
-        is_partial = len(answered) > 1 and known < summary.counts.total
-        sources.append(f"{name} (has {known} of them)" if is_partial else name)
-    sentences = [summary.counts.describe()]
-    if sources:
-        sentences.append(f"checked against {' and '.join(dict.fromkeys(sources))}")
-    return " ".join(map(format_sentence, sentences))
-
-
-def _is_known_to(row: HashRow, source: str) -> bool:
-    return any(observation.source == source for observation in row.observations)
-
-
-def list_facts(
-    review: Review, provider: ProviderReview, summary: EntrySummary, upgrade: Upgrade | None, *, can_compare: bool
-) -> Iterator[str | Content]:
-    """Yield the sentences that help to judge an entry, most useful first."""
-    if upgrade is not None:
-        yield render_step(upgrade)
-    if provider.is_pending:
-        return
-    if new := len(review.list_suggestions([provider])):
-        hashes = format_count(new, "verified hash is", "verified hashes are")
-        yield expand_keys(f"{hashes} not in the lock file yet. Press ⟨accept⟩ to add {'it' if new == 1 else 'them'}.")
-    if KEY_CODES.isdisjoint(concern.code for concern in summary.concerns):
-        yield format_sentence(_describe_signature(review, provider))
-
-    shown_by_row = {ChangeKind.UPGRADE.code, ProblemCode.REQUIREMENTS_INCOMPLETE}
-    if upgrade is not None:
-        yield from render_next_steps(upgrade, can_compare=can_compare)
-        shown_by_row.update((ChangeKind.CONSTRAINTS_CHANGED.code, ChangeKind.PLATFORMS_ADDED.code))
-    for problem in (*provider.problems, *review.problems):
-        if problem.severity is Severity.NOTE and problem.code not in shown_by_row and problem.ignored_by is None:
-            texts = (render_hint_text(problem.message), render_hint_text(problem.hint))
-            yield " ".join(format_sentence(text) for text in texts if text)
-    for warning in review.lock_file.warnings:
-        if warning.severity is not Severity.NOTE:
-            yield format_sentence(str(warning))
-
-
-def _describe_signature(review: Review, provider: ProviderReview) -> str:
-    keys = []
-    for fingerprint in sorted(list_signer_fingerprints(provider.audit)):
-        standing = get_key_standing(
-            review.context.policy, provider.address, fingerprint, review.context.proposed_policy
-        )
-        note = {KeyKind.REGISTRY_ONLY: "not pinned", KeyKind.PINNED: "pinned"}.get(standing.kind, standing.text)
-        keys.append(f"{fingerprint[-_KEY_ID_DIGITS:]} ({note})")
-    if not keys:
-        return "no GPG signature was verified for this release"
-    signers = " and ".join(keys)
-    for bump in find_bumps(provider, review.context):
-        if comparison := _SAME_SIGNER.get(bump.signer_change):
-            return ", ".join(filter(None, (f"{comparison} {bump.old.entry.version}: {signers}", bump.age)))
-        if bump.age:
-            return f"the release is signed by key {signers}. It was {bump.age}"
-    return f"the release is signed by key {signers}"

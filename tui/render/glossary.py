@@ -29,11 +29,12 @@ COLUMNS: Final[Definitions] = (
     ("Platform", "the platform of the package with this hash"),
     ("Signed by", "the IDs of the keys whose signatures cover the hash"),
     ("via zh", "the h1 hash is not signed itself, but was computed from a package whose zh hash this key signed"),
-    ("Listed by registry", "whether the origin registry reports this hash; n/a if it reported none of this kind"),
+    ("Listed", "whether the origin registry reports this hash; n/a if it reported none of this kind"),
     (
-        "Verified locally",
-        "whether Lockwarden computed the hash from a package that passed its checksum and signature checks",
+        "Verified",
+        "whether Lockwarden computed the hash locally, from a package that passed its checksum and signature checks",
     ),
+    ("not needed", "in the Verified column: the hash was confirmed without downloading its package"),
     ("not locked", "a source has this hash, but the lock file does not"),
     (
         UNKNOWN_PLATFORM,

@@ -6,31 +6,36 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from lockwarden.core.reports.model.concerns import Attention, list_phrases
-from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup
+from lockwarden.core.reports.model.release_groups import Edit
 from lockwarden.core.reports.model.summary import OLD_PROBLEM
 from lockwarden.core.reports.model.upgrades import MAJOR
 from lockwarden.core.review.bumps import SignerChange
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.prose import QUIET
-from lockwarden.tui.render.root_names import name_root, shorten_distinctly
-from lockwarden.tui.render.styles import ATTENTION, EDITED, REMOVED, SEVERITIES, Indicator
+from lockwarden.tui.render.release_columns import (
+    Line,
+    ReleaseCells,
+    Segment,
+    is_major_step,
+    lay_out_cells,
+    list_cells,
+    measure_columns,
+    measure_line,
+)
+from lockwarden.tui.render.root_names import RootNames, name_root, shorten_distinctly
+from lockwarden.tui.render.styles import ATTENTION, EDITED, MAJOR_STYLE, REMOVED, SEVERITIES, Indicator
 from lockwarden.tui.render.text import escape_and_limit, measure_width, shorten, shorten_middle
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.overview import Overview
 
-Segment = tuple[str, str]
-"""Escaped text and its style."""
-Line = tuple[Segment, ...]
-
 _INDENT: Final = 2
+_GAP: Final = 2
 _MAX_ALIGNED_NAME: Final = 30
 _EXPLAINS_SIGNER: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNCHECKED})
 """With one of these problems, a comparison of the signing keys would add nothing."""
 _CHECKING: Final = "checking"
-_SAME_KEY: Final = "same signing key"
 _SIGNER_CHANGES: Final = {
-    SignerChange.SAME: _SAME_KEY,
     SignerChange.OLD_UNKNOWN: "old version has no verified signature",
     SignerChange.NEW_UNKNOWN: "no verified signature",
     SignerChange.ADDITIONAL: "additional signing key",
@@ -52,6 +57,9 @@ class RowLayout:
     def __init__(self, overview: Overview, width: int, drifting: Mapping[str, int]) -> None:
         self._overview, self._width, self._drifting = overview, width, drifting
         self._has_several_roots = overview.has_several_roots
+        self._scope_names = RootNames(overview.root_paths)
+        self._cells: dict[Hashable, ReleaseCells] = {}
+        self._columns: tuple[int, ...] = ()
         self._shared_inputs: object = None
         self._laid_out: dict[Hashable, tuple[Row, list[Line]]] = {}
 
@@ -63,8 +71,17 @@ class RowLayout:
         names = dict(zip(single_roots, shortened, strict=True))
         column = max((width for name in shortened if (width := measure_width(name)) <= _MAX_ALIGNED_NAME), default=0)
         overview = self._overview
+        self._cells = {
+            row.key: list_cells(overview.name_provider(row.group.key.address), row.group)
+            for row in rows
+            if row.kind is RowKind.RELEASE and row.group is not None
+        }
+        self._columns = measure_columns(self._cells.values())
         unaffected = [path for path, root in overview.roots.items() if root.problems.is_unaffected]
-        self._shared_inputs = (self._width, self._drifting, names, overview.names, overview.is_stopped, unaffected)
+        shown_names = (names, overview.names, overview.root_paths)
+        self._shared_inputs = (self._width, self._columns, self._drifting, shown_names, overview.is_stopped, unaffected)
+        if previous is not None and previous._scope_names.lock_files == overview.root_paths:
+            self._scope_names = previous._scope_names
         known = previous._laid_out if previous and previous._shared_inputs == self._shared_inputs else {}
         for row in rows:
             old_row, lines = known.get(row.key, (None, []))
@@ -78,33 +95,61 @@ class RowLayout:
         indent = " " * (_INDENT * row.depth)
         available = self._width - len(indent) - 2
         parts = self._describe(row)
-        name = root_names[row.paths[0]] if _names_one_root(row) else self._name_row(row, parts, available)
-        is_about_root = self._overview.roots[row.paths[0]].is_root
-        if not self._has_several_roots and row.kind is RowKind.ROOTS and is_about_root:
-            name = ""  # The header names the only root.
-
         mark = ((indent, ""), (f"{indicator.glyph} ", indicator.style))
-        name_segment = (name, "bold" if row.attention is Attention.FAILED else "")
+        name, padding = self._lay_out_name(row, parts, root_names, column, available)
         details = _join_details(parts, indicator.style)
         if not name:
             return _fit_details(parts, indicator.style, available, mark)
         if not details:
-            return [(*mark, name_segment)]
+            return [(*mark, *name)]
 
-        gap = 1 if parts.scope else 2
-        room = available - measure_width(name) - gap
-        if _measure(details) > room and parts.problems and _SAME_KEY in parts.notes:
-            # Reassurance gives way, so that more problems fit on the screen.
-            parts = parts._replace(notes=[note for note in parts.notes if note != _SAME_KEY])
-            details = _join_details(parts, indicator.style)
-        spare = room - _measure(details)
-        if spare < 0 and not parts.problems and list(parts.notes) == [_CHECKING] and not parts.scope:
-            # The symbol says the same. A second line would make all later rows jump when the result arrives.
-            return [(*mark, name_segment)]
+        spare = available - measure_line(name) - _GAP - measure_line(details)
         if spare >= 0:
-            padding = min(spare, max(0, column - measure_width(name))) if _names_one_root(row) else 0
-            return [(*mark, name_segment, (" " * (gap + padding), ""), *details)]
-        return [(*mark, name_segment), *_fit_details(parts, indicator.style, available, ((f"{indent}  ", ""),))]
+            return [(*mark, *name, (" " * (_GAP + min(spare, padding)), ""), *details)]
+        if not parts.problems and list(parts.notes) == [_CHECKING]:
+            # The symbol says the same. A second line would make all later rows jump when the result arrives.
+            parts = parts._replace(notes=())
+        spare = available - measure_line(name) - _GAP - measure_width(parts.scope)
+        if parts.scope and spare >= 0:
+            name = (*name, (" " * (_GAP + min(spare, padding)) + parts.scope, ""))
+            parts = parts._replace(scope="")
+        if not any(parts):
+            return [(*mark, *name)]
+        return [(*mark, *name), *_fit_details(parts, indicator.style, available, ((f"{indent}  ", ""),))]
+
+    def _lay_out_name(
+        self, row: Row, parts: _Parts, root_names: Mapping[Path, str], column: int, available: int
+    ) -> tuple[Line, int]:
+        """Return what the row is about, and the padding that aligns its details with those of similar rows."""
+        style = "bold" if row.attention is Attention.FAILED else ""
+        if row.key in self._cells:
+            return lay_out_cells(self._cells[row.key], self._columns, available, style)
+        root = self._overview.roots[row.paths[0]]
+        if root.is_stopped and row.kind is RowKind.ROOTS:
+            file_at_fault = shorten_middle(row.concerns[0].subject, available)
+            return ((file_at_fault, style),) if file_at_fault else (), 0
+        if not self._has_several_roots and row.kind is RowKind.ROOTS and root.is_root:
+            return (), 0  # The header names the only root.
+        if not _names_one_root(row):
+            return ((self._name_row(row, parts, available), style),), 0
+
+        name = root_names[row.paths[0]]
+        line: Line = ((name, style),)
+        padding = max(0, column - measure_width(name))
+        step = self._describe_own_step(row)
+        if step and measure_width(name) + padding + measure_line(step) <= available:
+            return (*line, (" " * padding, ""), *step), 0
+        return line, padding
+
+    def _describe_own_step(self, row: Row) -> Line:
+        """Name a root's old version, if the roots of its release come from several."""
+        if row.group is None or len(row.group.old_versions) < 2:
+            return ()
+        entry = row.entries[0]
+        step = (escape_and_limit(f"  from {', '.join(map(str, entry.summary.old_versions))}"), "")
+        if is_major_step(entry):
+            return step, (f"  {MAJOR}", MAJOR_STYLE)
+        return (step,)
 
     def _choose_indicator(self, row: Row) -> Indicator:
         if row.attention is Attention.PENDING and self._overview.is_stopped:
@@ -123,10 +168,8 @@ class RowLayout:
     # Names
 
     def _name_row(self, row: Row, parts: _Parts, available: int) -> str:
-        if row.kind is RowKind.RELEASE and row.group is not None:
-            return self._name_release(row.group, available)
         if row.kind is RowKind.RELEASES:
-            return format_count(len({entry.key for entry in row.entries}), "unchanged provider version")
+            return format_count(len({entry.key for entry in row.entries}), "unchanged release")
         if row.kind is RowKind.OTHER_ROOTS:
             return format_count(len(row.paths), "other root")
         if not row.concerns:
@@ -136,16 +179,8 @@ class RowLayout:
 
         # Stay on one line only if that costs no name.
         on_own_line = _list_names(row.paths, available)
-        on_same_line = _list_names(row.paths, available - 2 - _measure(_join_details(parts, "")))
+        on_same_line = _list_names(row.paths, available - 2 - measure_line(_join_details(parts, "")))
         return on_same_line if on_same_line == on_own_line else on_own_line
-
-    def _name_release(self, group: ReleaseGroup, available: int) -> str:
-        versions = group.versions
-        provider = self._overview.name_provider(group.key.address)
-        if len(provider) + len(versions) >= available and group.old_versions:
-            versions = f"→ {group.key.version}"
-        versions = shorten(versions, available // 2)
-        return f"{shorten_middle(provider, available - measure_width(versions) - 1)} {versions}"
 
     # Problems and notes
 
@@ -159,11 +194,9 @@ class RowLayout:
         notes: list[str] = []
         if row.kind is RowKind.RELEASE and row.group is not None:
             scope = self._describe_scope(row)
-            if row.group.is_major:
-                notes.append(MAJOR)
             change = row.group.signer_change
             is_explained = any(concern.code in _EXPLAINS_SIGNER for concern in row.concerns)
-            if change is not None and not is_explained:
+            if change in _SIGNER_CHANGES and not is_explained:
                 notes.append(_SIGNER_CHANGES[change])
         if not row.is_heading:
             notes += self._list_caveats(row)
@@ -175,8 +208,8 @@ class RowLayout:
         if len(row.paths) == 1 and row.is_heading:  # The row below names it.
             return ""
         if len(row.paths) == 1:
-            return f"in {shorten_middle(name_root(row.paths[0]), _MAX_ALIGNED_NAME)}"
-        return f"in {format_count(len(row.paths), 'root')}"
+            return self._scope_names.shorten(row.paths[0], _MAX_ALIGNED_NAME)
+        return format_count(len(row.paths), "root")
 
     def _describe_lock_file(self, row: Row) -> _Parts:
         problems = list(list_phrases(row.concerns))
@@ -235,17 +268,20 @@ def _list_names(paths: Sequence[Path], width: int) -> str:
 def _join_details(parts: _Parts, problem_style: str) -> Line:
     segments: list[Segment] = [(parts.scope, "")] if parts.scope else []
     if parts.problems:
-        segments += [(": ", "")] if segments else []
+        segments += [("  ", "")] if segments else []
         segments.append((escape_and_limit(", ".join(parts.problems)), problem_style))
     if parts.notes:
-        segments.append((f"{', ' if segments else ''}{', '.join(parts.notes)}", QUIET))
+        separator = ""
+        if segments:
+            separator = ", " if parts.problems else "  "
+        segments.append((separator + ", ".join(parts.notes), QUIET))
     return tuple(segments)
 
 
 def _fit_details(parts: _Parts, problem_style: str, width: int, prefix: Line) -> list[Line]:
     """Put the details on one line if they fit, and otherwise the scope and each problem on lines of their own."""
     details = _join_details(parts, problem_style)
-    if _measure(details) <= width:
+    if measure_line(details) <= width:
         return [(*prefix, *details)]
     problems = list(parts.problems)
     if len(problems) > 2:
@@ -256,7 +292,7 @@ def _fit_details(parts: _Parts, problem_style: str, width: int, prefix: Line) ->
     for text, style in texts:
         for part in _break_line(text, width):
             lines.append((*prefix, (part, style)))
-            prefix = ((" " * _measure(prefix), ""),)
+            prefix = ((" " * measure_line(prefix), ""),)
     return lines
 
 
@@ -266,7 +302,3 @@ def _break_line(text: str, width: int) -> list[str]:
         return [escape_and_limit(text)] if text else []
     first, _, _ = text[: width + 1].rpartition(" ")
     return [shorten(part, width) for part in (first, text[len(first) :].lstrip()) if part]
-
-
-def _measure(line: Line) -> int:
-    return sum(measure_width(text) for text, _ in line)

@@ -26,13 +26,15 @@ _INDICATORS: Final = MappingProxyType(
 )
 
 
-def render_banner(view: View) -> Content:
+def render_banner(view: View, activity: str) -> Content:
     """Render the warnings about the whole run. The problems of a lock file have rows in the list instead."""
     lines = [_render_audit_end(view.session)]
     if view.files.freshness is Freshness.OUT_OF_DATE:
         lines.insert(
             0, Content(expand_keys("! Files changed on disk. Press ⟨rerun⟩ to reload them and keep your edits"))
         )
+    if activity:
+        lines.append(render_plain(f"{WAITING.glyph} {activity}", "$text-accent"))
     if (branch := view.unreviewed_branch) is not None:
         ahead = f"{format_count(branch.commits, 'commit')} ahead of {branch.default_branch}"
         step = expand_keys("Press ⟨compare branch⟩ to compare")

@@ -11,6 +11,7 @@ from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.render.text import measure_width, shorten, shorten_middle
 
 _ELLIPSIS: Final = "…"
+_MIN_DISTINCT_WIDTH: Final = 6
 
 
 def name_root(lock_file: Path) -> str:
@@ -19,6 +20,23 @@ def name_root(lock_file: Path) -> str:
     if name != LOCK_FILE_NAME:
         return str(lock_file)
     return directory or "./"
+
+
+class RootNames:
+    """Shortens the name of one root so that it differs from those of all others."""
+
+    def __init__(self, lock_files: Sequence[Path]) -> None:
+        self.lock_files = lock_files
+        self._by_width: dict[int, dict[Path, str]] = {}
+
+    def shorten(self, lock_file: Path, width: int) -> str:
+        name = name_root(lock_file)
+        if measure_width(name) <= width or width < _MIN_DISTINCT_WIDTH:
+            return shorten_middle(name, width)
+        if width not in self._by_width:
+            names = shorten_distinctly([name_root(path) for path in self.lock_files], width)
+            self._by_width[width] = dict(zip(self.lock_files, names, strict=True))
+        return self._by_width[width][lock_file]
 
 
 def shorten_distinctly(names: Sequence[str], width: int) -> list[str]:

@@ -111,6 +111,8 @@ ATTENTION: Final = MappingProxyType(
         Attention.PASSED: VERDICTS[Verdict.CONFIRMED],
     }
 )
+MAJOR_STYLE: Final = "bold $text-secondary"
+"""A major step is no problem, so it has a colour that no verdict has."""
 APPROVED: Final = Indicator("✓", ColorRole.PLAIN)
 """An approved finding: still unverified, but no longer blocking."""
 EDITED: Final = Indicator("±", ColorRole.ACCENT)

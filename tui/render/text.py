@@ -90,5 +90,8 @@ def join_spaced(*parts: Content, gap: int = 2) -> Content:
 
 def format_relative_path(path: Path) -> str:
     """Return the path relative to the working directory if it is inside it."""
-    directory = Path.cwd()
+    try:
+        directory = Path.cwd()
+    except FileNotFoundError:  # A branch switch has removed it.
+        return str(path)
     return str(path.relative_to(directory) if directory in path.parents else path)

@@ -5,11 +5,11 @@ from collections.abc import Iterable, Sequence
 from lockwarden.core.review.decisions import list_allowed_decisions
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import find_hash_row
-from lockwarden.core.review.editing.writing import Undo
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.screens.links import collect_selection_links
-from lockwarden.tui.state.files import Freshness, iter_reviews
+from lockwarden.tui.state.files import Files, Freshness, iter_reviews
+from lockwarden.tui.state.history import WrittenFile
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.ports import ReviewSetup
 from lockwarden.tui.state.review_state import (
@@ -21,7 +21,6 @@ from lockwarden.tui.state.review_state import (
     get_selected_row,
     get_target_keys,
 )
-from lockwarden.tui.state.session import Session
 from lockwarden.tui.state.view import View
 
 _NO_REVIEW = "no lock file is loaded"
@@ -36,14 +35,19 @@ _NOT_ADDED = "this hash is not in the lock file; press ⟨decide⟩ to add it be
 _KEY_CHANGED = "the signing key changed; press ⟨keys⟩ to inspect it, then pin it if the publisher confirms it"
 _HASH_NOT_FOCUSED = "select a hash first (press ⟨right⟩)"
 _HASH_ACTIONS = frozenset({"decide", "record", "mark", "copy"})
-_REVIEW_ACTIONS = _HASH_ACTIONS | {"undo", "redo", "browse"}
+_REVIEW_ACTIONS = _HASH_ACTIONS | {"redo", "browse"}
 """The actions that need the selected lock file to be readable."""
+_DIRECTORY_ACTIONS = frozenset({"base", "edit", "export", "fetch_modules", "fix", "modules", "sources", "write"})
+"""The actions that read or write relative paths."""
 
 
 def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
     """Return why an action is disabled, or an empty string if it is available."""
-    if action == "undo" and view.files.last_fix:
-        return ""
+    placeholder = view.session.placeholder
+    if placeholder is not None and placeholder.is_directory_removed and action in _DIRECTORY_ACTIONS:
+        return "the working directory no longer exists"
+    if action == "undo":
+        return _explain_undo_disabled(view)
     if action in _REVIEW_ACTIONS:
         return _NO_REVIEW if view.review is None else _explain_review_action(action, view, view.review)
     match action:
@@ -101,6 +105,8 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
         "finding(1)": is_enabled("finding"),
         "accept": is_enabled("accept"),
         "builds": is_enabled("builds"),
+        "browse": view.upgrade is not None and bool(view.upgrade.release_notes) and not state.is_hash_focused,
+        "open": state.pane is Pane.LIST and view.row is not None and view.row.is_foldable,
         "record": state.is_hash_focused and is_enabled("record"),
         "detail": state.is_hash_focused,
         "screen.detail": is_in_tab and state.tab is Tab.DIFF,
@@ -119,8 +125,6 @@ def _explain_review_action(action: str, view: View, review: Review) -> str:
             return _explain_decide_disabled(review, state)
         case "record":
             return _explain_record_disabled(review, state)
-        case "undo":
-            return _explain_undo_disabled(view.session) if view.session.undo_target is Undo.NOTHING else ""
         case "redo":
             return "" if review.decisions.future else "nothing to redo"
         case "browse":
@@ -153,10 +157,25 @@ def _explain_builds_disabled(view: View, setup: ReviewSetup) -> str:
     return ""
 
 
-def _explain_undo_disabled(session: Session) -> str:
-    if session.last_write is None:
-        return "nothing to undo"
-    return "cannot undo the last write: the lock file has changed since then"
+def _explain_undo_disabled(view: View) -> str:
+    files = view.files
+    if view.review is not None and view.review.decisions.past:
+        return ""
+    if not files.history:
+        return "nothing to undo. A commit or a branch switch clears the history of writes"
+    if files.freshness is Freshness.OUT_OF_DATE or not view.session.is_loaded:
+        return "cannot undo a write until the files have been reloaded"
+    if all(_has_changed_since(file, files) for file in files.history[-1].files):
+        return "cannot undo the last write: the lock file has changed since then"
+    return ""
+
+
+def _has_changed_since(file: WrittenFile, files: Files) -> bool:
+    """Only lock files are known here. Any other change is found when the write is reverted."""
+    session = files.sessions.get(file.path)
+    if not file.is_lock_file or session is None or session.review is None:
+        return False
+    return session.review.lock_file.data != file.after
 
 
 def _explain_accept_disabled(view: View) -> str:

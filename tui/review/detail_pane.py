@@ -1,5 +1,6 @@
 """The pane that explains the selected row. Its tabs share the explanation at the top."""
 
+from collections.abc import Callable
 from typing import ClassVar, Final
 
 from textual import events
@@ -19,7 +20,6 @@ from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.state.review_state import Tab
 from lockwarden.tui.widgets.prose_view import Prose, ProseView
 
-_TAB_KEYS: Final = {Tab.HASHES: "⟨back⟩", Tab.DIFF: "⟨diff⟩", Tab.KEY: "⟨keys⟩", Tab.PLATFORMS: "⟨platforms⟩"}
 _META_TAB: Final = "tab"
 _TITLE_MARGIN: Final = 6
 _MIN_NAME_WIDTH: Final = 16
@@ -94,17 +94,17 @@ class DetailPane(Vertical):
             return self.query_one(KeyList)
         return self.table if self.table.display else self.text
 
-    def set_titles(self, name: str, tab: Tab, subtitle: str) -> None:
+    def set_titles(self, name_within: Callable[[int], str], tab: Tab, subtitle: str) -> None:
         """Put the root's name and the tabs in the top border. Setting a title repaints the whole pane."""
         available = (self.outer_size.width or self.app.size.width) - _TITLE_MARGIN
+        tabs = _render_tabs(tab, is_compact=False)
+        if tabs.cell_length + _MIN_NAME_WIDTH > available:
+            tabs = _render_tabs(tab, is_compact=True)
+        name = name_within(max(0, available - tabs.cell_length - 4))
         if self._titles == (name, tab, subtitle, available):
             return
         self._titles = (name, tab, subtitle, available)
-        tabs = _render_tabs(tab, with_keys=True)
-        if tabs.cell_length + _MIN_NAME_WIDTH > available:
-            tabs = _render_tabs(tab, with_keys=False)
-        shortened = shorten_middle(name, max(0, available - tabs.cell_length - 4))
-        self.border_title = Content.assemble((shortened, "bold"), " ── ", tabs) if shortened else tabs
+        self.border_title = Content.assemble((name, "bold"), " ── ", tabs) if name else tabs
         self.border_subtitle = Content(shorten_middle(subtitle, available))
 
     def on_resize(self) -> None:
@@ -115,14 +115,16 @@ class DetailPane(Vertical):
             self.post_message(self.TabChosen(Tab(tab)))
 
 
-def _render_tabs(active: Tab, *, with_keys: bool) -> Content:
+def _render_tabs(active: Tab, *, is_compact: bool) -> Content:
+    """A compact title names only the active tab."""
     labels = []
-    for tab, key in _TAB_KEYS.items():
+    for tab in Tab:
+        key = expand_keys(f"⟨{tab.lower()} tab⟩")
         if tab is active:
-            label = Content.styled(f"[{tab}]", "bold $text-primary")
-        elif with_keys:
-            label = Content.assemble((expand_keys(key), "bold $text-accent"), (f" {tab}", "$text-muted"))
+            label = Content.styled(f"[{key} {tab}]", "bold $text-primary")
+        elif is_compact:
+            label = Content.styled(key, "bold $text-accent")
         else:
-            label = Content.styled(str(tab), "$text-muted")
+            label = Content.assemble((key, "bold $text-accent"), (f" {tab}", "$text-muted"))
         labels.append(label.stylize(Style.from_meta({_META_TAB: str(tab)})))
     return Content("  ").join(labels)

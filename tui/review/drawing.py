@@ -1,6 +1,7 @@
 """Update the review screen's widgets from the results and the view state."""
 
 from collections.abc import Iterable, Iterator
+from functools import partial
 from typing import Final
 
 from textual.content import Content
@@ -17,14 +18,15 @@ from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.tui.render import explanation
 from lockwarden.tui.render.entry_diffs import render_diffs, render_edit, render_unsaved_edits
 from lockwarden.tui.render.explanation import Situation
+from lockwarden.tui.render.facts import Fact, list_facts, list_notes, render_facts
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.platforms import render_platforms
-from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
+from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.reasons import render_main_reason
 from lockwarden.tui.render.review import render_banner, render_placeholder
-from lockwarden.tui.render.root_names import name_root
+from lockwarden.tui.render.root_names import RootNames, name_root
 from lockwarden.tui.render.styles import ATTENTION, REMOVED, UNWRITTEN
-from lockwarden.tui.render.text import join_spaced, render_plain
+from lockwarden.tui.render.text import join_spaced, render_plain, shorten_middle
 from lockwarden.tui.review.detail_pane import DetailPane
 from lockwarden.tui.review.hash_table import build_hash_lines
 from lockwarden.tui.review.header import Header, build_headline
@@ -44,7 +46,11 @@ from lockwarden.tui.widgets.titles import retitle
 _MAX_NAMED_ROOTS: Final = 3
 _MIN_EXPLANATION_LINES: Final = 4
 _MIN_TAB_LINES: Final = 3
-"""The hash table's header and its first hash."""
+"""The hash table's header and its first two hashes."""
+_TABLE_LINES: Final = 5
+"""Facts leave room for a blank line, the table's header and three hashes."""
+_FOCUSED_TABLE_LINES: Final = 12
+_MIN_FACT_LINES: Final = 2
 _MIN_HEIGHT_FOR_BOTH: Final = 30
 """On a shorter terminal, the list shrinks while the hash table has the focus."""
 
@@ -52,28 +58,28 @@ _MIN_HEIGHT_FOR_BOTH: Final = 30
 class ReviewRenderer:
     def __init__(self, screen: Screen[None]) -> None:
         self._screen = screen
+        self._root_names = RootNames(())
 
     def draw(self, view: View, situation: Situation) -> None:
-        self._draw_frame(view)
+        self._draw_frame(view, situation)
         self._screen.query_one(ReviewList).show(view.listing, view.overview, view.files.drift_counts, view.state.row)
         self.draw_list_titles(view)
 
         pane = self._screen.query_one(DetailPane)
-        pane.set_titles(_name_selection(view), view.state.tab, _describe_selection(view))
+        pane.set_titles(partial(self._name_selection, view), view.state.tab, _describe_selection(view))
         has_placeholder = view.session.placeholder is not None and view.row is not None
         pane.explanation.display = view.row is not None and not has_placeholder
         pane_height = pane.size.height or self._screen.app.size.height // 2
-        max_lines = _count_explanation_lines(view, pane_height)
         limit = max(_MIN_EXPLANATION_LINES, pane_height - _MIN_TAB_LINES)
-        pane.explanation.show(lambda width: _cut(_render_explanation(view, situation, width, max_lines), limit))
+        pane.explanation.show(lambda width: _cut(_render_explanation(view, situation, width, pane_height), limit))
         self._draw_tab(pane, view)
 
-    def _draw_frame(self, view: View) -> None:
+    def _draw_frame(self, view: View, situation: Situation) -> None:
         setup, state = get_review_app(self._screen).setup, view.state
         headline = build_headline(view.files, view.overview, title=setup.title, note=setup.title_note)
         self._screen.query_one(Header).headline = headline
 
-        banner, content = self._screen.query_one("#banner", Static), render_banner(view)
+        banner, content = self._screen.query_one("#banner", Static), render_banner(view, situation.activity)
         update_if_changed(banner, content)
         banner.display = bool(content)
         needs_room = state.tab is not Tab.HASHES or self._screen.app.size.height < _MIN_HEIGHT_FOR_BOTH
@@ -91,10 +97,22 @@ class ReviewRenderer:
         notes = []
         if unsaved := view.overview.unsaved:
             notes.append(Content.styled(f"{UNWRITTEN.glyph} {format_count(unsaved, 'unsaved edit')}", UNWRITTEN.style))
-        if hidden := review_list.count_hidden_problems():
-            notes.append(Content.styled(f"{format_count(hidden, 'more problem')}", "$text-warning"))
+        for count, place in zip(review_list.count_hidden_problems(), ("above", "below"), strict=True):
+            if count:
+                notes.append(Content.styled(f"{format_count(count, 'problem')} {place}", "$text-warning"))
         title = "Review by root" if view.state.options.by_root else "Review"
         retitle(review_list, Content(title), join_spaced(*notes))
+
+    def _name_selection(self, view: View, width: int) -> str:
+        if view.row is None or view.overview.roots[view.files.current].is_stopped:
+            return ""
+        if view.files.has_multiple or not view.session.is_root:
+            if self._root_names.lock_files != view.overview.root_paths:
+                self._root_names = RootNames(view.overview.root_paths)
+            return self._root_names.shorten(view.files.current, width)
+        if view.entry is None:
+            return ""
+        return shorten_middle(view.overview.name_provider(view.entry.key.address), width)
 
     def _draw_tab(self, pane: DetailPane, view: View) -> None:
         state, review, provider = view.state, view.review, view.provider
@@ -122,32 +140,12 @@ class ReviewRenderer:
         pane.table.show(lines, state.hash, compared=review.context.can_compare)
 
 
-def _count_explanation_lines(view: View, pane_height: int) -> int:
-    """Leave most of the pane to the tab. The first problem is shown in full in any case."""
-    if view.provider is None:
-        return pane_height // 2
-    if view.state.tab is not Tab.HASHES:
-        return 1
-    # An upgrade is judged by its summary, so the table gives way until it has the focus.
-    if view.upgrade is not None and view.state.pane is Pane.LIST:
-        return max(3, pane_height - _MIN_TAB_LINES - 1)
-    return max(3, pane_height // 3)
-
-
 def _cut(lines: Iterable[Content], limit: int) -> tuple[Content, ...]:
     """Keep a long message from pushing the tab out of the pane."""
     rendered = tuple(lines)
     if len(rendered) <= limit:
         return rendered
     return (*rendered[: limit - 1], Content.styled(expand_keys("  … press ⟨about⟩ for the rest"), QUIET))
-
-
-def _name_selection(view: View) -> str:
-    if view.row is None:
-        return ""
-    if view.files.has_multiple or not view.session.is_root:
-        return name_root(view.files.current)
-    return "" if view.entry is None else view.overview.name_provider(view.entry.key.address)
 
 
 def _describe_selection(view: View) -> str:
@@ -166,58 +164,65 @@ def _describe_selection(view: View) -> str:
     return f"{release}, {format_count(entry.summary.counts.total, 'locked hash', 'locked hashes')}"
 
 
-def _render_explanation(view: View, situation: Situation, width: int, max_lines: int) -> Iterator[Content]:
-    review, provider, entry, concerns = view.review, view.provider, view.entry, view.concerns
+def _render_explanation(view: View, situation: Situation, width: int, pane_height: int) -> list[Content]:
+    """Render the problems as sentences, and then as many facts as leave room for the hash table."""
+    review, provider, concerns = view.review, view.provider, view.concerns
     if view.state.tab is Tab.KEY:
         concerns = tuple(sorted(concerns, key=lambda concern: concern.code not in KEY_CODES))
-
     steps = []
-    facts: list[str | Content] = list(_describe_members(view))
     for concern in concerns:
         is_dropped = review is not None and provider is not None and explanation.is_dropped(concern, review, provider)
         steps.append(explanation.choose_step(concern, situation, is_dropped=is_dropped))
-    if review is not None and provider is not None and entry is not None:
-        facts[:0] = explanation.list_facts(
-            review, provider, entry.summary, view.upgrade, can_compare=situation.can_compare_builds
-        )
 
-    status = list(_render_status(view, width))
-    yield from status
-    yield from explanation.render_explanation(concerns, steps, facts, width, max_lines - len(status))
+    is_above_table = provider is not None and view.state.tab is Tab.HASHES
+    max_lines = 1
+    if provider is None:
+        max_lines = pane_height // 2
+    elif is_above_table and view.state.pane is Pane.LIST:
+        max_lines = max(_MIN_FACT_LINES, pane_height - _TABLE_LINES)
+    elif is_above_table:
+        max_lines = max(_MIN_FACT_LINES, pane_height - _FOCUSED_TABLE_LINES)
+
+    lines = list(_render_status(view, width))
+    lines += explanation.render_concerns(concerns, steps, width, max_lines - len(lines))
+    lines += render_facts(_list_facts(view), width, max_lines - len(lines))
+    has_room_for_gap = len(lines) <= pane_height - _TABLE_LINES
+    if is_above_table and has_room_for_gap:
+        lines.append(Content(""))
+    return lines
 
 
 def _render_status(view: View, width: int) -> Iterator[Content]:
-    """Render the first sentence of an entry that has no problem to start with."""
+    """Say why an entry has no facts about its hashes."""
     entry, provider = view.entry, view.provider
-    if entry is None or (view.concerns and not (provider and provider.is_pending)):
+    if entry is None:
         return
-    if provider is None:
+    if provider is None and not view.concerns:
         yield from explanation.render_status(REMOVED, "This change removes the provider.", "", width)
-    elif provider.is_pending and view.overview.is_stopped:
+    elif provider is not None and provider.is_pending and view.overview.is_stopped:
         step = expand_keys("press ⟨rerun⟩ to run the audit again")
         yield from explanation.render_status(ATTENTION[Attention.INCOMPLETE], "Not checked.", step, width)
-    elif provider.is_pending:
+    elif provider is not None and provider.is_pending:
         activity = view.session.progress.get_provider(provider.address).summary or "waiting"
         yield from explanation.render_status(ATTENTION[Attention.PENDING], f"Checking: {activity}", "", width)
-    else:
-        step = expand_keys("press ⟨next⟩ for the next problem") if view.listing.has_problems else ""
-        text = explanation.describe_pass(provider, entry.summary)
-        yield from explanation.render_status(ATTENTION[entry.summary.attention], text, step, width)
 
 
-def _describe_members(view: View) -> Iterator[str]:
-    """Say what else a folded row stands for."""
-    row = view.row
-    if row is None or not row.is_foldable or row.key in view.state.options.expanded:
-        return
-    if row.kind is RowKind.RELEASES:
-        yield expand_keys("This is the first of the providers in this row. Press ⟨open⟩ to list them.")
-    elif row.kind is RowKind.LOCK_FILE:
-        yield expand_keys(f"Press ⟨open⟩ to list all {len(row.entries)} providers of this root.")
-    else:
-        others = summarize_names((name_root(path) for path in row.paths if path != view.state.root), _MAX_NAMED_ROOTS)
-        lead = "also used" if row.attention is Attention.PENDING else "same result"
-        yield format_sentence(f"{lead} in {others}") + expand_keys(" Press ⟨open⟩ to list them.")
+def _list_facts(view: View) -> Iterator[Fact]:
+    review, entry, row = view.review, view.entry, view.row
+    is_folded = row is not None and row.is_foldable and row.key not in view.state.options.expanded
+    has_several_releases = row is not None and row.kind in {RowKind.RELEASES, RowKind.LOCK_FILE}
+    # The other facts would otherwise read as those of the whole row.
+    if row is not None and entry is not None and is_folded and has_several_releases:
+        release = f"{view.overview.name_provider(entry.key.address)} {entry.key.version}"
+        count = len({member.key for member in row.entries})
+        yield Fact("Showing", render_plain(f"{release}, 1 of the {format_count(count, 'release')} in this row"))
+    if review is not None and entry is not None:
+        yield from list_facts(review, entry, view.upgrade)
+    if row is not None and is_folded and not has_several_releases:
+        others = (name_root(path) for path in row.paths if path != view.state.root)
+        yield Fact("Also in", render_plain(summarize_names(others, _MAX_NAMED_ROOTS)))
+    if review is not None and entry is not None:
+        yield from list_notes(review, entry)
 
 
 def _render_text_tab(view: View, width: int) -> Iterator[Content]:

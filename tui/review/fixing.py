@@ -2,7 +2,8 @@
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -20,13 +21,12 @@ from lockwarden.core.values import Action, ProblemCode, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hints import suggests
-from lockwarden.tui.file_edits import FileEdit, save_edits
+from lockwarden.tui.file_edits import FileEdit
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.review.fix_preview import FixPlan, FixScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.workers import run_in_worker
-from lockwarden.tui.state.files import record_fix
 from lockwarden.tui.state.listing import RowKind
 from lockwarden.tui.state.ports import Fixes
 from lockwarden.tui.state.review_state import Pane, Tab
@@ -45,8 +45,9 @@ class _Refusal(NamedTuple):
 class Fixer:
     """Runs `fix` for the review screen, and remembers what it refused so that it is not offered again."""
 
-    def __init__(self, screen: BaseScreen) -> None:
-        self._screen = screen
+    def __init__(self, screen: BaseScreen, redraw: Callable[[], None]) -> None:
+        self._screen, self._redraw = screen, redraw
+        self._activity = ""
         self._refusals: dict[tuple[str, ProviderAddress], _Refusal] = {}
 
     def explain_disabled(self, view: View) -> str:
@@ -90,20 +91,32 @@ class Fixer:
             refusal=self._find_refusal(entry),
             is_in_key_tab=state.tab is Tab.KEY and state.pane is Pane.DETAIL,
             has_unsaved=bool(view.overview.unsaved),
+            activity=self._activity,
         )
 
     def preview(self, view: View) -> None:
         """Compute the fixes in the background, then show them for confirmation."""
-        self._screen.show_message("looking for fixes; this may download packages…")
         run_in_worker(self._screen.app, partial(self._preview, view), group="fix")
+
+    @contextmanager
+    def _showing(self, activity: str) -> Iterator[None]:
+        """A message would disappear before a download has finished."""
+        self._activity = activity
+        self._redraw()
+        try:
+            yield
+        finally:
+            self._activity = ""
+            self._redraw()
 
     async def _preview(self, view: View) -> None:
         screen, app = self._screen, self._screen.lockwarden
         fixes = app.setup.fixes
         assert fixes is not None  # noqa: S101 - the action is disabled otherwise
         try:
-            result = await fixes.preview(view.files.selection, view.session.sources, view.session.platforms)
-            plan = await asyncio.to_thread(self._build_plan, view, result)
+            with self._showing("Looking for fixes. This may download packages"):
+                result = await fixes.preview(view.files.selection, view.session.sources, view.session.platforms)
+                plan = await asyncio.to_thread(self._build_plan, view, result)
         except LockwardenError as error:
             screen.app.push_screen(build_error_dialog("Cannot fix the lock file", error))
             return
@@ -194,23 +207,19 @@ class Fixer:
 
     async def _save(self, fixes: Fixes, files: Sequence[FixedFile]) -> None:
         app = self._screen.lockwarden
-        saved: list[FixedFile] = []
-
-        def save(file: FixedFile, _: bytes) -> None:
-            fixes.save(file)
-            saved.append(file)
-
-        edits = [
-            FileEdit(Path(file.result.path), file.before or b"", file.after or b"", partial(save, file))
-            for file in files
-        ]
+        edits = [_convert_to_edit(fixes, file) for file in files]
         try:
-            await asyncio.to_thread(save_edits, edits)
-            app.show_message(f"fixed {format_count(len(files), 'lock file')}")
+            await app.writer.save("the fix", edits)
         except LockwardenError as error:
             self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", error))
-        app.note_written(Path(file.result.path) for file in saved)
-        await app.loader.reload_now(partial(record_fix, fixed=saved))
+        else:
+            app.show_message(f"fixed {format_count(len(files), 'lock file')}")
+
+
+def _convert_to_edit(fixes: Fixes, file: FixedFile) -> FileEdit:
+    return FileEdit(
+        Path(file.result.path), file.before, file.after or b"", lambda _: fixes.save(file), is_lock_file=True
+    )
 
 
 def _get_selected_provider(view: View) -> ProviderAddress | None:

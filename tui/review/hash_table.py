@@ -19,7 +19,7 @@ from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.columns import GAP, Column, ColumnName, choose_hash_columns
 from lockwarden.tui.render.styles import DASH, STYLES, ColorRole, get_result_indicator
-from lockwarden.tui.render.text import escape_and_limit, join_lines, shorten, shorten_hash
+from lockwarden.tui.render.text import escape_and_limit, shorten, shorten_hash
 from lockwarden.tui.widgets.line_list import LineList
 
 _CHANGE_SIGNS: Final = {Moved.ADDED: "+", Moved.REMOVED: "-"}
@@ -29,7 +29,7 @@ _NO_VALUE: Final[_Cell] = (DASH, STYLES[ColorRole.MUTED])
 _EMPTY: Final[_Cell] = ("", "")
 _MUTED: Final = STYLES[ColorRole.MUTED]
 _SHORT_NOTES: Final = {
-    HashResult.NO_PACKAGE: "(no match)",
+    HashResult.NO_PACKAGE: "no match",
     HashResult.UNCHECKED: "unchecked",
     HashResult.APPROVED: "approved",
     HashResult.REMOVED: "removed",
@@ -39,8 +39,6 @@ _SHORT_NOTES: Final = {
 }
 """For a narrow note column. The explanation above the table describes the bad hashes."""
 _SHORT_KEY_ID_WIDTH: Final = 8
-_NOT_DOWNLOADED: Final = ("(not downloaded)", "(no download)", "(skipped)")
-"""Why a confirmed hash was not verified locally, longest first."""
 _LONGEST_RESULT: Final = max(len(result.text) for result in HashResult)
 
 
@@ -62,7 +60,7 @@ class HashLine(Struct, frozen=True, kw_only=True):
 class HashTable(LineList[HashKey]):
     """A read-only view of hashes whose cursor tracks a hash rather than a row index."""
 
-    header_height = 2
+    header_height = 1
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("left", "screen.pane_left", "List", show=False, id="review.pane_left"),
         Binding("right", "screen.pane_right", "Hashes", show=False, id="review.pane_right"),
@@ -110,8 +108,7 @@ class HashTable(LineList[HashKey]):
 
     def render_header(self, width: int) -> Content:
         columns = self._get_columns(width)
-        lines = (_render_row([(column.header[line], "") for column in columns], columns) for line in (0, 1))
-        return join_lines(*(line.rstrip() for line in lines))
+        return _render_row([(column.header, "") for column in columns], columns).rstrip()
 
     def _get_columns(self, width: int) -> tuple[Column, ...]:
         """Return the cached column layout for a width."""
@@ -164,7 +161,7 @@ def _build_cell(line: HashLine, column: Column) -> _Cell:
         case ColumnName.REGISTRY:
             return _build_registry_cell(line)
         case ColumnName.LOCAL:
-            return _build_local_cell(line)
+            return _build_local_cell(line, column.width)
         case ColumnName.NOTE:
             return _build_note_cell(line, column.width)
 
@@ -181,9 +178,6 @@ def _build_note_cell(line: HashLine, width: int) -> _Cell:
         return text if len(text) <= width else str(line.decision), f"bold {STYLES[ColorRole.ACCENT]}"
     if width >= _LONGEST_RESULT and line.result is not HashResult.CONFIRMED:
         return line.result.text, get_result_indicator(line.result).style
-    row = line.row
-    if line.result is HashResult.CONFIRMED and row.platforms and not row.disposition.verified_locally:
-        return next((text for text in _NOT_DOWNLOADED if len(text) <= width), ""), _MUTED
     text = _SHORT_NOTES.get(line.result, "")
     return text if len(text) <= width else "", STYLES[ColorRole.MUTED]
 
@@ -222,10 +216,17 @@ def _build_registry_cell(line: HashLine) -> _Cell:
     return "no" if line.registry_lists_scheme else "n/a", _MUTED
 
 
-def _build_local_cell(line: HashLine) -> _Cell:
+def _build_local_cell(line: HashLine, width: int) -> _Cell:
     if line.row.disposition.verified_locally:
         return "yes", ""
-    return "?" if line.result is HashResult.UNCHECKED else "no", _MUTED
+    if line.result is HashResult.UNCHECKED:
+        return "?", _MUTED
+    if line.result is HashResult.CONFIRMED and not line.row.platforms:
+        return "n/a", _MUTED  # It is not the hash of a package.
+    # The hash was confirmed without a download. Beside its tick, a "no" would read as a failure.
+    if line.result is HashResult.CONFIRMED:
+        return next(text for text in ("not needed", "no need") if len(text) <= width), _MUTED
+    return "no", _MUTED
 
 
 def build_hash_lines(

@@ -30,7 +30,7 @@ class Headline(Struct, frozen=True, kw_only=True):
     comparison: str = ""
     """Text such as " changed since HEAD", which follows `scope`."""
     short_comparison: str = ""
-    """The same without the revision. Used only to make room for the limits of a pass."""
+    """The same without the revision. It makes room for the result."""
     results: tuple[str, ...] = ("",)
     """Ways to state the result, longest first."""
     attention: Attention = Attention.PENDING
@@ -61,7 +61,7 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
     return Headline(
         scope=scope,
         comparison=comparison + note,
-        short_comparison=(short_comparison if _is_pass(overview) else comparison) + note,
+        short_comparison=short_comparison + note,
         results=_list_results(overview, progress.summary if progress.running else ""),
         attention=overview.summary.attention,
         done=progress.done / max(1, progress.total) if progress.running else None,
@@ -91,27 +91,41 @@ def _is_pass(overview: Overview) -> bool:
 
 
 def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
+    """Even the shortest result counts the most urgent findings and the changes to review."""
     summary = overview.summary
     label = summary.label
     if summary.attention is Attention.PASSED and not overview.groups:
         return f"{label}: no providers", label
-    is_pass = _is_pass(overview)
-    result = label
-    if summary.tally:
-        result = f"{label} with {summary.tally}" if is_pass else f"{label}: {summary.tally}"
+
+    to_review = short_to_review = ""
+    if count := summary.changes_to_review:
+        to_review, short_to_review = f"{format_count(count, 'change')} to review", f"{count:,} to review"
+    most_urgent, _, _ = summary.tally.partition(", ")
+    counts = (
+        _join(summary.tally, to_review),
+        _join(summary.tally, short_to_review),
+        _join(most_urgent, short_to_review),
+    )
+    results = [_state_result(label, text) for text in counts]
     if progress and summary.attention <= Attention.INCOMPLETE:
-        return f"{result} ({progress})", f"{result} (still checking)", f"{label} (still checking)"
+        return f"{results[0]} ({progress})", *(f"{result} (still checking)" for result in results)
     if progress:
-        return f"{result} ({progress})", result, label
-    partly_read = ["some modules not read"] if overview.partly_read else []
-    to_review = [f"{format_count(count, 'change')} to review"] if (count := summary.changes_to_review) else []
-    caveats = ", ".join((*to_review, *summary.caveats, *partly_read))
-    if is_pass and caveats:  # A bare "Passed" would claim too much.
-        if not summary.tally:
-            return f"{label} ({caveats})", f"{label} with limits"
-        return f"{label}: {summary.tally}, {caveats}", f"{result} and limits", f"{label} with limits"
-    most_urgent, _, _ = result.partition(", ")
-    return ", ".join((result, *to_review)), result, most_urgent, label
+        return f"{results[0]} ({progress})", *results
+
+    caveats = _join(*summary.caveats, "some modules not read" if overview.partly_read else "")
+    if _is_pass(overview) and caveats:  # A bare "Passed" would claim too much.
+        return f"{results[0]} ({caveats})", *(_state_result(f"{label} with limits", text) for text in counts)
+    return tuple(results)
+
+
+def _join(*parts: str) -> str:
+    return ", ".join(filter(None, parts))
+
+
+def _state_result(label: str, counts: str) -> str:
+    if not counts:
+        return label
+    return f"{label}: {counts}"
 
 
 class Header(Widget):
@@ -123,9 +137,16 @@ class Header(Widget):
         headline, width = self.headline, self.size.width
         brand = Content.styled(" lockwarden ", "bold $background on $primary")
         available = width - brand.cell_length - 4
-        wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH) + measure_width(headline.short_comparison)
+        # The limits of a pass matter more than the name of the base. A failure only loses its count of warnings.
+        comparison = headline.short_comparison
+        if headline.attention <= Attention.INCOMPLETE:
+            comparison = headline.comparison
+        wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH) + measure_width(comparison)
         text = next((text for text in headline.results if len(text) + wanted <= available), headline.results[-1])
         result = render_plain(text, f"bold {ATTENTION[headline.attention].style}")
+        if result.cell_length > available:
+            available += brand.cell_length
+            brand = Content("")
         available -= result.cell_length
 
         scope = self._render_scope(available)

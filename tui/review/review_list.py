@@ -8,7 +8,8 @@ from textual.binding import Binding, BindingType
 from textual.content import Content
 from textual.message import Message
 
-from lockwarden.tui.render.listing import Line, RowLayout
+from lockwarden.tui.render.listing import RowLayout
+from lockwarden.tui.render.release_columns import Line
 from lockwarden.tui.state.listing import Listing
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.widgets.line_list import LineList
@@ -29,7 +30,7 @@ class ReviewList(LineList[LineKey]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("left", "screen.pane_left", "List", show=False, id="review.pane_left"),
         Binding("right", "screen.pane_right", "Details", show=False, id="review.pane_right"),
-        Binding("enter", "open", "Open", show=False),
+        Binding("enter", "open", "Unfold", show=False),
     ]
 
     class RowChosen(Message):
@@ -77,13 +78,16 @@ class ReviewList(LineList[LineKey]):
         super().watch_scroll_y(old_value, new_value)
         self.post_message(self.Scrolled())
 
-    def count_hidden_problems(self) -> int:
-        """Return the number of rows with a problem that are scrolled out of view."""
+    def count_hidden_problems(self) -> tuple[int, int]:
+        """Return the numbers of rows with a problem that are scrolled out of view, above and below."""
         if self._inputs is None or not self.size.height:
-            return 0
+            return 0, 0
         listing, top = self._inputs[0], self.scroll_offset.y
         visible = {key.row for key in islice(self._lines, top, top + self.scrollable_content_region.height)}
-        return sum(row.attention.is_problem and row.key not in visible for row in listing.selectable)
+        earlier = {key.row for key in islice(self._lines, top)}
+        hidden = [row.key for row in listing.selectable if row.attention.is_problem and row.key not in visible]
+        above = sum(key in earlier for key in hidden)
+        return above, len(hidden) - above
 
     @property
     def entry_height(self) -> int:

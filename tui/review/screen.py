@@ -27,13 +27,14 @@ from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.header import Header
 from lockwarden.tui.review.review_list import ReviewList
 from lockwarden.tui.review.stale_input_guard import StaleInputGuard
-from lockwarden.tui.review.writing import open_fix_revert_preview, open_revert_preview, open_write_preview
+from lockwarden.tui.review.writing import open_revert_preview, open_write_preview
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import REVIEW_BINDINGS
 from lockwarden.tui.screens.cancelling import cancel_audit
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.links import browse, collect_selection_links
 from lockwarden.tui.screens.palette import Destinations, ReviewCommands
+from lockwarden.tui.state import news
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.filters import EXAMPLES, NO_FILTER, Filter, parse_filter
@@ -66,8 +67,10 @@ class ReviewScreen(BaseScreen):
         self._views = ViewBuilder()
         self.view: View = self._views.build(self.lockwarden.files, ReviewState())
         self._had_conflict = False
+        self._known: news.Known | None = None
+        """What the list showed before the last reload. None once the user has pressed a key since."""
         self.input_guard = StaleInputGuard(self)
-        self.fixer = Fixer(self)
+        self.fixer = Fixer(self, self._draw)
         self.decision_actions = DecisionActions(self, self.input_guard)
         self._renderer = ReviewRenderer(self)
         self.set_class(self.app.size.width >= _SIDE_BY_SIDE_WIDTH, "-beside", update=False)
@@ -110,7 +113,10 @@ class ReviewScreen(BaseScreen):
         state = self.state
         if files.session.base != before.session.base:
             state = replace(state, touched=False)  # Another comparison starts at its most urgent row.
-        self._update(state)
+            self._known = None
+        elif files.reload_count != before.files.reload_count:
+            self._known = news.list_known(before)
+        self._update(state, follows_news=before.files.sessions is not files.sessions)
         if before.files.sessions is not files.sessions:
             self._note_new_results()
         has_new_conflict = self.session.has_conflict and not self._had_conflict
@@ -123,18 +129,27 @@ class ReviewScreen(BaseScreen):
         self._update(state)
         self.input_guard.note_selection(self.state.hash)
 
-    def _update(self, state: ReviewState) -> None:
+    def _update(self, state: ReviewState, *, follows_news: bool = False) -> None:
         self.view = self._views.build(self.lockwarden.files, state)
+        if follows_news and (moved := self._select_news()) is not None:
+            self.view = self._views.build(self.lockwarden.files, moved)
         if self.view.files is not self.lockwarden.files:
             self.lockwarden.show(self.view.files)
         self._draw()
+
+    def _select_news(self) -> ReviewState | None:
+        """The audit finds most problems some time after the reload, so this runs for each new result."""
+        is_busy = isinstance(self.focused, Input) or news.is_deciding(self.view)
+        # Another screen may act on the selected root.
+        if self._known is None or is_busy or not self.is_on_top:
+            return None
+        return news.select_news(self.view, self._known)
 
     @on(DetailPane.Resized)
     def _draw(self) -> None:
         if not self.is_on_top:
             return
-        situation = self.fixer.describe_situation(self.view)
-        self._renderer.draw(self.view, replace(situation, can_compare_builds=not self.explain_disabled("builds")))
+        self._renderer.draw(self.view, self.fixer.describe_situation(self.view))
         if not isinstance(self.focused, Input):
             self.focus_pane()
         self.refresh_bindings()
@@ -151,7 +166,7 @@ class ReviewScreen(BaseScreen):
 
     def on_screen_resume(self) -> None:
         """Draw what arrived behind another screen, and treat it as new."""
-        self._draw()
+        self._update(self.state, follows_news=True)
         self._note_new_results()
 
     def on_resize(self) -> None:
@@ -164,6 +179,7 @@ class ReviewScreen(BaseScreen):
 
     def note_user_input(self) -> None:
         """Stay on the row that the user is looking at, even if a later result moves another row to the top."""
+        self._known = None
         if not self.state.touched and self.view.overview.groups:
             self.view = replace(self.view, state=replace(self.state, touched=True))
         if self.state.tab is Tab.KEY and self.is_mounted:
@@ -172,8 +188,8 @@ class ReviewScreen(BaseScreen):
 
     def explain_disabled(self, action: str) -> str:
         name = action.partition("(")[0]
-        if name == "fix":
-            return self.fixer.explain_disabled(self.view)
+        if name == "fix" and (reason := self.fixer.explain_disabled(self.view)):
+            return reason
         if name in {"undo", "redo"} and self.decision_actions.has_shared_step(name):
             return ""
         return explain_disabled(name, self.view, self.lockwarden.setup)
@@ -351,11 +367,7 @@ class ReviewScreen(BaseScreen):
 
     def action_undo(self) -> None:
         """Undo the last decision or, if there is none, offer to revert the last write."""
-        if self.decision_actions.undo():
-            return
-        if self.view.files.last_fix:
-            open_fix_revert_preview(self)
-        else:
+        if not self.decision_actions.undo():
             open_revert_preview(self)
 
     def action_redo(self) -> None:

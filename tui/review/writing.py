@@ -4,10 +4,11 @@ import asyncio
 from collections.abc import Sequence
 from functools import partial
 
-from lockwarden.core.reports.model.diffs import compute_diff, compute_file_diffs
-from lockwarden.core.review.editing.write_warnings import collect_revert_warnings
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
+from lockwarden.core.review.editing.write_warnings import WriteWarning, collect_revert_warnings
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.tui.file_edits import name_files
+from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.confirm_removal import confirm_protection_removal
@@ -15,6 +16,7 @@ from lockwarden.tui.screens.diff import DiffScreen, RevertScreen
 from lockwarden.tui.screens.file_diff import RESULTS_CHANGED
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.file_changes import PendingChange, build_pending_changes, get_preview_key
+from lockwarden.tui.state.history import Write
 
 
 def open_write_preview(screen: BaseScreen, confirmed: Sequence[PendingChange] | None = None) -> None:
@@ -48,38 +50,37 @@ async def _preview_or_write(screen: BaseScreen, confirmed: Sequence[PendingChang
 
 
 def open_revert_preview(screen: BaseScreen) -> None:
-    """Preview reverting the selected file's last write, and revert it after a single confirmation."""
+    """Preview reverting the last write in all its files, and revert it after a single confirmation."""
     app = screen.lockwarden
-    review, last = app.session.review, app.session.revertible_write
-    if review is None or last is None:
-        return
+    write = app.files.history[-1]
 
     def on_dismiss(confirmed: bool | None) -> None:
         if confirmed:
-            app.writer.revert(review.lock_file, last)
+            app.writer.revert(write)
 
+    notes = [f"Reverts {write.name}"]
+    if write.reviews:
+        notes.append("The reverted edits become unsaved changes again")
+    notes += (f"Deletes {format_relative_path(file.path)}" for file in write.files if file.before is None)
+    warnings: list[WriteWarning] = []
+    for path, before in write.reviews.items():
+        session = app.files.sessions.get(path)
+        if session is not None and session.review is not None:
+            warnings += collect_revert_warnings(session.review, before.lock_file.entries)
     preview = RevertScreen(
-        compute_diff(last.after, last.before),
-        title=app.lock_file_title,
-        notes=("Reverts the last write", "The reverted edits become unsaved changes again"),
-        warnings=collect_revert_warnings(review, last.entries),
+        _diff_revert(write),
+        title=name_files([file.path for file in write.files]),
+        notes=tuple(notes),
+        warnings=tuple(dict.fromkeys(warnings)),
     )
     screen.app.push_screen(preview, on_dismiss)
 
 
-def open_fix_revert_preview(screen: BaseScreen) -> None:
-    """Preview reverting the last fix in all its files, and revert it after a single confirmation."""
-    app = screen.lockwarden
-    files = app.files.last_fix
-
-    def on_dismiss(confirmed: bool | None) -> None:
-        if confirmed:
-            app.writer.revert_fix(files)
-
-    preview = RevertScreen(
-        compute_file_diffs((file.result.path, file.after or b"", file.before or b"") for file in files),
-        title=format_count(len(files), "lock file"),
-        notes=("Reverts the last fix", "The problems that it solved will come back"),
-        warnings=(),
-    )
-    screen.app.push_screen(preview, on_dismiss)
+def _diff_revert(write: Write) -> tuple[DiffLine, ...]:
+    files = []
+    for file in write.files:
+        before, after = file.redacted or (file.before or b"", file.after)
+        files.append((format_relative_path(file.path), after, before))
+    if len(files) == 1:
+        return compute_diff(*files[0][1:])
+    return compute_file_diffs(files)

@@ -85,10 +85,10 @@ class BaseScreen(GuardedScreen[None]):
             self.hide_message()
 
     def show_message(self, message: str) -> None:
-        """Show a message in the footer until the next key. Ignored while the screen is opening or closing."""
+        """Show a message in the footer for a few seconds. Ignored while the screen is opening or closing."""
         self._disabled_notice = ("", "")
         for line in self.query(Notice):
-            line.show_message(message)
+            line.show_message(message, self.lockwarden.message_seconds)
 
     def note_user_input(self) -> None:
         """Dismiss the last message on a key press or click."""

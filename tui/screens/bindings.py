@@ -67,7 +67,7 @@ REVIEW_BINDINGS: Final = [
     _bind_review("v", "changes_only", "Unchanged", INSPECTION, "List or fold the unchanged releases"),
     _bind_review("A", "accept_all", "Add all", DECISIONS, "Add the new, verified hashes of all releases"),
     _bind_review("x", "mark", "Mark", DECISIONS, "Start or cancel selecting a range of hashes"),
-    _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write or fix"),
+    _bind_review("z", "undo", "Undo", DECISIONS, "Undo the last decision, or revert the last write"),
     _bind_review("Z", "redo", "Redo", DECISIONS, "Redo the last undone decision"),
     Binding(
         "N",

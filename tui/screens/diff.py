@@ -53,7 +53,9 @@ class DiffScreen(FileDiffScreen):
         scope = (
             format_count(len(self._changed), "file") if self._names_roots else format_count(len(changes), "provider")
         )
-        text = f"Writing adds {format_count(added, 'hash', 'hashes')} and drops {dropped} in {scope}"
+        counts = {"adds": added, "drops": dropped}
+        edits = (f"{verb} {format_count(count, 'hash', 'hashes')}" for verb, count in counts.items() if count)
+        text = f"Writing {' and '.join(edits)} in {scope}"
 
         yield from super().render_header(width)
         for file in self._changed:

@@ -11,17 +11,16 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.conflicts.merge import ResolvedProvider
 from lockwarden.core.evidence.pulse import ProgressSnapshot
-from lockwarden.core.fix.model import FixedFile
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.review.decisions import Decisions
-from lockwarden.core.review.editing.writing import LastWrite
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.values.signing_keys import KeySeen
+from lockwarden.tui.file_edits import FileEdit
 from lockwarden.tui.state.file_changes import PendingChange
 from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.history import Write
 from lockwarden.tui.state.modules import ModulesState
 from lockwarden.tui.state.ports import ReviewSetup
 from lockwarden.tui.state.resolving import ConflictState
@@ -36,6 +35,9 @@ class LoadActions(Protocol):
 
     async def reload_now(self, adjust: Callable[[Files], Files] | None = None) -> None:
         """Like `reload`, but wait for it. `adjust` edits the new state before it is shown."""
+
+    async def poll(self, *, may_ask: bool = True) -> None:
+        """Reload if an input has changed on disk. `may_ask` allows a question about unsaved decisions."""
 
     def rerun(self) -> None:
         """Read the files again, and query all sources again."""
@@ -64,16 +66,19 @@ class AuditActions(Protocol):
 
 
 class WriteActions(Protocol):
-    """Writes lock files, unless they have changed on disk since they were read."""
+    """Writes files, unless they have changed on disk since they were read."""
 
     def write_all(self, changed: Sequence[PendingChange]) -> None:
         """Write each file independently, continuing after failures."""
 
-    def revert(self, before: LockFile, last: LastWrite) -> None:
-        """Revert the last write, unless the file has changed on disk since."""
+    async def save(self, name: str, edits: Sequence[FileEdit]) -> None:
+        """Write the files in order, and record the write as `name`. Raises LockwardenError."""
 
-    def revert_fix(self, files: Sequence[FixedFile]) -> None:
-        """Revert what `fix` wrote, except in the files that have changed on disk since."""
+    async def record(self, write: Write) -> None:
+        """Reload the files that have just been written, and make the write the one that undo reverts next."""
+
+    def revert(self, write: Write) -> None:
+        """Revert a write, except in the files that have changed on disk since."""
 
 
 class PolicyActions(Protocol):
@@ -166,6 +171,8 @@ class ReviewApp(Protocol):
     """The run's configuration. Replaced when the base revision changes."""
     reaction_seconds: float
     """How long a change must be visible before it is treated as seen. Zero means as soon as it is drawn."""
+    message_seconds: float
+    """How long a message may replace the key hints."""
 
     @property
     def lock_file_title(self) -> str: ...

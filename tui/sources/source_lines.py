@@ -106,7 +106,7 @@ def _summarize_results(results: list[SourceResult]) -> tuple[Indicator, str]:
     outcomes = Counter(result.outcome for result in results)
     worst = next(outcome for outcome in reversed(Outcome) if outcomes[outcome])
     if worst is Outcome.ANSWERED:
-        return OUTCOMES[worst], f"responded for {format_count(len(results), 'provider')}"
+        return OUTCOMES[worst], f"responded for {format_count(len(results), 'provider')} of the selected root"
     parts = [f"{outcomes[outcome]} {outcome.label}" for outcome in Outcome if outcomes[outcome]]
     detail = next((result.detail for result in results if result.outcome is worst and result.detail), "")
     return OUTCOMES[worst], f"providers: {', '.join(parts)}" + (f" ({render_hint_text(detail)})" if detail else "")

@@ -1,7 +1,7 @@
 """The state of all lock files in a run, and its pure transitions."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from enum import Enum, auto
 from functools import partial
 from pathlib import Path
@@ -14,11 +14,10 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited
-from lockwarden.core.fix.model import FixedFile
 from lockwarden.core.review.checks.drift import BothRegistries, Drift
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
-from lockwarden.core.review.editing.writing import LastWrite
+from lockwarden.core.review.editing.writing import clear_written_decisions
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
@@ -26,6 +25,7 @@ from lockwarden.core.values import ClientSettings, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.uncommitted import BranchAhead
 from lockwarden.tui.state import session as transitions
+from lockwarden.tui.state.history import Write
 from lockwarden.tui.state.ports import AuditGroup
 from lockwarden.tui.state.progress import WAITING, Phase, Progress, fold_events, get_event_release
 from lockwarden.tui.state.session import Session
@@ -65,8 +65,12 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     loading: str = ""
     """The progress of a running load, such as "40 of 900 lock files read"."""
     branch_ahead: BranchAhead | None = None
-    last_fix: tuple[FixedFile, ...] = ()
-    """The files that `fix` wrote, if that was the last write and has not been reverted."""
+    history: tuple[Write, ...] = ()
+    """The writes since HEAD last changed, oldest first."""
+    heads: Mapping[Path, Hashable] = MappingProxyType({})
+    """See `LoadResult.heads`."""
+    reload_count: int = 0
+    """How often a load has replaced earlier results."""
     own_pins: frozenset[str] = frozenset()
     """The fingerprints that the user has pinned since the start."""
 
@@ -225,32 +229,30 @@ def apply_decisions(files: Files, path: Path, decisions: Decisions) -> tuple[Fil
 
 
 def set_decisions(files: Files, decisions: Mapping[Path, Decisions]) -> Files:
-    changed = {path: transitions.apply_decisions(files.sessions[path], item) for path, item in decisions.items()}
+    """Ignores the files that a reload has removed."""
+    changed = {
+        path: transitions.apply_decisions(files.sessions[path], item)
+        for path, item in decisions.items()
+        if path in files.sessions
+    }
     return with_sessions(files, changed)
 
 
-def record_writes(files: Files, written: Mapping[Path, Review]) -> Files:
-    """Update the reloaded files whose decisions were written. `written` has their reviews from before."""
-    sessions = {
-        path: transitions.record_write(files.sessions[path], before)
-        for path, before in written.items()
-        if path in files.sessions
-    }
-    return replace(with_sessions(files, sessions), last_fix=())
+def record_write(files: Files, write: Write) -> Files:
+    """Add a write to the history, once its files have been reloaded. Of written decisions, only "keep" remains."""
+    remaining = {path: clear_written_decisions(review.decisions) for path, review in write.reviews.items()}
+    return replace(set_decisions(files, remaining), history=(*files.history, write))
 
 
-def record_fix(files: Files, fixed: Sequence[FixedFile]) -> Files:
-    """Make a fix the write that undo reverts."""
-    written = {path: session for path, session in files.sessions.items() if session.last_write is not None}
-    sessions = {path: replace(session, last_write=None) for path, session in written.items()}
-    return replace(with_sessions(files, sessions), last_fix=tuple(fixed))
-
-
-def apply_revert(files: Files, path: Path, last: LastWrite) -> Files:
-    """Update a reloaded file after its last write was reverted."""
-    if path not in files.sessions:
-        return files
-    return with_session(files, path, transitions.apply_revert(files.sessions[path], last))
+def record_revert(files: Files, write: Write, failed: Collection[Path] = ()) -> Files:
+    """Remove a reverted write from the history. The files that could not be reverted stay, for another try."""
+    history = [other for other in files.history if other is not write]
+    if failed and write in files.history:
+        left = tuple(file for file in write.files if file.path in failed)
+        reviews = {path: review for path, review in write.reviews.items() if path in failed}
+        history.append(replace(write, files=left, reviews=reviews))
+    restored = {path: review.decisions for path, review in write.reviews.items() if path not in failed}
+    return replace(set_decisions(files, restored), history=tuple(history))
 
 
 def iter_reviews(files: Files) -> Iterator[Review]:

@@ -299,7 +299,7 @@ class _ListingBuilder:
                 attention=concern.attention,
                 paths=tuple(by_path),
                 concerns=(concern,),
-                is_foldable=len(by_path) > 1,
+                is_foldable=len(by_path) > 1 and not self._overview.roots[next(iter(by_path))].is_stopped,
             )
             yield self._expand(row)
 

@@ -10,6 +10,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
+from lockwarden.core.reports.model.commit_concerns import CommitChecker
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem, sort_concerns
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
@@ -24,7 +25,7 @@ from lockwarden.core.reports.model.release_groups import (
 )
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.reports.model.summary import RootProblems, Summary, is_old_problem, list_root_problems, summarize
-from lockwarden.core.reports.model.upgrades import Upgrade, index_locked_versions, summarize_upgrade
+from lockwarden.core.reports.model.upgrades import LockedVersions, Upgrade, index_locked_versions, summarize_upgrade
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hints import Action, suggests
@@ -49,6 +50,8 @@ class RootResult(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     is_root: bool = True
     """False for a policy, an approvals file or a module lock."""
     is_reading: bool = False
+    is_stopped: bool = False
+    """Whether one error has stopped the review of every lock file. Its `subject` names the file at fault, if any."""
     is_changed: bool = False
     unsaved: int = 0
 
@@ -83,18 +86,21 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     has_several_roots: bool
     edited_kinds: tuple[FileKind, ...]
     """The kinds of the other files that the change edits, such as the policy."""
-    _upgrades: dict[ReleaseKey, Upgrade] = msgspec.field(default_factory=dict)
+    root_paths: Sequence[Path]
+    """The keys of `roots`, in an order that does not depend on the results."""
+    _locked: dict[ProviderAddress, LockedVersions] = msgspec.field(default_factory=dict)
 
-    def get_upgrade(self, key: ReleaseKey) -> Upgrade | None:
-        """Return the summary of a change of version, over all its roots."""
-        if key.edit is not Edit.VERSION:
+    def get_upgrade(self, entry: RootEntry) -> Upgrade | None:
+        """Return the summary of one root's change of version. Other roots may come from other versions."""
+        address = entry.key.address
+        if entry.key.edit is not Edit.VERSION:
             return None
-        if key not in self._upgrades:
-            groups = {group.key: group for group in self.groups if group.key.address == key.address}
-            entries = (entry for group in groups.values() for entry in group.entries if entry.provider is not None)
-            locked = index_locked_versions(entry.review.lock_file for entry in entries)
-            self._upgrades[key] = summarize_upgrade(groups[key], locked)
-        return self._upgrades[key]
+        if address not in self._locked:
+            groups = (group for group in self.groups if group.key.address == address)
+            entries = (other for group in groups for other in group.entries if other.provider is not None)
+            self._locked[address] = index_locked_versions(other.review.lock_file for other in entries)
+        (own,) = group_entries([entry])
+        return summarize_upgrade(own, self._locked[address])
 
     def is_old_problem(self, attention: Attention, paths: Iterable[Path]) -> bool:
         """Return whether only roots that the change does not affect have a problem."""
@@ -120,6 +126,7 @@ class OverviewBuilder:
         self._roots: dict[Path, _CachedRoot] = {}
         self._keys: dict[ReleaseKey, ReleaseKey] = {}
         self._summaries: dict[EntrySummary, EntrySummary] = {}
+        self._commit_checker = CommitChecker()
 
     def build(self, files: Files) -> Overview:
         latest, phase = self._latest, files.progress.phase
@@ -129,6 +136,7 @@ class OverviewBuilder:
 
     def _build(self, files: Files) -> Overview:
         summarizer = EntrySummarizer()
+        self._commit_checker = CommitChecker()
         roots = {path: self._get_root(files, path, summarizer) for path in files.sessions}
         groups = group_entries(entry for root in roots.values() for entry in root.entries)
         summary = summarize(groups, [root.problems for root in roots.values()])
@@ -142,6 +150,7 @@ class OverviewBuilder:
         edits = (session.edit for session in files.sessions.values() if session.edit is not None)
         return Overview(
             roots=roots,
+            root_paths=sorted(roots, key=str),
             groups=groups,
             paths={root.entries[0].path: path for path, root in roots.items() if root.entries},
             names=abbreviate_addresses({group.key.address for group in groups}),
@@ -177,10 +186,15 @@ class OverviewBuilder:
             known = cached.result.entries
         known_ids = set(map(id, known))
         entries = [
-            entry if id(entry) in known_ids else self._intern(entry)
+            entry if id(entry) in known_ids else self._intern(self._check_commit(entry))
             for entry in list_root_entries(review, known, summarizer)
         ]
         return replace(result, entries=entries, unread_modules=_describe_unread_modules(review))
+
+    def _check_commit(self, entry: RootEntry) -> RootEntry:
+        if entry.provider is None:
+            return entry
+        return replace(entry, summary=self._commit_checker.add_rejections(entry.review, entry.provider, entry.summary))
 
     def _intern(self, entry: RootEntry) -> RootEntry:
         """Share equal keys and summaries, so that grouping compares them by identity."""
@@ -197,7 +211,7 @@ def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> R
         return replace(result, is_reading=True)
     if placeholder is not None and placeholder.kind is PlaceholderKind.FAILED:
         failure = _describe_failure(placeholder)
-        return replace(result, problems=RootProblems(str(path), (failure,), failure.keys))
+        return replace(result, is_stopped=True, problems=RootProblems(str(path), (failure,), failure.keys))
 
     files = [session.get_lock_result(path), session.unlocked_root]
     if session.is_only_shown:
@@ -256,6 +270,7 @@ def _describe_failure(placeholder: Placeholder) -> Concern:
         attention=Attention.FAILED,
         code=ProblemCode.LOCK_FILE_UNREADABLE,
         keys=frozenset({ProblemKey(code=ProblemCode.LOCK_FILE_UNREADABLE, severity=Severity.ERROR)}),
+        subject=placeholder.subject,
         phrase=placeholder.phrase,
         sentence=message,
         hint=hint,

@@ -5,16 +5,21 @@ from enum import Enum, auto
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.values import ProblemCode
-from lockwarden.core.values.errors import GitError, LockwardenError, OwnFileError
+from lockwarden.core.values.errors import GitError, InputError, LockwardenError, OwnFileError
 
 CONFLICT_CODES: Final = frozenset(summary.code for summary in IN_CONFLICT)
 _RELOAD: Final = ("⟨rerun⟩", "reload")
 _QUIT: Final = ("⟨quit⟩", "quit")
+
+
+class DirectoryRemovedError(InputError):
+    """The directory in which the TUI was started no longer exists."""
 
 
 class PlaceholderKind(Enum):
@@ -35,12 +40,15 @@ class Placeholder(Struct, frozen=True, kw_only=True):
     title: str
     phrase: str = ""
     """A few words for the list of problems."""
+    subject: str = ""
+    """The file whose error has stopped the review."""
     rows: tuple[tuple[str, str], ...] = ()
     """(message, hint) pairs. The hint may be empty."""
     keys: tuple[tuple[str, str], ...] = ()
     """(key placeholder, description) pairs."""
     in_conflict: bool = False
     """Whether the lock file has a merge conflict."""
+    is_directory_removed: bool = False
 
     @property
     def harmless(self) -> bool:
@@ -82,8 +90,12 @@ def build_error_placeholder(error: LockwardenError) -> Placeholder:
     """Describe an error that stops the whole review, such as an invalid policy."""
     if isinstance(error, OwnFileError):
         rows = tuple((str(diagnostic), diagnostic.hint) for diagnostic in error.diagnostics)
-        return _build_failure(f"Cannot load {error.path}", "invalid policy or approvals", *rows)
+        failure = _build_failure(f"Cannot load {error.path}", "invalid, so no lock file was checked", *rows)
+        return replace(failure, subject=error.path)
     row = (error.message, error.hint)
+    if isinstance(error, DirectoryRemovedError):
+        failure = _build_failure("The working directory was removed", "working directory removed", row)
+        return replace(failure, is_directory_removed=True)
     if isinstance(error, GitError):
         return _build_failure("Cannot compare with the base revision", "not compared with the base revision", row)
     return _build_failure("Cannot load the lock files", "not loaded", row)

@@ -23,6 +23,7 @@ from lockwarden.core.reports.model.result import UsedConfiguration
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.system.project_files import restore_project_file
 from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.oci_references import OciRepository
@@ -66,6 +67,8 @@ class LoadResult(Struct, frozen=True, kw_only=True):
     error: LockwardenError | None = None
     sources: Mapping[str, Hashable] = {}
     """The sources that the configuration and the policy select, by lock file path."""
+    heads: Mapping[Path, Hashable] = {}
+    """Identifies HEAD, by the top directory of each repository."""
     has_changed: Callable[[], bool] = lambda: False
     """Returns whether anything that the load read has changed on disk since. Blocks."""
 
@@ -118,6 +121,13 @@ class Save(Protocol):
 
     def __call__(self, path: Path, data: bytes, *, expected: bytes) -> None:
         """Write `data`. Raises LockFileChangedError if the file no longer contains `expected`."""
+
+
+class Restore(Protocol):
+    """Undoes a write to a file other than an existing lock file."""
+
+    def __call__(self, path: Path, data: bytes | None, *, expected: bytes) -> None:
+        """Write `data`, or delete the file if it is None. Raises FileChangedError unless it contains `expected`."""
 
 
 class ContextReader(Protocol):
@@ -244,9 +254,6 @@ class Fixes(FixReader, Protocol):
     def save(self, file: FixedFile) -> None:
         """Write the file, unless it has changed on disk since it was read. Blocks. Raises LockwardenError."""
 
-    def revert(self, file: FixedFile) -> None:
-        """Undo `save`, unless the file has changed on disk since. Blocks. Raises LockwardenError."""
-
 
 class ConflictReader(Protocol):
     """Reads a conflicted lock file and prepares its resolution without writing it."""
@@ -327,6 +334,7 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """A load that was stopped early. The first screen shows it, or else `paths`, until `load` has finished."""
     load: Load
     save: Save
+    restore: Restore = restore_project_file
     audit: RunAudit
     sources: tuple[SourceSpec, ...]
     platforms: PlatformChoice

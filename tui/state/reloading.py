@@ -1,6 +1,6 @@
 """Apply a newly loaded state to the sessions, keeping the audits and decisions that still apply."""
 
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterator, Mapping
 from pathlib import Path
 from types import MappingProxyType
 from typing import NamedTuple
@@ -54,6 +54,7 @@ def apply_load(files: Files, loaded: LoadResult, settings_for: SettingsFor) -> F
 
     sessions = _SessionBuilder(files, loaded, settings_for).build(loaded.state)
     files = replace(files, selection=loaded.state.selection, branch_ahead=loaded.state.branch_ahead)
+    files = _follow_heads(files, loaded.heads)
     is_same = sessions.keys() == files.sessions.keys() and all(
         session is files.sessions[path] for path, session in sessions.items()
     )
@@ -66,6 +67,13 @@ def apply_load(files: Files, loaded: LoadResult, settings_for: SettingsFor) -> F
     root_count = sum(session.is_root for session in sessions.values())
     files = replace(files, sessions=MappingProxyType(sessions), current=current, root_count=root_count)
     return attribute_foreign_hashes(compare_files(files))
+
+
+def _follow_heads(files: Files, heads: Mapping[Path, Hashable]) -> Files:
+    """Forget the writes after a commit or a branch switch. Undo would bring back what belongs to another commit."""
+    if heads == files.heads:
+        return files
+    return replace(files, heads=heads, history=())
 
 
 def with_failure(files: Files, placeholder: Placeholder) -> Files:
@@ -139,7 +147,7 @@ class _SessionBuilder:
         old = self._old.get(path)
         if old is None:
             return session
-        session = replace(session, progress=old.progress, failure=old.failure, last_write=old.last_write)
+        session = replace(session, progress=old.progress, failure=old.failure)
         if session.review is old.review and session == old:
             return old
         return session

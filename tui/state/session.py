@@ -15,12 +15,7 @@ from lockwarden.core.reports.model.file_results import build_file_result
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.editing.writing import (
-    LastWrite,
-    Undo,
-    clear_written_decisions,
     find_unsaved_decisions,
-    get_undo_target,
-    restore_decisions,
 )
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.review import Review
@@ -56,8 +51,6 @@ class Session(Struct, frozen=True, kw_only=True):
     """Whether `review` describes an uncommitted deletion, which `check` does not look at without a base."""
     is_unaffected: bool = False
     """Whether there is a base, and the change since then does not affect this root."""
-    last_write: LastWrite | None = None
-    """None if nothing was written or the last write was reverted."""
 
     @property
     def is_root(self) -> bool:
@@ -81,16 +74,6 @@ class Session(Struct, frozen=True, kw_only=True):
     @property
     def unwritten(self) -> bool:
         return count_unsaved_decisions(self) > 0
-
-    @property
-    def revertible_write(self) -> LastWrite | None:
-        """The last write, if the loaded lock file still matches it."""
-        last, review = self.last_write, self.review
-        return last if last is not None and review is not None and last.matches(review.lock_file) else None
-
-    @property
-    def undo_target(self) -> Undo:
-        return Undo.NOTHING if self.review is None else get_undo_target(self.review, self.last_write)
 
     @property
     def failed(self) -> bool:
@@ -135,19 +118,6 @@ def restart_audit(session: Session) -> Session:
         fresh = Review.start(review.lock_file, settings=review.settings, platforms=platforms, context=review.context)
         review = fresh.with_decisions(review.decisions)
     return replace(session, review=review, progress=Progress(phase=Phase.RUNNING), failure=None)
-
-
-def record_write(session: Session, before: Review) -> Session:
-    """Update a session that was reloaded after its decisions were written. Only "keep" decisions remain."""
-    if session.review is None:
-        return session
-    last_write = LastWrite.from_review(before, session.review.lock_file)
-    return replace(apply_decisions(session, clear_written_decisions(before.decisions)), last_write=last_write)
-
-
-def apply_revert(session: Session, last: LastWrite) -> Session:
-    """Restore the decisions of a reverted write as unsaved."""
-    return replace(apply_decisions(session, restore_decisions(last)), last_write=None)
 
 
 def end_audit(session: Session, phase: Phase, failure: LockwardenError | None = None) -> Session:

@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable
+from functools import cached_property
 from pathlib import Path
 
 from msgspec import Struct
@@ -21,7 +22,7 @@ from lockwarden.tui.state.review_state import ReviewState
 from lockwarden.tui.state.session import Session
 
 
-class View(Struct, frozen=True, kw_only=True, eq=False):
+class View(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     """Everything that the review screen shows."""
 
     files: Files
@@ -48,13 +49,13 @@ class View(Struct, frozen=True, kw_only=True, eq=False):
     def provider(self) -> ProviderReview | None:
         return None if self.review is None else transitions.get_selected_provider(self.state, self.review)
 
-    @property
+    @cached_property
     def upgrade(self) -> Upgrade | None:
         """The summary of the selected entry's change of version, if it has one."""
         entry = self.entry
         if entry is None:
             return None
-        return self.overview.get_upgrade(entry.key)
+        return self.overview.get_upgrade(entry)
 
     @property
     def concerns(self) -> tuple[Concern, ...]:

@@ -67,6 +67,7 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         super().__init__(id=id)
         self._keys: tuple[KeyT, ...] = ()
         self._cursor: KeyT | None = None
+        self._pressed: KeyT | None = None
         self._confirmed_key: KeyT | None = None
         """The selection from the last `show_entries` call."""
         self._pending_moves: deque[KeyT] = deque()
@@ -262,12 +263,20 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
             self._show_cursor()
             self.post_selection(key, opened=False)
 
-    def on_click(self, event: events.Click) -> None:
+    def on_mouse_down(self, event: events.MouseDown) -> None:
+        """Remember the entry now. The press moves the focus, which can shift the list before the click arrives."""
+        self._pressed = None
         offset = event.get_content_offset(self)
         if offset is None or offset.y < self.header_height:
             return
         index = (self.scroll_offset.y + offset.y - self.header_height) // self.entry_height
-        if index < len(self._keys) and self.can_select(key := self.get_owner(self._keys[index])):
+        if index < len(self._keys):
+            self._pressed = self._keys[index]
+
+    def on_click(self) -> None:
+        if self._pressed is None or self._pressed not in self._keys:
+            return
+        if self.can_select(key := self.get_owner(self._pressed)):
             self.handle_entry_click(key)
 
     def handle_entry_click(self, key: KeyT) -> None:

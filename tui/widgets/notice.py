@@ -1,8 +1,9 @@
-"""A short status message, shown until the next key press."""
+"""A short status message, shown for a few seconds or until the next key press."""
 
 from typing import Final
 
 from textual.content import Content
+from textual.timer import Timer
 from textual.widgets import Static
 
 from lockwarden.tui.render.hints import render_hint_text
@@ -38,11 +39,20 @@ class Notice(Static):
     def __init__(self) -> None:
         super().__init__(id="notice", markup=False)
         self._message = EMPTY
+        self._timer: Timer | None = None
 
-    def show_message(self, message: str) -> None:
+    def show_message(self, message: str, seconds: float) -> None:
+        self._stop_timer()
         self._set_message(render_plain(render_hint_text(message)))
+        self._timer = self.set_timer(seconds, self.hide)
+
+    def _stop_timer(self) -> None:
+        if self._timer is not None:
+            self._timer.stop()
+            self._timer = None
 
     def hide(self) -> None:
+        self._stop_timer()
         self._set_message(EMPTY)
 
     def fit(self) -> None:

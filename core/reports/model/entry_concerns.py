@@ -37,6 +37,7 @@ _PHRASES: Final = {
     ProblemCode.CHANGE_HASHES_SWAPPED: "hashes replaced in the same version",
     ProblemCode.ACCEPTS_ANY_PACKAGE: "no usable hash is locked",
     ProblemCode.OTHER_BYTES: "a copy differs from the registry's package",
+    ProblemCode.MIRROR_OFFERS_NO_HASH: "mirror lists no hashes to check downloads against",
     ProblemCode.MIRROR_ONLY: "checked only against a mirror",
     ProblemCode.VERSION_NOT_ALLOWED: "version violates the constraints",
 }

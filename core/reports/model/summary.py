@@ -10,9 +10,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.reports.model.commit_concerns import iter_root_rejections
 from lockwarden.core.reports.model.concerns import (
     ATTENTION_BY_EXIT_CODE,
-    WOULD_FAIL,
     Attention,
     Concern,
     convert_problem,
@@ -154,12 +154,7 @@ def _iter_context_concerns(review: Review) -> Iterator[Concern]:
     if context.problems:
         audited = {str(provider.address) for provider in review.providers}
         yield from (_describe_root_problem(problem) for problem in review.problems if problem.subject not in audited)
-
-    # Without a base, the TUI shows uncommitted changes but does not enforce HEAD. Say what the commit hook would do.
-    if context.view_only and context.committed is not None:
-        for problem in context.committed.problems:
-            if problem.severity is Severity.ERROR and problem not in context.problems:
-                yield replace(_describe_root_problem(problem), attention=Attention.WARNING, consequence=WOULD_FAIL)
+    yield from iter_root_rejections(context)
 
 
 def _describe_root_problem(problem: Problem) -> Concern:

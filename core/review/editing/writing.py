@@ -1,14 +1,12 @@
-"""Review state around a write: outstanding concerns, unsaved decisions and undo."""
+"""Review state around a write: outstanding concerns and unsaved decisions."""
 
 from __future__ import annotations
 
-from enum import StrEnum
 from types import MappingProxyType
 from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -63,46 +61,6 @@ def find_unsaved_decisions(review: Review) -> tuple[tuple[ProviderReview, HashRo
         if HashKey.from_hash(provider.address, row.hash) in changing
         and (decision := review.get_decision(provider, row)) in _CHANGING
     )
-
-
-class LastWrite(Struct, frozen=True, kw_only=True):
-    """The state needed to undo the most recent write."""
-
-    before: bytes
-    after: bytes
-    """The written content, as read back from disk."""
-    decisions: Decisions
-    entries: tuple[LockedProvider, ...] = ()
-
-    @classmethod
-    def from_review(cls, before: Review, after: LockFile) -> LastWrite:
-        return cls(
-            before=before.lock_file.data, after=after.data, decisions=before.decisions, entries=before.lock_file.entries
-        )
-
-    def matches(self, lock_file: LockFile) -> bool:
-        """Return whether the file is unmodified since the write. If not, undoing would discard other edits."""
-        return lock_file.data == self.after
-
-
-class Undo(StrEnum):
-    """What the next undo reverts."""
-
-    DECISION = "decision"
-    WRITE = "write"
-    NOTHING = "nothing"
-
-
-def get_undo_target(review: Review, last: LastWrite | None) -> Undo:
-    """Select the last decision, or else the last write if the file is unmodified since."""
-    if review.decisions.past:
-        return Undo.DECISION
-    return Undo.WRITE if last is not None and last.matches(review.lock_file) else Undo.NOTHING
-
-
-def restore_decisions(last: LastWrite) -> Decisions:
-    """Return the decisions and their undo history as they were before the write."""
-    return last.decisions
 
 
 def clear_written_decisions(decisions: Decisions) -> Decisions:

@@ -210,8 +210,8 @@ def _describe_computed(observation: ComputedLocally, source: str) -> tuple[str, 
         )
     elif observation.computed_on is not None:
         text = (
-            f"computed locally on {observation.computed_on:%Y-%m-%d} (cached). The {observation.platform} "
-            f"{basis} (source: {source}) was not downloaded again because its listed checksum is the same"
+            f"computed locally on {observation.computed_on:%Y-%m-%d} (cached). The listed checksum of the "
+            f"{observation.platform} {basis} (source: {source}) is the same, so it was not downloaded again"
         )
     evidence = [observation.location] if observation.location else []
     if observation.package_zh is not None:

@@ -54,14 +54,3 @@ def _resolve_unchanged(path: Path, expected: bytes) -> Path:
     if actual != expected:
         raise LockFileChangedError(f"{path} has changed since it was read, so nothing was written", hint=_RELOAD_HINT)
     return target
-
-
-def remove_lock_file(path: Path, *, expected: bytes) -> None:
-    """Delete a lock file that still contains `expected`. Raises like `save_lock_file`."""
-    _resolve_unchanged(path, expected)
-    try:
-        path.unlink()
-    except OSError as error:
-        raise SaveError(
-            f"cannot delete {path}: {describe_os_error(error)}", hint="make sure that the directory is writable"
-        ) from error

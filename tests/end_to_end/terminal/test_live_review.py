@@ -4,13 +4,14 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import PLANTED_H1, Project
+from end_to_end.fix_project import ADDRESS, PLANTED_H1, PLANTED_ZH, Project
 from end_to_end.live_review import BACKEND, POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
 
-from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.concerns import WOULD_FAIL, Attention
 from lockwarden.core.values import ProblemCode
 from lockwarden.demo.transport import WorldTransport
+from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_picker import BasePickerScreen
 from lockwarden.tui.screens.choice import ChoiceScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
@@ -44,19 +45,18 @@ def test_deleted_lock_file_is_a_row_with_its_diff(repository: LiveRepository, ba
     assert repository.open(scenario, base=base) == code
 
 
-def test_reload_keeps_audits_cursor_and_filter_but_rerun_queries_again(repository: LiveRepository) -> None:
+def test_reload_keeps_audits_and_filter_but_rerun_queries_again(repository: LiveRepository) -> None:
     async def scenario(d: Driver) -> None:
         audit = get_audit(d, NETWORK)
         await d.press("L", "j")
         await d.apply_filter("widget")
-        selected = d.state.root
 
         repository.require("billing", ">= 2.0")
         repository.add_root("storage")
         await d.until(lambda: ProblemCode.VERSION_NOT_ALLOWED in d.codes and d.app.files.root_count == 3)
         await d.settle()
         assert all(review.providers[0].audit is audit for review in iter_reviews(d.app.files))
-        assert (d.state.root, d.state.filter.text) == (selected, "widget")
+        assert (d.state.root, d.state.filter.text) == (BILLING, "widget")
 
         await d.press("r")
         await d.settle()
@@ -157,7 +157,7 @@ def test_undo_reverts_every_file_of_a_fix(repository: LiveRepository) -> None:
         assert (d.codes, BILLING.exists()) == (set(), True)
         await confirm(d, "z")
         assert (NETWORK.read_text(), BILLING.exists()) == (planted, False)
-        assert (d.app.files.exit_code, d.app.files.last_fix) == (1, ())
+        assert (d.app.files.exit_code, d.app.files.history) == (1, ())
 
     repository.open(scenario)
 
@@ -208,3 +208,139 @@ def test_reused_audit_is_still_compared_with_the_signer_at_the_base(repository: 
         assert ProblemCode.CHANGE_NEW_SIGNER in d.codes
 
     repository.open(scenario, base="HEAD")
+
+
+async def pin_selected_key(d: Driver) -> None:
+    await d.press("K", "t", "y")
+    await d.reach(FileDiffScreen)
+    await d.press("y")
+    await d.settle()
+    await d.press("escape")
+
+
+def test_pin_that_head_lacks_is_marked_until_it_is_committed(repository: LiveRepository) -> None:
+    repository.pin("old")
+    repository.project.commit()
+    repository.lock("billing", "new, other key")
+
+    async def scenario(d: Driver) -> None:
+        await pin_selected_key(d)
+        (concern,) = d.view.concerns
+        assert (d.state.root, concern.attention, concern.consequence) == (BILLING, Attention.WARNING, WOULD_FAIL)
+        assert "commit the policy first, and the lock files after that" in d.detail.lower()
+        assert (d.app.files.exit_code, await repository.list_rejected("HEAD")) == (0, {str(BILLING)})
+        await d.pilot.resize_terminal(40, 24)
+        await d.until(lambda: "1 to review" in d.lines[0])
+
+        repository.git("commit", "--message", "Pin", POLICY)
+        await follow_disk(d)
+        assert (d.codes, await repository.list_rejected("HEAD")) == (set(), set())
+
+    repository.open(scenario)
+
+
+def test_new_lock_file_is_marked_if_the_policy_of_head_rejects_it(repository: LiveRepository) -> None:
+    repository.pin("old")
+    repository.project.commit()
+    repository.add_root("storage")
+    repository.lock("storage", "new, other key")
+    repository.delete(POLICY)
+
+    async def scenario(d: Driver) -> None:
+        marked = {
+            str(path) for path, root in d.view.overview.roots.items() if root.is_root and root.attention.is_problem
+        }
+        assert marked == await repository.list_rejected("HEAD") == {f"storage/{LOCK_FILE}"}
+
+    repository.open(scenario)
+
+
+def test_reload_selects_a_new_problem_or_change_unless_a_decision_is_under_way(repository: LiveRepository) -> None:
+    repository.add_root("storage")
+    repository.project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.press("G")
+        repository.lock("storage", "newest")
+        await follow_disk(d)
+        assert d.state.root == Path("storage", LOCK_FILE)
+
+        repository.lock("network", "old", PLANTED_H1)
+        await follow_disk(d)
+        assert (d.state.root, d.row.hash.text) == (NETWORK, PLANTED_H1)
+
+        # A problem that the user has moved away from is not new any more.
+        await d.press("G")
+        selected = d.state.row
+        repository.require("storage", ">= 1.0")
+        await follow_disk(d)
+        assert d.state.row == selected
+
+        await d.press("n")
+        assert (d.state.root, d.state.is_hash_focused) == (NETWORK, True)
+        repository.lock("billing", "old", PLANTED_ZH)
+        await follow_disk(d)
+        assert (d.state.root, d.row.hash.text) == (NETWORK, PLANTED_H1)
+
+    repository.open(scenario)
+
+
+def test_revert_is_refused_if_head_changes_under_its_preview(repository: LiveRepository) -> None:
+    async def scenario(d: Driver) -> None:
+        await pin_selected_key(d)
+        await d.press("z")
+        await d.reach(FileDiffScreen)
+        repository.project.commit()
+        await d.press("y")
+        await d.until_shown("Nothing was reverted")
+        assert Path(POLICY).exists()
+
+    repository.open(scenario)
+
+
+def test_results_stay_while_a_preview_is_open(repository: LiveRepository) -> None:
+    repository.lock("billing", "old", PLANTED_H1)
+
+    async def scenario(d: Driver) -> None:
+        await d.press("f")
+        await d.reach(FileDiffScreen)
+        shown = d.app.files.sessions
+        repository.lock("network", "old", PLANTED_ZH)
+        await follow_disk(d)
+        await follow_disk(d)
+        assert (d.app.files.sessions is shown, d.app.files.freshness) == (True, Freshness.OUT_OF_DATE)
+
+        await d.press("escape")
+        await follow_disk(d)
+        assert d.view.overview.roots[NETWORK].attention is Attention.FAILED
+
+    repository.open(scenario)
+
+
+def test_reload_audits_again_if_the_policy_changes_the_sources(repository: LiveRepository) -> None:
+    repository.project.write({"mirror/README": ""})
+
+    async def scenario(d: Driver) -> None:
+        assert len(get_audit(d, NETWORK).source_answers) == 1
+        sources = f'sources {{\n  providers = ["{ADDRESS}"]\n  mirrors = ["./mirror"]\n  with_origin = true\n}}\n'
+        repository.project.write({POLICY: sources})
+        await follow_disk(d)
+        assert len(get_audit(d, NETWORK).source_answers) == 2
+
+    repository.open(scenario)
+
+
+def test_removed_working_directory_is_reported_until_it_returns(repository: LiveRepository) -> None:
+    async def scenario(d: Driver) -> None:
+        repository.git("stash", "--include-untracked")
+        await follow_disk(d)
+        await d.press("f", "M", "s", "e", "b", "E", "z", "K", "escape")
+        assert d.shows(ReviewScreen)
+        assert (d.app.session.placeholder.is_directory_removed, d.app.files.exit_code) == (True, 2)
+
+        repository.git("stash", "pop")
+        await follow_disk(d)
+        assert (d.app.session.placeholder, d.app.files.exit_code) == (None, 0)
+
+    repository.add_root("storage")
+    repository.open(scenario, directory="storage")

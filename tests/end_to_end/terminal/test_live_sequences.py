@@ -5,6 +5,7 @@ Set LIVE_SEQUENCES to run more seeds than the default sample.
 
 import os
 import random
+import re
 import shutil
 
 import pytest
@@ -14,9 +15,11 @@ from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, Project, render_rule
 from end_to_end.live_review import POLICY, LiveRepository, find_counts, follow_disk
 from fakes.driver import Driver
 
+from lockwarden.core.reports.model.concerns import WOULD_FAIL
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.choice import ChoiceScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.state.files import Freshness
 
 SEEDS = range(int(os.environ.get("LIVE_SEQUENCES", "300" if THOROUGH else "3")))
@@ -33,17 +36,34 @@ class Sequence:
     def __init__(self, repository: LiveRepository, driver: Driver, seed: int) -> None:
         self.repository, self.driver, self.random = repository, driver, random.Random(seed)
         self.log: list[str] = []
+        self.head = self.read_head()
+        self.writes: list[tuple[dict[str, bytes], dict[str, bytes]]] = []
+        """The files before and after each write since HEAD last changed."""
 
     async def run(self) -> None:
         edits = [self.edit_lock, self.edit_lock, self.edit_constraint, self.edit_policy, self.delete, self.add_root]
         edits += [self.commit, self.switch_branch]
         actions = [self.decide, self.decide, self.fix, self.write, self.undo, self.rerun, self.change_base, self.move]
+        actions += [self.pin, self.undo]
         for _ in range(STEPS):
             step = self.random.choice([*edits, *edits, *actions])
             self.log.append(step.__name__)
-            await step()
-            await self.settle()
-            await self.compare()
+            await self.take(step)
+
+    async def take(self, step) -> None:
+        await step()
+        await self.settle()
+        if self.read_head() != self.head:
+            self.head, self.writes = self.read_head(), []
+        await self.compare()
+        await self.compare_with_head()
+
+    def read_head(self) -> str:
+        return self.repository.git("rev-parse", "HEAD", "--symbolic-full-name", "HEAD")
+
+    def read_files(self) -> dict[str, bytes]:
+        top = self.repository.project.directory
+        return {str(path): path.read_bytes() for path in (*top.glob(POLICY), *top.glob(f"*/{LOCK_FILE}"))}
 
     # Edits in another window
 
@@ -90,14 +110,38 @@ class Sequence:
         await self.driver.press(*self.random.choice((("n", "space"), ("A",))))
 
     async def fix(self) -> None:
-        await self.confirm("f")
+        await self.record("f")
+
+    async def pin(self) -> None:
+        await self.driver.press("3", "t")
+        if self.driver.shows(PatternsScreen):
+            await self.record("y")
 
     async def write(self) -> None:
         await self.decide()
-        await self.confirm("w")
+        await self.record("w")
 
     async def undo(self) -> None:
+        """Undo may only take files back to what they had before the last write on this commit."""
+        before = self.read_files()
         await self.confirm("z")
+        after = self.read_files()
+        reverted = {path for path in {*before, *after} if before.get(path) != after.get(path)}
+        if not reverted:
+            return
+        assert self.writes, self.log
+        old, new = self.writes[-1]
+        assert all((before.get(path), after.get(path)) == (new.get(path), old.get(path)) for path in reverted), self.log
+        remaining = {path: old.get(path) for path in reverted}
+        self.writes[-1] = (old, {path: data for path, data in (new | remaining).items() if data is not None})
+        if self.writes[-1][0] == self.writes[-1][1]:
+            self.writes.pop()
+
+    async def record(self, key: str) -> None:
+        before = self.read_files()
+        await self.confirm(key)
+        if self.read_files() != before:
+            self.writes.append((before, self.read_files()))
 
     async def rerun(self) -> None:
         await self.driver.press("r")
@@ -110,9 +154,11 @@ class Sequence:
 
     async def confirm(self, key: str) -> None:
         await self.driver.press(key)
-        await self.driver.settle()
+        workers = self.driver.app.workers
+        await self.driver.until(lambda: self.driver.shows(FileDiffScreen) or all(each.is_finished for each in workers))
         if self.driver.shows(FileDiffScreen):
             await self.driver.press("y")
+            await self.driver.settle()
 
     # The comparison
 
@@ -139,6 +185,22 @@ class Sequence:
         assert (label or "Failed") in header, context
         assert not label or find_counts(header) == counts, context
 
+    async def compare_with_head(self) -> None:
+        """Every lock file that `check --base HEAD` rejects has a mark, and none is said to fail that passes."""
+        driver = self.driver
+        if driver.app.session.base or not driver.app.session.is_loaded:
+            return
+        context = f"{self.log}\n{driver.text}"
+        rejected = await self.repository.list_rejected("HEAD")
+        for path, root in driver.view.overview.roots.items():
+            concerns = [*root.concerns, *(concern for entry in root.entries for concern in entry.summary.concerns)]
+            if str(path) in rejected:
+                assert root.attention.is_problem, context
+            else:
+                assert all(concern.consequence != WOULD_FAIL for concern in concerns), context
+        assert rejected <= set(map(str, driver.view.overview.roots)), context
+        assert not rejected or re.search("Failed|Incomplete|warning|to review", driver.lines[0]), context
+
 
 @pytest.mark.parametrize("seed", SEEDS)
 def test_tui_agrees_with_check_after_every_step(project: Project, seed: int) -> None:
@@ -149,3 +211,33 @@ def test_tui_agrees_with_check_after_every_step(project: Project, seed: int) -> 
         await Sequence(repository, driver, seed).run()
 
     repository.open(scenario, base=("", "HEAD", "main")[seed % 3], size=(160, 30))
+
+
+@pytest.mark.parametrize("change_of_head", ["commit", "switch_branch", "create_branch"])
+def test_undo_stops_at_a_change_of_head(project: Project, change_of_head: str) -> None:
+    """Random sequences rarely get this far."""
+    repository = LiveRepository.create(project, "old")
+    repository.git("checkout", "-b", "feature")
+    repository.lock("billing", "old", PLANTED_H1)
+    project.commit()
+    changes = {
+        "commit": ("commit", "--all", "--message", "Fix"),
+        # The other branch has the same content as the fixed file.
+        "switch_branch": ("checkout", "--force", "main"),
+        "create_branch": ("checkout", "-b", "other"),
+    }
+
+    async def change_head() -> None:
+        repository.git(*changes[change_of_head])
+
+    async def scenario(driver: Driver) -> None:
+        sequence = Sequence(repository, driver, 0)
+        for step in (sequence.fix, change_head, sequence.pin):
+            await sequence.take(step)
+        assert (project.directory / POLICY).exists()
+        await sequence.undo()
+        await sequence.undo()
+        assert not (project.directory / POLICY).exists()
+        assert PLANTED_H1 not in project.read_lock("billing")
+
+    repository.open(scenario, size=(160, 30))

@@ -123,7 +123,7 @@ def test_bump_is_one_row_that_names_the_lost_platform_and_is_fixed_in_one_write(
 
     async def scenario(d: Driver) -> None:
         assert list_row_roots(d) == ["c", "ab"]
-        assert "1.0.0 → 1.1.0 in 3 roots, same signing key" in d.prose
+        assert "1.0.0 → 1.1.0 3 roots" in d.prose
         assert DARWIN in d.view.concerns[0].phrase
         assert offers_fix(d)
         await d.press("f")
@@ -133,7 +133,7 @@ def test_bump_is_one_row_that_names_the_lost_platform_and_is_fixed_in_one_write(
         assert list_row_roots(d) == ["abc"]
         assert d.view.row.attention is Attention.PASSED
         assert d.app.files.current.parent.name == "c"
-        assert "same signing key" in d.prose
+        assert "same as 1.0.0" in d.prose
         assert not offers_fix(d)
         await assert_rerun_changes_nothing(d)
 
@@ -187,7 +187,7 @@ def test_fix_narrows_to_the_selected_row_and_keeps_all_other_results(project: Pr
         assert [project.read_lock(root) for root in ROOTS] == [broken, broken, render("new")]
         assert "gadget" not in spy.audited
         assert (d.state.root, d.state.provider) == (selected, widget)
-        assert "same signing key" in d.prose
+        assert "same as 1.0.0" in d.prose
         await assert_rerun_changes_nothing(d)
 
     drive(open_app(spy.setup), scenario, size=(120, 40))
@@ -384,6 +384,6 @@ def test_base_applies_to_every_root(project: Project) -> None:
         await d.press("b", "tab")
         await d.fill("HEAD~1")
         await d.press("enter")
-        await d.until_shown("1.0.0 → 1.1.0 in 3 roots, same signing key")
+        await d.until_shown("1.0.0 → 1.1.0 3 roots", "same as 1.0.0")
 
     run(project, world, scenario)

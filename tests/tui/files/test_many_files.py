@@ -199,7 +199,7 @@ def test_decision_and_undo_scale_to_many_files(count: int) -> None:
     audit = PreparedAudit(AUDITS)
 
     async def scenario(d: Driver) -> None:
-        assert f"in {count:,} roots" in d.text
+        assert f"  {count:,} roots" in d.text
         assert len(audit.audited) == 3
         assert disk.reads == count
         await d.press("L", "G")

@@ -86,7 +86,7 @@ def test_write_shows_diff_and_saves_all_files() -> None:
     async def scenario(d: Driver) -> None:
         await drop_the_planted_hash(d)
         await d.press("w")
-        assert "Writing adds 0 hashes and drops 3 in 3 files" in d.text
+        assert "Writing drops 3 hashes in 3 files" in d.text
         diff_lines = [line for line in d.lines if "/.terraform.lock.hcl" in line or PLANTED.text[:20] in line]
         assert len(diff_lines) == 6
         assert [".terraform.lock.hcl" in line for line in diff_lines] == [True, False] * 3
@@ -117,9 +117,8 @@ def test_write_skips_file_changed_on_disk() -> None:
         await d.press("right", "enter")
         await d.settle()
         assert d.shows(ConfirmScreen)
-        assert "1 of 3 files was not written" in d.prose
+        assert "Only 2 of 3 files could be written" in d.prose
         assert "infra/stage/.terraform.lock.hcl has changed since it was read" in d.prose
-        assert "wrote 2 lock files" in d.prose
         await d.press("enter")
         assert d.app.files.unwritten == (STAGE,)
         await d.press("w")

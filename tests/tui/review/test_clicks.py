@@ -17,7 +17,7 @@ async def click_text(d: Driver, text: str) -> None:
 
 
 async def check_list_table_and_footer_are_clickable(d: Driver) -> None:
-    await click_text(d, "corp/edge 2.0.0")
+    await click_text(d, "corp/edge  ")
     assert d.provider.address == EDGE.address
     second = d.visible_hashes[1].hash
     await click_text(d, second.text[:9])
@@ -39,7 +39,7 @@ async def check_tabs_are_clickable(d: Driver) -> None:
     for tab in (Tab.DIFF, Tab.KEY, Tab.PLATFORMS, Tab.HASHES):
         await click_text(d, f" {tab}")
         assert d.shows_tab(tab)
-        assert f"[{tab}]" in d.detail
+        assert f" {tab}]" in d.detail
         assert d.state.pane is Pane.DETAIL
 
 

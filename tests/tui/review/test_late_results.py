@@ -210,7 +210,7 @@ def test_stale_multi_file_diff_is_not_written() -> None:
     async def scenario(d: Driver) -> None:
         await drop_the_planted_hash(d)
         await d.press("w")
-        await d.until_shown("Writing adds")
+        await d.until_shown("Writing drops")
         path, review = next((file, d.app.files.sessions[file].review) for file in d.app.files.unwritten)
         assert review is not None
         d.app.show(files.apply_decisions(d.app.files, path, review.decisions.undo())[0])

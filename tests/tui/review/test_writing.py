@@ -65,7 +65,7 @@ def test_removing_protection_needs_second_confirmation() -> None:
         await d.press("w")
         assert "✗ corp/edge: only 1 unverified hash would remain" in d.prose
         assert "`init` would start to fail on" in d.prose
-        assert d.prose.index("would remain") < d.prose.index("Writing adds 0 hashes and drops")
+        assert d.prose.index("would remain") < d.prose.index("Writing drops")
         await d.press("right", "enter")
         assert d.shows(ConfirmScreen)
         assert "Remove checksum protection from corp/edge" in d.prose
@@ -122,7 +122,7 @@ def test_undo_reverts_write_and_restores_decisions() -> None:
         assert f'+     "{PLANTED.text}",' in d.text
         await d.press("right", "enter")
         await d.settle()
-        assert "reverted the lock file" in d.lines[-1]
+        assert "reverted the write" in d.lines[-1]
         assert d.decided(HashKey.from_hash(d.review.providers[4].address, PLANTED)) is Decision.DROP
         assert len(d.review.changes) == 1
         await d.press("z", "z")
@@ -153,7 +153,7 @@ def test_revert_warns_about_removing_protection() -> None:
         assert len(disk.saved) == 1
         await d.press("z", "right", "enter")
         await d.settle()
-        assert "reverted the lock file" in d.prose
+        assert "reverted the write" in d.prose
 
     drive(app_of(every_verdict(), disk=disk), scenario, size=(80, 24))
     assert disk.saved[1:] == [data]

@@ -8,13 +8,9 @@ from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited
 
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.writing import (
-    LastWrite,
-    Undo,
     clear_written_decisions,
     find_unsaved_decisions,
     find_write_concerns,
-    get_undo_target,
-    restore_decisions,
     snapshot_write_concerns,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -83,16 +79,3 @@ def test_write_clears_history_and_all_but_keep_decisions() -> None:
     assert dict(after.current) == {kept: Decision.KEEP}
     assert after.past == ()
     assert after.future == ()
-
-
-def test_undo_targets_decisions_before_the_last_write() -> None:
-    before = apply_choices(audited(), (SUSPECT, Decision.DROP))
-    clean = audited()
-    last = LastWrite.from_review(before, clean.lock_file)
-    modified = LastWrite(before=last.before, after=last.after + b"#", decisions=last.decisions)
-
-    assert get_undo_target(before, last) is Undo.DECISION
-    assert get_undo_target(clean, last) is Undo.WRITE
-    assert get_undo_target(clean, modified) is Undo.NOTHING
-    assert get_undo_target(clean, None) is Undo.NOTHING
-    assert restore_decisions(last) == before.decisions

@@ -4,7 +4,7 @@ import pytest
 from fakes.lock_files import MADE_UP, PLANTED
 from fakes.repositories import OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
 
-from lockwarden.tui.render.explanation import Situation, choose_step, render_explanation
+from lockwarden.tui.render.explanation import Situation, choose_step, render_concerns
 
 
 def list_concerns(root):
@@ -30,7 +30,7 @@ def test_key_change_leads_to_the_key_tab_and_then_to_pinning():
 
 def test_problems_that_do_not_fit_are_still_named():
     concerns = list_concerns(Root(entry(ROTATED, PLANTED, MADE_UP), entry(OLD)))
-    lines = render_explanation(concerns, [""] * len(concerns), ["a fact"], 200, max_lines=1)
+    lines = render_concerns(concerns, [""] * len(concerns), 200, max_lines=1)
 
     assert len(concerns) == 3
     assert [line.plain[0] for line in lines] == ["✗", "✗"]

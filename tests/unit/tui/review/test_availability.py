@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from builders.reading import SECOND_READER, parse
+from builders.reading import parse
 from fakes.audit_runner import app_of
 from fakes.lock_files import EDGE, HEADER, HOST, PLANTED, RELAY, TIME, block, every_verdict
 from fakes.releases import audit, origin, release
@@ -16,7 +16,6 @@ from fakes.sessions import (
     replay_audit,
     require_review,
     unaudited_session,
-    write_session,
 )
 from msgspec.structs import replace
 
@@ -66,7 +65,7 @@ def test_keys_are_unique() -> None:
     assert len(keys) == len(set(keys))
 
 
-@pytest.mark.parametrize("action", ["decide", "record", "mark", "copy", "undo", "redo", "browse"])
+@pytest.mark.parametrize("action", ["decide", "record", "mark", "copy", "redo", "browse"])
 def test_actions_are_disabled_without_review(action: str) -> None:
     assert explain_disabled(action, EMPTY, ReviewState()) == "no lock file is loaded"
     assert (
@@ -106,7 +105,7 @@ def test_undo_and_redo_need_history() -> None:
     dropped = decide_in_session(current, (SUSPECT, Decision.DROP))
     undone = session.apply_decisions(dropped, require_review(dropped).decisions.undo())
 
-    assert explain_disabled("undo", current, view(current)) == "nothing to undo"
+    assert explain_disabled("undo", current, view(current)).startswith("nothing to undo")
     assert explain_disabled("redo", dropped, view(dropped)) == "nothing to redo"
     assert not explain_disabled("undo", dropped, view(dropped))
     assert not explain_disabled("redo", undone, view(undone))
@@ -180,27 +179,6 @@ def test_approval_is_disabled_for_a_range_of_confirmed_hashes() -> None:
     assert "none of these hashes can be approved" in explain_disabled(
         "record", current, state.with_hash(ranged, require_review(current), confirmed[1])
     )
-
-
-def test_undo_reverts_a_write_unless_the_file_has_changed() -> None:
-    current = decide_in_session(audited(), (SUSPECT, Decision.DROP))
-    after = parse(require_review(current).render_lock_file(SECOND_READER), path="x.hcl")
-    written = write_session(current, after)
-    last = written.revertible_write
-
-    assert last is not None
-    assert last.before == require_review(current).lock_file.data
-    assert not explain_disabled("undo", written, view(written))
-    other = load_session(written, parse(after.data + b"# another\n", path="x.hcl"))
-    assert explain_disabled("undo", other, view(other)).startswith("cannot undo the last write")
-
-    reverted = session.apply_revert(load_session(written, require_review(current).lock_file), last)
-    assert require_review(reverted).decisions == require_review(current).decisions
-    assert reverted.last_write is None
-
-
-def test_write_that_left_no_readable_file_cannot_be_undone() -> None:
-    assert session.record_write(EMPTY, require_review(audited())).last_write is None
 
 
 @pytest.mark.parametrize("action", ["decide", "record"])

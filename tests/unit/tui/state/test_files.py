@@ -51,6 +51,7 @@ from lockwarden.core.values.errors import LockFileError, LockFileInvalidError, S
 from lockwarden.tui.state import files
 from lockwarden.tui.state.file_comparison import compare_files
 from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.history import Write
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session
 
@@ -347,7 +348,7 @@ def test_repeated_decision_changes_no_other_file() -> None:
 def test_write_preserves_decisions_in_other_files() -> None:
     state, _ = decide(audited(), PROD, (SUSPECT, Decision.DROP))
     reloaded = load_files(state, {TEST: load(get_review(state, TEST).render_lock_file(SECOND_READER), TEST)})
-    after = files.record_writes(reloaded, {TEST: get_review(state, TEST)})
+    after = files.record_write(reloaded, Write(name="", files=(), reviews={TEST: get_review(state, TEST)}))
 
     assert after.unwritten == (PROD, STAGE)
     assert not get_review(after, TEST).get_provider(EDGE.address).is_pending

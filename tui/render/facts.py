@@ -1,0 +1,208 @@
+"""The labelled rows that describe the selected root's entry, above its hashes."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final, NamedTuple
+
+from textual.content import Content
+
+from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.entry_summaries import EntrySummary
+from lockwarden.core.reports.model.platform_concerns import list_platforms
+from lockwarden.core.reports.model.release_groups import Edit, RootEntry, summarize_roots
+from lockwarden.core.reports.model.upgrades import MAJOR, Upgrade
+from lockwarden.core.review.bumps import SignerChange, find_bumps
+from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.checks.release_age import describe_age
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.signers.key_use import list_signer_fingerprints
+from lockwarden.core.review.signers.trusted_keys import KeyKind, get_key_standing
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.links import render_link
+from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
+from lockwarden.tui.render.styles import ATTENTION, MAJOR_STYLE
+from lockwarden.tui.render.text import render_plain
+
+_LABEL_WIDTH: Final = 11
+_KEY_ID_DIGITS: Final = 16
+_MAX_NAMED_ROOTS: Final = 2
+_STANDINGS: Final = {
+    KeyKind.REGISTRY_ONLY: "not pinned",
+    KeyKind.PINNED: "pinned",
+    KeyKind.NOT_PINNED: "not the pinned key",
+}
+_SIGNER_CHANGES: Final = {
+    SignerChange.SAME: "same as {old}",
+    SignerChange.DIFFERENT: "did not sign {old}",
+    SignerChange.ADDITIONAL: "one of them did not sign {old}",
+    SignerChange.OLD_UNKNOWN: "the signer of {old} is unknown",
+}
+_SHOWN_AS_FACTS: Final = frozenset(
+    {
+        ChangeKind.UPGRADE.code,
+        ChangeKind.CONSTRAINTS_CHANGED.code,
+        ProblemCode.REQUIREMENTS_INCOMPLETE,  # It has a row in the list.
+    }
+)
+
+
+class Fact(NamedTuple):
+    label: str
+    value: Content
+
+
+def render_facts(facts: Iterable[Fact], width: int, max_lines: int) -> list[Content]:
+    """Render each fact that still fits in full."""
+    lines: list[Content] = []
+    for label, value in facts:
+        if len(lines) >= max_lines:
+            break
+        block = list(wrap_hanging(Content.styled(f"{label:<{_LABEL_WIDTH}}", QUIET), value, width))
+        if len(lines) + len(block) <= max_lines:
+            lines += block
+    return lines
+
+
+def list_facts(review: Review, entry: RootEntry, upgrade: Upgrade | None) -> Iterator[Fact]:
+    """Yield the facts about one root's entry, most useful first. `upgrade` must describe that root alone."""
+    provider = entry.provider
+    if provider is None:
+        return
+    if provider.audit is not None:
+        yield Fact("Hashes", _describe_hashes(provider, entry.summary))
+        yield Fact("Signer", render_plain(_describe_signers(review, provider)))
+    if upgrade is not None:
+        yield _describe_step(upgrade)
+    if provider.audit is None:
+        return
+    for change in provider.changes:
+        if (
+            entry.key.edit is Edit.HASHES
+            and change.severity is Severity.NOTE
+            and change.kind.code not in _SHOWN_AS_FACTS
+        ):
+            yield Fact("Edited", render_plain(change.message))
+    if new := len(review.list_suggestions([provider])):
+        yield Fact("Not locked", Content(f"{format_count(new, 'verified hash', 'verified hashes')} that you can add"))
+    if release := _describe_release(describe_age(provider.audit, review.context.now), upgrade):
+        yield Fact("Release", render_plain(release))
+    yield from _list_constraint_changes(review, provider)
+    if upgrade is not None:
+        yield from _list_upgrade_facts(upgrade)
+
+
+def list_notes(review: Review, entry: RootEntry) -> Iterator[Fact]:
+    """Yield the notes of `check` that no other row states."""
+    provider = entry.provider
+    if provider is None or provider.is_pending:
+        return
+    shown = _SHOWN_AS_FACTS
+    if entry.key.edit is Edit.VERSION:
+        shown |= {ChangeKind.PLATFORMS_ADDED.code, ChangeKind.NEW_SIGNER.code}
+    elif entry.key.edit is Edit.HASHES:
+        shown |= {change.kind.code for change in provider.changes}
+    for problem in (*provider.problems, *review.problems):
+        if problem.severity is Severity.NOTE and problem.code not in shown and problem.ignored_by is None:
+            texts = (render_hint_text(problem.message), render_hint_text(problem.hint))
+            yield Fact("Note", render_plain(" ".join(format_sentence(text) for text in texts if text)))
+    for warning in review.lock_file.warnings:
+        if warning.severity is not Severity.NOTE:
+            yield Fact("Note", render_plain(format_sentence(str(warning))))
+
+
+def _describe_hashes(provider: ProviderReview, summary: EntrySummary) -> Content:
+    counts = summary.counts
+    text = f"{counts.confirmed:,} of {counts.total:,} confirmed"
+    if sources := _name_sources(provider, counts.total):
+        # A source that responded has not necessarily confirmed anything.
+        verb = " by" if counts.confirmed == counts.total and len(sources) == 1 else ", checked against"
+        text += f"{verb} {' and '.join(sources)}"
+    text = ", ".join((text, *counts.caveats))
+
+    # Beside a problem, a tick would read as a pass.
+    if summary.attention is not Attention.PASSED:
+        return render_plain(text)
+    tick = ATTENTION[Attention.PASSED]
+    return Content.styled(f"{tick.glyph} ", tick.style) + render_plain(text)
+
+
+def _name_sources(provider: ProviderReview, total: int) -> list[str]:
+    results = () if provider.audit is None else provider.audit.source_answers
+    answered = [result for result in results if result.outcome is Outcome.ANSWERED]
+    names = []
+    for result in answered:
+        name = result.describe_source(provider.address)
+        # A mirror often has only a few platforms, and must not seem to confirm the rest.
+        known = sum(_is_known_to(row, result.source.id) for row in provider.rows if row.locked)
+        if len(answered) > 1 and known < total:
+            name += f" (has {known} of them)"
+        names.append(name)
+    return list(dict.fromkeys(names))
+
+
+def _is_known_to(row: HashRow, source: str) -> bool:
+    return any(observation.source == source for observation in row.observations)
+
+
+def _describe_signers(review: Review, provider: ProviderReview) -> str:
+    context = review.context
+    keys = []
+    for fingerprint in sorted(list_signer_fingerprints(provider.audit)):
+        standing = get_key_standing(context.policy, provider.address, fingerprint, context.proposed_policy)
+        keys.append(f"{fingerprint[-_KEY_ID_DIGITS:]}, {_STANDINGS.get(standing.kind, standing.text)}")
+    if not keys:
+        return "no GPG signature was verified"
+    comparisons = (
+        _SIGNER_CHANGES[bump.signer_change].format(old=bump.old.entry.version) for bump in find_bumps(provider, context)
+    )
+    return ", ".join(("; ".join(keys), *comparisons))
+
+
+def _describe_step(upgrade: Upgrade) -> Fact:
+    label = "Upgrade"
+    if all(old > upgrade.version for old in upgrade.old_versions):
+        label = "Downgrade"
+    step = render_plain(f"{', '.join(map(str, upgrade.old_versions))} → {upgrade.version}")
+    if upgrade.is_major:
+        step += Content.assemble("  ", (MAJOR, MAJOR_STYLE))
+    return Fact(label, step)
+
+
+def _describe_release(age: str, upgrade: Upgrade | None) -> str:
+    parts = [age]
+    if upgrade is not None and upgrade.newer_version is not None:
+        parts.append(f"{upgrade.newer_version} is newer")
+    return ". ".join(filter(None, parts))
+
+
+def _list_constraint_changes(review: Review, provider: ProviderReview) -> Iterator[Fact]:
+    new = provider.entry.constraints
+    previous = (side.get_previous_entry(provider.address) for side in review.context.sides)
+    for old in dict.fromkeys(entry.constraints for entry in previous if entry is not None):
+        if old != new:
+            yield Fact("Constraint", render_plain(f"{old or 'none'} → {new or 'none'}"))
+
+
+def _list_upgrade_facts(upgrade: Upgrade) -> Iterator[Fact]:
+    if upgrade.gained_platforms:
+        yield Fact("Platforms", render_plain(f"adds {list_platforms(upgrade.gained_platforms)}"))
+    if upgrade.release_notes:
+        yield Fact("Changelog", render_link(upgrade.release_notes))
+    if upgrade.roots_behind:
+        yield Fact("Behind", render_plain(_describe_roots_behind(upgrade)))
+
+
+def _describe_roots_behind(upgrade: Upgrade) -> str:
+    paths: Sequence[str] = [path for _, paths in upgrade.roots_behind for path in paths]
+    newest, oldest = upgrade.roots_behind[0][0], upgrade.roots_behind[-1][0]
+    versions = str(newest)
+    if oldest != newest:
+        versions = f"{oldest} to {newest}"
+    text = f"{format_count(len(paths), 'other root')} on {versions}"
+    if len(paths) <= _MAX_NAMED_ROOTS:
+        text += f": {summarize_roots(paths, None)}"
+    return text

@@ -1,0 +1,28 @@
+"""The writes of a session, which undo reverts from the newest to the oldest."""
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from msgspec import Struct
+
+from lockwarden.core.review.review import Review
+
+
+class WrittenFile(Struct, frozen=True, kw_only=True):
+    path: Path
+    before: bytes | None
+    """None if the write created the file."""
+    after: bytes
+    is_lock_file: bool = False
+    redacted: tuple[bytes, bytes] | None = None
+    """What to show in place of `before` and `after`, if they may contain secrets."""
+
+
+class Write(Struct, frozen=True, kw_only=True, eq=False):
+    """The files that one confirmation wrote."""
+
+    name: str
+    """Completes "Reverts …", as in "the fix"."""
+    files: tuple[WrittenFile, ...]
+    reviews: Mapping[Path, Review] = {}
+    """For a write of decisions, the reviews that had them. They become unsaved again if the write is reverted."""

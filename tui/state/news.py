@@ -1,0 +1,80 @@
+"""Find the row that a reload has brought to the user's attention."""
+
+from collections.abc import Hashable, Iterator
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.reports.model.release_groups import Edit, RootEntry
+from lockwarden.tui.state.listing import Row, RowKind
+from lockwarden.tui.state.review_state import Pane, ReviewState, Tab, without_marks
+from lockwarden.tui.state.view import View
+
+Known = frozenset[Hashable]
+"""Identifies the problems and the changes that the list has shown."""
+
+
+def list_known(view: View) -> Known:
+    known: set[Hashable] = set()
+    for path, root in view.overview.roots.items():
+        for entry in (None, *root.entries):
+            known.update(_iter_problems(view, path, entry), _iter_changes(view, path, entry))
+    return frozenset(known)
+
+
+def is_deciding(view: View) -> bool:
+    """Return whether moving the cursor could make the user's next key act on something else than they intend."""
+    state = view.state
+    is_inspecting_problem = state.pane is Pane.DETAIL and view.row is not None and view.row.attention.is_problem
+    is_inspecting_key = state.pane is Pane.DETAIL and state.tab is Tab.KEY
+    return bool(view.overview.unsaved) or state.anchor is not None or is_inspecting_problem or is_inspecting_key
+
+
+def select_news(view: View, known: Known) -> ReviewState | None:
+    """Select the most urgent new problem or, without one, a new change. Return None if the cursor should stay."""
+    # Among equally urgent rows the selected one wins, so that the cursor moves only if it must.
+    rows = sorted(view.listing.selectable, key=lambda row: (row.attention, row is not view.row))
+    for iter_items in (_iter_problems, _iter_changes):
+        for row in rows:
+            for path, entry in _iter_members(view, row):
+                if not known.issuperset(iter_items(view, path, entry)):
+                    return _select(view.state, row, path, entry)
+    return None
+
+
+def _iter_members(view: View, row: Row) -> Iterator[tuple[Path, RootEntry | None]]:
+    """Yield the lock files and entries of a row, those of the selected root first."""
+    members: list[tuple[Path, RootEntry | None]] = [(path, None) for path in row.paths]
+    if row.entries:
+        members = list(zip(row.paths, row.entries, strict=True))
+    if row.entries and row.kind is RowKind.LOCK_FILE:
+        members.append((row.paths[0], None))  # The row of a lock file also names its own problems.
+    yield from sorted(members, key=lambda member: member[0] != view.state.root)
+
+
+def _iter_problems(view: View, path: Path, entry: RootEntry | None) -> Iterator[Hashable]:
+    concerns = view.overview.roots[path].concerns
+    if entry is not None:
+        concerns = entry.summary.concerns
+    for concern in concerns:
+        yield path, concern.attention, concern.identity
+
+
+def _iter_changes(view: View, path: Path, entry: RootEntry | None) -> Iterator[Hashable]:
+    edit = view.files.sessions[path].edit
+    if entry is None and edit is not None:
+        yield path, edit.after
+    elif entry is not None and entry.key.edit is not Edit.NONE:
+        yield path, entry.key, entry.provider and entry.provider.entry.hash_set
+
+
+def _select(state: ReviewState, row: Row, path: Path, entry: RootEntry | None) -> ReviewState | None:
+    address = None
+    if entry is not None:
+        address = entry.key.address
+    if (row.key, path, address) == (state.row, state.root, state.provider):
+        return None
+    state = without_marks(state)
+    if state.tab is Tab.HASHES:
+        state = replace(state, pane=Pane.LIST)
+    return replace(state, row=row.key, root=path, provider=address, hash=None, touched=True)
