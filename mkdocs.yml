@@ -44,6 +44,7 @@ nav:
       - Macs and Linux CI: platforms.md
       - Inside a package: package-contents.md
       - Repair and upgrade: fix.md
+      - Respond to an incident: incidents.md
       - Merge conflicts: conflicts.md
       - Move to OpenTofu: opentofu.md
       - Troubleshooting: troubleshooting.md

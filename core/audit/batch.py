@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.audit_log import log_file_problems
 from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.other_releases import add_alternatives
 from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.registry_trust import decide_registry_trust
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
@@ -103,7 +104,11 @@ async def audit_group(
         report=report_for_group,
         origins=origins,
     )
-    return earlier, current
+    entries = ((entry, context) for lock_file, context in group.files for entry in lock_file.entries)
+    advised = await add_alternatives(entries, index_by_release(current), runner, group.sources, group.settings)
+    for audit in advised.values():
+        report_for_group(ProviderAudited(audit=audit))
+    return earlier, tuple(advised.get((audit.address, audit.version), audit) for audit in current)
 
 
 async def audit_changes_first(

@@ -155,12 +155,16 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
     except LockwardenError as error:
         return _report_not_written(lock_file.path, error)
     review = review_file(job, lock_file, None if stays_missing else finder)
-    if target.original is None:
+    was_emptied = target.original is not None and not target.original.strip() and bool(job.problems)
+    if target.original is None or was_emptied:
         is_changed = bool(lock_file.providers) and not stays_missing
     else:
         is_changed = lock_file.data != target.original
+    if job.problems:
+        outgoing = [entry.address for entry in target.lock_file.entries if job.is_outgoing(entry)]
+        review = remove_fix_hints(review, upgrades, outgoing)
     return FixedFile(
-        result=FileResult(path=lock_file.path, review=remove_fix_hints(review, upgrades) if job.problems else review),
+        result=FileResult(path=lock_file.path, review=review),
         before=target.original,
         after=lock_file.data if is_changed else None,
         fixes=tuple(fixes),

@@ -7,6 +7,8 @@ from msgspec import Struct
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import NoAnswerError, SourceError, Stage
 
+GONE_STATUSES: Final = frozenset({404, 410, 451})
+"""HTTP statuses of a file that was deleted or taken down."""
 _HOST_STAGES: Final = frozenset({Stage.DISCOVERY, Stage.CREDENTIALS})
 _RELEASE_CODES: Final = frozenset(
     {

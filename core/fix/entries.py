@@ -21,6 +21,7 @@ An `h1` does not name its platform, so `fix` works out the platforms that the en
 (c) Only warn if the publisher no longer builds the platform.
 (d) The old or committed version is withdrawn, so its `h1` hashes match no package. With auto, also a new entry.
 (e) The old entry has more unmatched `h1` hashes than the new one has platforms. Refuse if that stays so.
+    With or without `zh`, the rule also applies if the old entry has as many `h1` hashes as there are platforms.
 
 `gate.py` applies the last column. `--drop-platform` removes a platform from rules 3 to 7, but never removes a valid
 hash. Every rule adds to `platforms`, and `kept_h1` holds the platforms whose `h1` stays.
@@ -33,12 +34,13 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
 from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
-from lockwarden.core.fix.gate import check_current_entry, check_proposal
+from lockwarden.core.fix.gate import check_current_entry, check_proposal, inspect_outgoing_entry
 from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.versions import Selection, find_equivalent_entry
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.outgoing_entries import count_unknown_h1, find_outgoing_h1_platforms
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_gate import find_locked_platforms, find_served_platforms
@@ -69,17 +71,23 @@ async def plan_entry(
     draft = selection.create_draft(address)
     current = previous = None
     removed: dict[Hash, str] = {}
+    warnings: list[str] = []
 
-    if entry is not None:
-        keeps_version = selection.version == entry.version
-        current = releases.review(entry, target.context, choice.requested)
-        previous = await check_current_entry(current, target, guard, keeps_version=keeps_version)
-        removed = {row.hash: _explain_removal(row, entry, previous.entry) for row in current.rows if row.is_blocking}
-        if keeps_version:
-            draft = replace(draft, hashes=tuple(locked for locked in entry.hashes if locked.hash not in removed))
-    elif equivalent := find_equivalent_entry(address, target):
-        # The provider moves between the Terraform and OpenTofu registries, and takes its platforms along.
-        previous = releases.review(equivalent, target.context, choice.requested)
+    # Deleting the lock file or an entry must not skip the review, so the base's entry takes its place.
+    old = entry or find_equivalent_entry(address, target) or find_deleted_entry(address, target)
+    if old is not None:
+        previous = releases.review(old, target.context, choice.requested)
+    # An entry for the other default registry only passes on its platforms. It stays locked until the move is done.
+    if previous is not None and previous.address == address:
+        current = previous
+        if selection.version == current.entry.version:
+            previous = await check_current_entry(current, target, guard)
+        else:
+            previous, warnings = await inspect_outgoing_entry(current, target, guard)
+        blocking = (row for row in current.rows if row.is_blocking)
+        removed = {row.hash: _explain_removal(row, current.entry, previous.entry) for row in blocking}
+    if entry is not None and selection.version == entry.version:
+        draft = replace(draft, hashes=tuple(locked for locked in entry.hashes if locked.hash not in removed))
 
     is_same_release = previous is not None and (previous.address, previous.entry.version) == (address, draft.version)
     keeps_hashes = is_same_release and draft.protects  # It still has an `h1` or a `zh`.
@@ -89,6 +97,7 @@ async def plan_entry(
         removed=removed,
         current=current,
         previous=previous,
+        warnings=tuple(warnings),
         is_relocked=is_relocked,
         kept_h1=_NO_PLATFORMS if is_relocked else find_h1_platforms(releases.review(draft, target.context)),
         # Rules 1 and 2. A platform that the policy requires has its own finding, which `check` reports.
@@ -96,8 +105,26 @@ async def plan_entry(
         named_platforms=get_explicit_platforms(choice, current_platform()) - target.context.policy.platforms,
     )
     if is_relocked:
+        await _check_committed_release(plan, target, releases, guard)
         plan = _keep_previous_platforms(plan, target)
     return _restore_committed_platforms(plan, target, releases)
+
+
+def find_deleted_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
+    """Return the committed entry of a provider that the lock file no longer has, for either default registry."""
+    addresses = (address, *iter_equivalent_addresses(address))
+    if target.committed is None or any(map(target.lock_file.provider, addresses)):
+        return None
+    return next(filter(None, map(target.committed.provider, addresses)), None)
+
+
+async def _check_committed_release(
+    plan: EntryPlan, target: FixTarget, releases: Releases, guard: TamperingGuard
+) -> None:
+    """Refuse to relock a release that changed since it was committed, whatever the entry was edited to since."""
+    committed = find_committed_entry(plan.draft.address, target)
+    if committed is not None and committed.version == plan.draft.version:
+        await guard.check_and_identify_release(releases.review(committed, target.context), target)
 
 
 def _explain_removal(row: HashRow, entry: LockedProvider, owner: LockedProvider) -> str:
@@ -201,11 +228,13 @@ def cover_mirrored_platforms(plan: EntryPlan, target: FixTarget, releases: Relea
     needed = plan.was_locked - covered
 
     # Rule 7. The old version is often deleted from a mirror, such as terraform.d/plugins, when the new one is added.
-    # Its `h1` hashes then show only how many platforms were in use.
+    # Its `h1` hashes then show only how many platforms were in use. The same holds for a release that is broken.
     if plan.is_relocked and plan.previous is not None and plan.platforms.is_automatic:
         gets_zh = any(row.hash.scheme == ZH for row in additions)
-        has_fewer_platforms = len(covered) < count_unknown_h1(plan.previous)
-        if has_fewer_platforms and not gets_zh:
+        unknown = count_unknown_h1(plan.previous)
+        has_fewer_platforms = len(covered) < unknown and not gets_zh
+        had_every_platform = unknown > 0 and len(plan.had_h1) + unknown >= len(served)
+        if has_fewer_platforms or had_every_platform:
             needed = served - target.dropped_platforms
     return _add_platforms(plan, needed & served)
 
@@ -276,7 +305,7 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
 def _find_superseded_entry(plan: EntryPlan, target: FixTarget) -> ProviderAddress | None:
     """Return the provider's entry for the other default registry, if it is removed in favour of the planned one."""
     old = plan.previous
-    if old is None or old.address == plan.draft.address:
+    if old is None or old.address == plan.draft.address or target.lock_file.provider(old.address) is None:
         return None
     if target.client is not Client.OPENTOFU and not target.prunes:
         return None  # Only `tofu init` migrates entries.

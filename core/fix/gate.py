@@ -4,6 +4,7 @@
 Each entry passes two checks. A refusal leaves that entry unchanged, and does not stop the others.
 
 - `check_current_entry` runs before the repair is planned. It refuses if the repair would hide something.
+  If the version changes, `inspect_outgoing_entry` runs instead. It only warns, so that a bad release can be left.
 - `check_proposal` runs before the new entry is written. It refuses if the new entry is worse.
 
 FixRefusedError (exit code 1) asks for a decision. Its subclass FixIncompleteError (exit code 3) means that a source did
@@ -16,7 +17,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.fix.hints import REVIEW_HINT, suggest_key_review, suggests_fix
 from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedError, FixTarget
 from lockwarden.core.fix.releases import Releases
@@ -25,14 +26,17 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.move_rules import check_lapsed_pins
+from lockwarden.core.review.changes.signer_rules import list_signers
+from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.review.lock_hints import explain_withheld
-from lockwarden.core.review.outgoing_entries import count_unknown_h1
+from lockwarden.core.review.outgoing_entries import count_unknown_h1, has_only_origin
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_gate import (
     Loss,
     find_locked_platforms,
     find_lost_platforms,
     find_new_problems,
+    find_served_platforms,
     format_platforms,
 )
 from lockwarden.core.review.repair_rules import (
@@ -56,45 +60,62 @@ _SIGNER_CODES: Final = frozenset({ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.KEY
 _MOVE_CODES: Final = frozenset({ProblemCode.CHANGE_HASHES_SWAPPED, ProblemCode.CHANGE_PROTECTION_REMOVED})
 
 
-async def check_current_entry(
-    current: ProviderReview, target: FixTarget, guard: TamperingGuard, *, keeps_version: bool
-) -> ProviderReview:
-    """Raise FixRefusedError if a repair could hide tampering.
+async def check_current_entry(current: ProviderReview, target: FixTarget, guard: TamperingGuard) -> ProviderReview:
+    """Raise FixRefusedError if a repair that keeps the version could hide tampering.
 
     Return the review of the release that the entry's hashes belong to. That is `current`, unless someone edited the
     version and left the hashes.
     """
     # 1. Refuse errors that a repair does not address, such as a bad signature or a package mismatch. Only missing or
-    #    wrong hashes count as fixable, and for a new version also an unsigned, withdrawn or incomplete release.
-    #    New hashes or a new version would only make them disappear from the report.
-    fixable = FIXED_BY_HASHES if keeps_version else FIXED_BY_VERSION
-    if error := find_unfixable_error(current, fixable):
-        message = f"version {current.entry.version} needs a manual review ({error.message})"
-        raise FixRefusedError(message, hint=REVIEW_HINT)
+    #    wrong hashes count as fixable. New hashes would only make the others disappear from the report.
+    if error := find_unfixable_error(current, FIXED_BY_HASHES):
+        hint = error.hint if error.code in DENIAL_CODES else REVIEW_HINT
+        raise FixRefusedError(f"version {current.entry.version} needs a manual review ({error.message})", hint=hint)
 
     # 2. Refuse if the release has a new signer, or if a bad hash may belong to a package that was replaced or that a
     #    source no longer serves. The old hash is then the only record of what was published.
     previous = await guard.check_and_identify_release(current, target)
 
     # 3. Refuse to remove a hash that a trusted mirror merely lacks. Only the origin registry knows every platform.
-    if keeps_version:
-        has_own_hashes = previous.entry.version == current.entry.version
-        if has_own_hashes and may_be_unmirrored(current):
-            raise FixRefusedError(
-                f"a hash of version {current.entry.version} may belong to a platform that the mirror lacks",
-                hint=_join_alternatives(*_suggest_origin("check the hash at", current), REVIEW_HINT),
-            )
-        return previous
-
-    # Steps 4 and 5 apply only if the version changes, which discards every hash.
-    # 4. Refuse if a hash could not be checked because a source did not respond. It may have been a bad one.
-    if any(row.verdict is Verdict.UNCHECKED for row in current.rows):
-        _require_responses(current)
-
-    # 5. Refuse if a mirror's package matches no locked hash while a locked hash is left over. It may be swapped.
-    if restriction := find_unmatched_package(current):
-        raise FixRefusedError(restriction.reason, hint=restriction.hint)
+    has_own_hashes = previous.entry.version == current.entry.version
+    if has_own_hashes and may_be_unmirrored(current):
+        raise FixRefusedError(
+            f"a hash of version {current.entry.version} may belong to a platform that the mirror lacks",
+            hint=_join_alternatives(*_suggest_origin("check the hash at", current), REVIEW_HINT),
+        )
     return previous
+
+
+async def inspect_outgoing_entry(
+    current: ProviderReview, target: FixTarget, guard: TamperingGuard
+) -> tuple[ProviderReview, list[str]]:
+    """Return the same review as `check_current_entry`, and a warning if something was wrong with the old release.
+
+    The new version discards every hash, so the warning is what remains of the evidence.
+    """
+    previous = current
+    faults = []
+
+    # 1. An error of the release, such as a bad signature or a denial.
+    if error := find_unfixable_error(current, FIXED_BY_VERSION):
+        faults.append(error.message)
+
+    # 2. A new signer, or a replaced package. The guard also keeps other roots from locking such a release.
+    try:
+        previous = await guard.check_and_identify_release(current, target)
+    except FixRefusedError as refusal:
+        faults.append(refusal.message)
+
+    # 3. A hash that could not be checked because a source did not respond. It may have been a bad one.
+    if any(row.verdict is Verdict.UNCHECKED for row in current.rows) and _has_missing_response(current):
+        faults.append(f"its hashes could not be verified ({_describe_missing_response(current)})")
+
+    # 4. A mirror's package that matches no locked hash while a locked hash is left over. It may be swapped.
+    if restriction := find_unmatched_package(current):
+        faults.append(restriction.reason)
+
+    # The later faults usually follow from the first.
+    return previous, [f"the old version {current.entry.version} had a problem: {fault}" for fault in faults[:1]]
 
 
 def check_proposal(
@@ -110,16 +131,18 @@ def check_proposal(
     `draft_review` is the review of the entry before any hash was added.
     """
     proposed = _review_against_old(plan, after, target, releases)
-    warnings: list[str] = []
+    warnings = list(plan.warnings)
 
     # 1. Refuse a release that has an error of its own, such as a bad signature or a package mismatch.
     if error := find_unfixable_error(draft_review, FIXED_BY_HASHES):
-        raise _build_refusal(error, plan, target)
+        raise _build_refusal(error, plan, target, releases)
 
     # 2. No locked hash vouches for a relocked entry, so every source must have responded. The release must not
-    #    contradict another root's lock file, or have another signer than an earlier run saw.
+    #    contradict another root's lock file, or have another signer than an earlier run saw. If the policy denies a
+    #    key, the signer must be known.
     if plan.is_relocked:
         _require_responses(draft_review)
+        _require_known_signer(draft_review)
         warnings += guard.check_new_release(plan, target)
 
     # 3. Refuse if a needed platform got no `h1`.
@@ -128,7 +151,7 @@ def check_proposal(
     # 4. Refuse what `check --base` would newly fail on, such as a policy violation, and refuse a new signer.
     #    An entry that moves to the other default registry must also keep its packages.
     for problem in find_new_problems(plan.current, proposed):
-        raise _build_refusal(problem, plan, target)
+        raise _build_refusal(problem, plan, target, releases)
     warnings += _warn_about_lapsed_pins(plan, target)
 
     # 5. Refuse to lose a platform, unless its publisher has discontinued it.
@@ -165,18 +188,34 @@ def _review_against_old(
 
 def _require_responses(provider: ProviderReview) -> None:
     """Raise FixIncompleteError if any request for the release failed or was skipped."""
-    results = provider.audit.source_answers if provider.audit else ()
-    packages = [package for result in results for package in result.packages]
-    outcomes = {result.outcome for result in results} | {package.outcome for package in packages}
-    if outcomes.isdisjoint({Outcome.NO_ANSWER, Outcome.NOT_ASKED}):
+    if not _has_missing_response(provider):
         return
-    reasons = (request.text for request in iter_open_requests(provider, reported=()))
-    reason = next(reasons, "a registry or mirror could not be checked")
-    hints = [result.hint for result in results] + [package.hint for package in packages]
+    hints = (response.hint for response in _list_responses(provider))
     raise FixIncompleteError(
-        f"version {provider.entry.version} could not be verified ({reason})",
+        f"version {provider.entry.version} could not be verified ({_describe_missing_response(provider)})",
         hint=next(filter(None, hints), "try again when the registry or mirror is available"),
     )
+
+
+def _list_responses(provider: ProviderReview) -> list[SourceResult | PackageFacts]:
+    results = provider.audit.source_answers if provider.audit else ()
+    return [*results, *(package for result in results for package in result.packages)]
+
+
+def _has_missing_response(provider: ProviderReview) -> bool:
+    return any(response.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED} for response in _list_responses(provider))
+
+
+def _describe_missing_response(provider: ProviderReview) -> str:
+    reasons = (request.text for request in iter_open_requests(provider, reported=()))
+    return next(reasons, "a registry or mirror could not be checked")
+
+
+def _require_known_signer(provider: ProviderReview) -> None:
+    for problem in provider.problems:
+        if problem.code is ProblemCode.DENIED_KEY_UNCHECKED:
+            message = f"version {provider.entry.version} cannot be locked ({problem.message})"
+            raise FixIncompleteError(message, hint=problem.hint)
 
 
 def _require_h1_hashes(
@@ -188,6 +227,7 @@ def _require_h1_hashes(
     # If the policy or an untrusted mirror is why a hash was not added, that explains more than "no package".
     needed = plan.platforms.requested - plan.optional  # All but rules 5 and 6 in `entries.py`.
     if has_no_h1 or needed - h1_platforms:
+        _require_known_signer(draft_review)
         for row in draft_review.rows:
             if row.withheld and row.computed and row.restriction:
                 raise FixRefusedError(row.restriction.reason, hint=explain_withheld(row))
@@ -215,7 +255,7 @@ def _suggest_other_package(missing: frozenset[Platform], draft_review: ProviderR
     served = {package.platform for package in packages if package.outcome is Outcome.ANSWERED}
     if missing <= served and audit.origin is None:
         return suggest_origin_check(audit)
-    other_version = suggest_version_for(missing, entry, audit, target.locate_constraints(entry.address))
+    other_version = suggest_version_for(missing, entry, audit, target.context)
     return other_version or "select other platforms, or a version or mirror that has this package"
 
 
@@ -243,7 +283,9 @@ def _check_lost_platforms(plan: EntryPlan, proposed: ProviderReview) -> Iterator
 
 def _check_unknown_platforms(plan: EntryPlan, previous: ProviderReview, proposed: ProviderReview) -> Iterator[str]:
     """Handle old `h1` hashes that match no known platform, such as those of a withdrawn version."""
-    if not count_unknown_h1(previous):
+    served = find_served_platforms(proposed)
+    has_every_platform = has_only_origin(proposed) and served <= find_h1_platforms(proposed)
+    if not count_unknown_h1(previous) or has_every_platform:
         return
     has_fewer_platforms = len(find_h1_platforms(proposed)) < _count_hashes(previous.entry, H1)
     # With `zh` hashes, `init` still works on a platform that has lost its `h1`.
@@ -303,10 +345,10 @@ def _join_alternatives(first: str, *others: str) -> str:
     return first
 
 
-def _build_refusal(problem: Problem, plan: EntryPlan, target: FixTarget) -> FixRefusedError:
+def _build_refusal(problem: Problem, plan: EntryPlan, target: FixTarget, releases: Releases) -> FixRefusedError:
     is_move = plan.previous is not None and plan.previous.address != plan.draft.address
     if problem.code in _SIGNER_CODES:
-        hint = suggest_key_review(plan.draft)
+        hint = suggest_key_review(plan.draft, list_signers(releases.get_audit(plan.draft)))
     elif is_move and problem.code in _MOVE_CODES:
         # No option of `fix` accepts such a release, so the way forward is the client's own migration.
         hint = problem.hint + f". If you accept the release as it is, lock it with `{target.client.command} init`"

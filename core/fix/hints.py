@@ -16,25 +16,38 @@ REVIEW_HINT: Final = Hint("run `lockwarden` to review this provider", Action.REV
 _UNMET_REQUIREMENT_CODES: Final = frozenset({ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_LOCKED})
 
 
-def suggest_key_review(entry: LockedProvider) -> str:
-    """Return the hint for a release that is signed by a new key."""
+def suggest_key_review(entry: LockedProvider, signers: Collection[str]) -> str:
+    """Return the hint for a release that is signed by a new key. `signers` made its accepted signatures."""
+    if not signers:
+        return "ask the publisher why the release has no accepted signature"
     release = f"{entry.address}={entry.version}"
     inspect = Hint(
         f"run `lockwarden keys --release {release}` to see the new key", Action.INSPECT_RELEASE, release=release
     )
+    block = f'signing_key "{min(signers)}" {{ providers = ["{entry.address}"] }}'
     return inspect + (
-        ". Ask the publisher to confirm it, then pin both the old and the new key in the policy's `signing_key` blocks"
+        f". If the publisher confirms it, add `{block}` to the policy. Releases that no pinned key signed will then "
+        "fail, so move every root that uses the provider"
     )
 
 
-def remove_fix_hints(review: Review, upgraded: Collection[ProviderAddress]) -> Review:
-    """Remove the hints that would repeat the command, or a refusal's own hint. `upgraded` had an `--upgrade`."""
+def remove_fix_hints(
+    review: Review, upgraded: Collection[ProviderAddress], outgoing: Collection[ProviderAddress]
+) -> Review:
+    """Remove the hints that would repeat the command, or a refusal's own hint.
+
+    `upgraded` had an `--upgrade`. For the `outgoing` providers, another version was selected.
+    """
     refused = {problem.subject for problem in review.context.problems if problem.code is ProblemCode.FIX_REFUSED}
     providers = []
     for provider in review.providers:
         actions = [Action.FIX]
         if provider.address in upgraded and str(provider.address) in refused:
             actions.append(Action.UPGRADE)
+        # The user wants to leave this release, perhaps because its key has leaked.
+        is_being_left = provider.address in upgraded or provider.address in outgoing
+        if is_being_left and str(provider.address) in refused:
+            actions.append(Action.PIN_KEY)
         rows = tuple(_clean_row(row, actions) for row in provider.rows)
         providers.append(replace(provider, rows=rows, problems=_clean_problems(provider.problems, actions)))
 

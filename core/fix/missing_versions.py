@@ -6,7 +6,7 @@ from contextlib import suppress
 from typing import Final
 
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.evidence.source_answers import Problem, SourceKind
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
@@ -109,6 +109,28 @@ def build_forbidden_error(
     if allowed := select_allowed(constraints, available):
         hint += f". The newest allowed version is {allowed[0]}"
     return FixRefusedError(f"version {version} is not allowed, because {reason}", hint=hint)
+
+
+def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedError:
+    """Explain why the version that the user named is not locked."""
+    name = f"{address.namespace}/{address.type}"
+    upgrade = Hint(f"run `lockwarden fix --upgrade {name}`", Action.UPGRADE, name=name)
+    return FixRefusedError(denial.message, hint=upgrade + " to lock the newest allowed version that is not denied")
+
+
+def build_all_denied_error(
+    address: ProviderAddress, target: FixTarget, newest_denial: Problem, undenied: Sequence[Version]
+) -> NoMatchingVersionError:
+    """Explain that the configuration allows only denied versions."""
+    # The hint names no version, because a denied key may have signed those outside the constraints too.
+    others = select_allowed((), undenied)
+    excluding = [str(located) for located in target.locate_constraints(address) if not all(map(located.allows, others))]
+    hint = "ask the publisher for a new release, or replace the provider"
+    if excluding:
+        hint = suggest_editing(excluding)
+    return NoMatchingVersionError(
+        "allowed version that is not denied", f"every allowed version is denied ({newest_denial.message})", hint=hint
+    )
 
 
 def build_unavailable_error(version: Version, available: Sequence[Version]) -> NoMatchingVersionError:

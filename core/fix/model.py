@@ -116,6 +116,8 @@ class EntryPlan(Struct, frozen=True, kw_only=True):
     """The platforms whose `h1` or `zh` is about to be replaced."""
     optional: frozenset[Platform] = frozenset()
     """Platforms to add if possible, because the committed entry or the file's other providers have them."""
+    warnings: tuple[str, ...] = ()
+    """What was wrong with the release that is being replaced."""
     follows_other_entries: bool = False
     """Whether the entry's own platforms are unknown, so that it gets those of the file's other providers."""
 

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.batch import LockedRelease, index_by_release
 from lockwarden.core.audit.configured_sources import select_hiding_mirrors, select_serving_sources
 from lockwarden.core.audit.installed_copies import Installation
+from lockwarden.core.audit.other_releases import add_alternatives
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.scheduler import OpenedOrigins, PlatformChoice, RegistryTrust, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
@@ -104,6 +105,10 @@ class Releases:
                 plans, specs=self._specs, platforms=unused, settings=self.settings, origins=self._origins
             )
             self.audits |= index_by_release(audits)
+
+    async def add_alternatives(self, entries: Iterable[tuple[LockedProvider, ReviewContext]]) -> None:
+        """Look for other versions of the entries whose audited release is broken or denied."""
+        self.audits |= await add_alternatives(entries, self.audits, self._runner, self._specs, self.settings)
 
     def get_audit(self, entry: LockedProvider) -> Audit:
         return self.audits[entry.address, entry.version]

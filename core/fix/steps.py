@@ -14,6 +14,7 @@ from lockwarden.core.fix.entries import (
     complete_entry,
     cover_mirrored_platforms,
     find_committed_entry,
+    find_deleted_entry,
     follow_other_entries,
     plan_entry,
     propose_entry,
@@ -32,7 +33,9 @@ from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.versions import Selection, find_hold, select_version
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.other_releases import ReleaseSearch, append_way_out, needs_other_release
 from lockwarden.core.review.outgoing_entries import has_only_origin, infer_h1_platforms
 from lockwarden.core.review.repair_gate import find_served_platforms
 from lockwarden.core.review.review import Review
@@ -52,6 +55,8 @@ class FixJob(Struct, kw_only=True):
     fixes: list[EntryFix] = field(default_factory=list)
     holds: list[Hold] = field(default_factory=list)
     too_new: dict[ProviderAddress, tuple[Version, ...]] = field(default_factory=dict)
+    refusals: list[tuple[LockedProvider, FixRefusedError]] = field(default_factory=list)
+    """Each with the entry whose release it is about. They become `problems` once their hints are complete."""
     problems: list[Problem] = field(default_factory=list)
 
     def decide_trust(self, address: ProviderAddress) -> RegistryTrust:
@@ -77,7 +82,8 @@ async def fix_entries(
     jobs: Sequence[FixJob], upgrades: Mapping[ProviderAddress, Upgrade], finder: ContextFinder
 ) -> None:
     """Finish each step for all files before the next, so that the result does not depend on their order."""
-    # 1. Select each provider's version.
+    # 1. Select each provider's version. If the policy denies a key, that depends on who signed the locked one.
+    await _audit(jobs, _request_signers)
     for job in jobs:
         await _select_versions(job, upgrades)
 
@@ -107,10 +113,38 @@ async def fix_entries(
                 if fix := complete_entry(plan, job.target, job.releases, job.guard):
                     job.fixes.append(fix)
             except FixRefusedError as error:
-                job.problems.append(error.to_problem(plan.draft.address))
+                job.refusals.append((plan.draft, error))
 
     # 6. An outgoing version that could not be replaced stays locked, so the report must verify it after all.
     await _audit(jobs, _request_unfixed_entries)
+
+    # 7. If a release is broken, look for a version that works, so that the hints can name it.
+    await _add_alternatives(jobs)
+    for job in jobs:
+        job.problems += (_report_refusal(job, entry, error) for entry, error in job.refusals)
+
+
+def _request_signers(job: FixJob) -> Iterator[AuditRequest]:
+    for entry in job.target.lock_file.entries:
+        if job.target.context.policy.denies_signers_of(entry.address, entry.version):
+            yield AuditRequest.for_cached(entry)
+
+
+async def _add_alternatives(jobs: Sequence[FixJob]) -> None:
+    entries: defaultdict[Releases, list[tuple[LockedProvider, ReviewContext]]] = defaultdict(list)
+    for job in jobs:
+        refused = (entry for entry, _ in job.refusals)
+        entries[job.releases] += ((entry, job.target.context) for entry in (*_list_unfixed_entries(job), *refused))
+    for releases, batch in entries.items():
+        await releases.add_alternatives(batch)
+
+
+def _report_refusal(job: FixJob, entry: LockedProvider, error: FixRefusedError) -> Problem:
+    problem = error.to_problem(entry.address)
+    audit, context = job.releases.get_audit(entry), job.target.context
+    if audit.alternatives is None or not needs_other_release(entry, audit, context):
+        return problem
+    return replace(problem, hint=append_way_out(problem.hint, ReleaseSearch(entry, audit, context).describe()))
 
 
 async def _select_versions(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]) -> None:
@@ -126,9 +160,12 @@ async def _select_versions(job: FixJob, upgrades: Mapping[ProviderAddress, Upgra
 
 
 def _list_known_entries(job: FixJob) -> list[LockedProvider]:
-    """Return the file's entries, and the committed ones that have more platforms."""
-    committed = (find_committed_entry(address, job.target) for address in job.target.addresses)
-    return [*job.target.lock_file.entries, *filter(None, committed)]
+    """Return the file's entries, and the committed ones that were deleted or have more platforms."""
+    target = job.target
+    committed = (
+        find_committed_entry(address, target) or find_deleted_entry(address, target) for address in target.addresses
+    )
+    return [*target.lock_file.entries, *filter(None, committed)]
 
 
 def _request_known_entries(job: FixJob) -> Iterator[AuditRequest]:
@@ -170,8 +207,12 @@ def _request_mirrored_proposals(job: FixJob) -> Iterator[AuditRequest]:
 
 
 def _request_unfixed_entries(job: FixJob) -> Iterator[AuditRequest]:
+    return map(job.request, _list_unfixed_entries(job))
+
+
+def _list_unfixed_entries(job: FixJob) -> list[LockedProvider]:
     fixed = {fix.after.address for fix in job.fixes}
-    return (job.request(entry) for entry in job.target.lock_file.entries if entry.address not in fixed)
+    return [entry for entry in job.target.lock_file.entries if entry.address not in fixed]
 
 
 def _is_bystander(job: FixJob, upgrades: Collection[ProviderAddress], finder: ContextFinder) -> bool:
@@ -197,7 +238,12 @@ async def _plan_entries(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]
                 hold = await find_hold(entry, job.target, job.releases)
                 job.holds += [hold] if hold else []
         except FixRefusedError as error:
-            job.problems.append(error.to_problem(address))
+            # The gate has looked at the entry that has the selected version. Failing that, no release is to blame.
+            known = (entry for entry in _list_known_entries(job) if entry.address == address)
+            if refused := next((entry for entry in known if entry.version == selection.version), None):
+                job.refusals.append((refused, error))
+            else:
+                job.problems.append(error.to_problem(address))
 
 
 async def _audit(jobs: Sequence[FixJob], select: Callable[[FixJob], Iterable[AuditRequest]]) -> None:

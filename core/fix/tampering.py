@@ -1,6 +1,6 @@
 """Tell a damaged entry, which can be repaired, from a release that changed after it was locked."""
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from pathlib import Path
 from typing import Final
 
@@ -14,6 +14,7 @@ from lockwarden.core.fix.hints import REVIEW_HINT, suggest_key_review
 from lockwarden.core.fix.model import EntryPlan, FixRefusedError, FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.broken_releases import SIGNATURE_ERRORS, list_release_faults, list_revoked_signers
 from lockwarden.core.review.changes.other_versions import collect_origin_hashes, collect_origin_signers
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import (
@@ -106,7 +107,7 @@ class TamperingGuard:
     def check_new_release(self, plan: EntryPlan, target: FixTarget) -> list[str]:
         """Raise FixRefusedError if a release that is about to be locked was replaced. Return warnings.
 
-        The gate compares the signers of two available releases. This method covers an old release that is gone.
+        The gate compares the signers of two available releases. This method covers an old one that is gone or broken.
         """
         entry = plan.draft
         if path := self._replaced.get((entry.address, entry.version)):
@@ -119,17 +120,31 @@ class TamperingGuard:
         is_bump = old is not None and old.version != entry.version
         if old is None or not is_bump or target.context.policy.keys_for(entry.address):
             return []
-        if self._is_at_origin(old) and self._is_at_origin(entry):
-            return []
-        cached = frozenset[str]()
-        if old.address == entry.address:  # An official build has another signer on each registry.
-            cached = cached.union(*(state.signers for state in self._list_states(old)))
-        if not cached or not self._is_at_origin(entry):
-            return [f"the signing keys of {old.version} and {entry.version} could not be compared"]
-        signers = collect_origin_signers(self._releases.get_audit(entry))
-        if cached.isdisjoint(signers):
-            raise _build_signer_error(entry, cached, signers)
-        return []
+        known = self._list_known_signers(old, entry)
+        if self._is_at_origin(entry):
+            signers = collect_origin_signers(self._releases.get_audit(entry))
+            for old_signers in known:
+                if old_signers.isdisjoint(signers):
+                    raise _build_signer_error(entry, old_signers, signers)
+            if known or self._has_accepted_checksums(old):
+                return []
+        return [f"the signing keys of {old.version} and {entry.version} could not be compared"]
+
+    def _list_known_signers(self, old: LockedProvider, new: LockedProvider) -> list[frozenset[str]]:
+        """Return the signers of the old release that the gate cannot see: in earlier runs, and with a revoked key."""
+        if old.address != new.address:
+            return []  # An official build has another signer on each registry.
+        audit = self._releases.get_audit(old)
+        accepted = collect_origin_signers(audit)
+        known = [state.signers for state in self._list_states(old)]
+        if not accepted:
+            known.append(list_revoked_signers(audit))
+        return [signers for signers in known if signers and signers != accepted]
+
+    def _has_accepted_checksums(self, entry: LockedProvider) -> bool:
+        """Return whether the gate knows the release's signer, or knows that it has none."""
+        errors = {problem.code for problem in list_release_faults(self._releases.get_audit(entry))}
+        return self._is_at_origin(entry) and errors.isdisjoint(SIGNATURE_ERRORS)
 
     def _is_at_origin(self, entry: LockedProvider) -> bool:
         origin = self._releases.get_audit(entry).origin
@@ -185,9 +200,9 @@ class TamperingGuard:
         return None
 
 
-def _build_signer_error(entry: LockedProvider, old: Iterable[str], new: Iterable[str]) -> FixRefusedError:
+def _build_signer_error(entry: LockedProvider, old: Iterable[str], new: Collection[str]) -> FixRefusedError:
     return FixRefusedError(
         f"the signing key changed. Version {entry.version} is signed by "
         f"{', '.join(sorted(new)) or 'no accepted key'} instead of {', '.join(sorted(old))}",
-        hint=suggest_key_review(entry),
+        hint=suggest_key_review(entry, new),
     )

@@ -17,7 +17,7 @@ from lockwarden.core.reports.model.result import FileResult, SkippedPaths
 from lockwarden.core.review.checks.configuration_rules import find_backend_host
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.tfconfig.requirements import merge_requirements
-from lockwarden.core.values import Severity
+from lockwarden.core.values import Client, Severity
 from lockwarden.core.values.errors import LockFileError, LockFileInvalidError
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -28,7 +28,7 @@ from lockwarden.core.workspace.lock_files import (
     convert_lock_file_error,
     search_lock_files,
 )
-from lockwarden.core.workspace.roots import LockFileUse, resolve_path
+from lockwarden.core.workspace.roots import LockFileUse, RepositoryModel, resolve_path
 from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
 
 
@@ -83,7 +83,7 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
     original = None if is_missing else read_lock_file_bytes(path)
     data = original
     if data is None or not data.strip():
-        new_client = model.choose_client(directory)
+        new_client = _find_committed_client(path, finder, model) or model.choose_client(directory)
         inherited = model.find_downloaded_lock_file(directory, new_client) if is_missing else None
         data = inherited or render_lock_file((), client=new_client)
     lock_file = finder.with_base("").apply_client_rules(_parse_leniently(data, path, finder))
@@ -109,6 +109,14 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
         exempt=frozenset(checker.list_exempt_providers(client)),
         committed=finder.read_committed(lock_file),
     )
+
+
+def _find_committed_client(path: Path, finder: ContextFinder, model: RepositoryModel) -> Client | None:
+    """Return the client of a lock file that was deleted or emptied, so that creating it again does not change it."""
+    committed = finder.read_committed(_parse_leniently(b"", path, finder))
+    if committed is None or not committed.providers:
+        return None
+    return model.get_client(replace(committed, path=str(path)))
 
 
 def _parse_leniently(data: bytes, path: Path, finder: ContextFinder) -> LockFile:

@@ -1,23 +1,25 @@
 """Select provider versions as `init` does, or from what is known if some requirements cannot be read.
 
-Unlike `init -upgrade`, `fix` lowers a version only if the user names the older one or a constraint excludes the locked
-one. A source that lacks the locked version is no reason, because going back could undo a security fix, and the state
-may already need the locked version.
+Unlike `init -upgrade`, `fix` lowers a version only if the user names the older one or the locked one is excluded, by a
+constraint or by a `deny` rule. A source that lacks the locked version is no reason, because going back could undo a
+security fix, and the state may already need the locked version.
 """
 
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from lockwarden.core.fix.candidates import MAX_SKIPPED, DeniedVersions, select_candidate
 from lockwarden.core.fix.missing_versions import (
     NoMatchingVersionError,
     blame_lagging_mirror,
+    build_all_denied_error,
+    build_denied_error,
     build_downgrade_error,
     build_forbidden_error,
     build_no_match_error,
     build_unavailable_error,
 )
-from lockwarden.core.fix.model import FixIncompleteError, FixTarget, Hold, Upgrade
-from lockwarden.core.fix.release_age import select_old_enough
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Hold, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
@@ -44,19 +46,25 @@ async def select_version(
 ) -> Selection:
     """Return the version and constraints to lock. Raises FixRefusedError."""
     entry = target.lock_file.entry(address)
-    selector = _Selector(address, target, upgrade)
+    denied = DeniedVersions(address, target, releases)
+    selector = _Selector(address, target, upgrade, denied)
 
     # 1. No root selects a version of an unused provider, so its entry stays as it is.
     if entry is not None and _is_unused(address, target):
         return Selection(entry.version, entry.constraints)
 
-    # 2. Without an upgrade, `init` keeps a locked version that the configuration allows.
-    if entry is not None and upgrade is None and selector.may_allow(entry.version):
+    # 2. Without an upgrade, `init` keeps a locked version that the configuration allows. `fix` leaves a denied one.
+    is_denied = selector.previous is not None and await denied.find(selector.previous.version) is not None
+    if entry is not None and upgrade is None and selector.may_allow(entry.version) and not is_denied:
         return Selection(entry.version, selector.format_constraints(entry.version))
 
-    # 3. Otherwise choose from the versions that the sources have.
+    # 3. No version helps if the provider itself is denied, so no source is queried.
+    if denial := denied.get_provider_denial():
+        raise FixRefusedError(denial.message, hint=denial.hint)
+
+    # 4. Otherwise choose from the versions that the sources have.
     try:
-        version, too_new = await select_old_enough(address, selector.choose, selector.previous, target, releases)
+        version, too_new = await select_candidate(address, selector.choose, selector.previous, denied, target, releases)
     except NoMatchingVersionError as error:
         raise await blame_lagging_mirror(error, address, upgrade, selector.choose, releases) from None
     return Selection(version, selector.format_constraints(version), too_new)
@@ -65,8 +73,11 @@ async def select_version(
 class _Selector:
     """The rules for one provider of one lock file."""
 
-    def __init__(self, address: ProviderAddress, target: FixTarget, upgrade: Upgrade | None) -> None:
+    def __init__(
+        self, address: ProviderAddress, target: FixTarget, upgrade: Upgrade | None, denied: DeniedVersions
+    ) -> None:
         self._address = address
+        self._denied = denied
         self._target = target
         self._upgrade = upgrade
         self._readable = VersionConstraints.from_terms(_collect_terms(target.list_requirements(address)))
@@ -77,24 +88,34 @@ class _Selector:
     def may_allow(self, version: Version) -> bool:
         return may_allow(self._target.requirements, self._target.client, self._address, version)
 
-    def choose(self, available: Sequence[Version]) -> Version:
+    def choose(self, listed: Sequence[Version]) -> Version:
         """Select from the versions, which are sorted newest first. Raises FixRefusedError."""
+        denials = {version: denial for version in listed if (denial := self._denied.get_known(version))}
+        available = [version for version in listed if version not in denials]
+
         # The user may name any version that `init` would accept, including an older one.
         if self._upgrade is not None and self._upgrade.version is not None:
+            if denial := denials.get(self._upgrade.version):
+                raise build_denied_error(self._address, denial)
             self._check_requested(self._upgrade.version, available)
             return self._upgrade.version
 
         allowed = [version for version in available if self._readable.allows(version)]
         if not allowed:
+            if denied := [version for version in denials if self._readable.allows(version)]:
+                raise build_all_denied_error(self._address, self._target, denials[denied[0]], available)
             raise build_no_match_error(self._address, self._target, available)
         if self.previous is None:
             return allowed[0]
 
         version = self._choose_replacement(self.previous, allowed)
-        is_unrequested_downgrade = version < self.previous.version and self.may_allow(self.previous.version)
-        if is_unrequested_downgrade:
+        could_stay = self.may_allow(self.previous.version) and not self._is_denied(self.previous)
+        if version < self.previous.version and could_stay:
             raise build_downgrade_error(self._address, self.previous.version, version)
         return version
+
+    def _is_denied(self, previous: LockedProvider) -> bool:
+        return self._denied.get_known(previous.version) is not None
 
     def _choose_replacement(self, previous: LockedProvider, allowed: Sequence[Version]) -> Version:
         # A move between registries should not also change the version.
@@ -113,7 +134,7 @@ class _Selector:
                 return preferred[0]
             # Every available version probably violates an unread constraint, so the locked one is the best guess.
             can_stay = previous.address == self._address and _allow(self._readable.terms, previous.version)
-            if can_stay:
+            if can_stay and not self._is_denied(previous):
                 return previous.version
 
         # The smallest step is the least likely to violate a constraint that could not be read.
@@ -170,10 +191,21 @@ async def find_hold(entry: LockedProvider, target: FixTarget, releases: Releases
         return None
     available = await releases.list_versions(entry.address)
     newer = [version for version in available if version > entry.version and not version.prerelease]
-    if not newer:
+    # No constraint is to blame for a denied version, and the report must not offer one.
+    denied = DeniedVersions(entry.address, target, releases)
+    newer = [version for version in newer if denied.get_known(version) is None]
+    newest, next_step = await _find_undenied(newer, denied), await _find_undenied(newer[::-1], denied)
+    if newest is None or next_step is None:
         return None
-    constraint, location = _find_excluding_constraint(entry, target, newer[-1])
-    return Hold(address=entry.address, version=entry.version, newest=newer[0], constraint=constraint, location=location)
+    constraint, location = _find_excluding_constraint(entry, target, next_step)
+    return Hold(address=entry.address, version=entry.version, newest=newest, constraint=constraint, location=location)
+
+
+async def _find_undenied(versions: Sequence[Version], denied: DeniedVersions) -> Version | None:
+    for version in versions[:MAX_SKIPPED]:
+        if await denied.find(version) is None:
+            return version
+    return None
 
 
 def _find_excluding_constraint(entry: LockedProvider, target: FixTarget, version: Version) -> tuple[str, str]:

@@ -36,6 +36,7 @@ from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
 from lockwarden.core.review.ignores import Ignores
 from lockwarden.core.review.installed_copies import report_installed_copy
+from lockwarden.core.review.other_releases import advise_on_release
 from lockwarden.core.review.own_builds import advise_on_own_builds
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import add_fix_hints
@@ -85,7 +86,8 @@ def review_provider(
 def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Add what depends on one root's directory and configuration. It changes no verdict, so roots share the rest."""
     provider = report_installed_copy(provider, context.installed_providers)
-    provider = advise_on_missing_platforms(provider, context.constraints)
+    provider = advise_on_release(provider, context)
+    provider = advise_on_missing_platforms(provider, context)
     return _mark_ignored(provider, context.ignores)
 
 

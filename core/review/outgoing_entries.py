@@ -1,7 +1,6 @@
 """Identify the platforms of an entry whose version is being replaced, without downloading its packages."""
 
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_h1_platforms
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform
@@ -46,7 +45,11 @@ def infer_h1_platforms(provider: ProviderReview) -> frozenset[Platform] | None:
 def find_outgoing_h1_platforms(provider: ProviderReview) -> frozenset[Platform]:
     """Return the platforms that have an `h1` in an entry whose packages may not have been downloaded."""
     inferred = infer_h1_platforms(provider)
-    return find_h1_platforms(provider) if inferred is None else inferred
+    if inferred is not None:
+        return inferred
+    # A rejected signature or signer leaves an `h1` unconfirmed, but its package still shows the platform.
+    h1s = (row for row in provider.rows if row.locked and row.hash.scheme == H1)
+    return frozenset(platform for row in h1s for platform in row.platforms)
 
 
 def count_unknown_h1(provider: ProviderReview) -> int:

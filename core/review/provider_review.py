@@ -39,6 +39,8 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
     """Whether the signer is not a pinned key. Disables bulk approval for the provider."""
     ignores: Ignores = NO_IGNORES
     """The `ignore` blocks for the entry's lock file. `problems` are already marked."""
+    way_out: str = ""
+    """For a broken release, the advice on another version that its hints end with. It depends on the root."""
 
     @property
     def address(self) -> ProviderAddress:

@@ -35,7 +35,7 @@ FIXED_BY_VERSION: Final = FIXED_BY_HASHES | {
     ProblemCode.PLATFORM_MISSING,
     ProblemCode.VERSION_WITHDRAWN,
 }
-"""Errors that moving to another version can fix."""
+"""Errors that are ordinary reasons to change the version. Any other error of the old release is worth a warning."""
 FIXED_BY_WAITING: Final = frozenset({ProblemCode.RELEASE_TOO_NEW})
 """Errors that no repair can hide, so they do not prevent one."""
 _EDITED_VERSION_HINT: Final = (

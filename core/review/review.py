@@ -88,8 +88,14 @@ class Review(Struct, frozen=True, kw_only=True):
 
     def with_configuration(self, context: ReviewContext) -> Review:
         """Return a copy with a context that adds only the comparison with the configuration, so no verdict changes."""
-        providers = tuple(advise_on_missing_platforms(provider, context.constraints) for provider in self.providers)
-        return replace(self, providers=providers, context=context)
+        updated = replace(self, context=context)
+        providers = []
+        for provider in self.providers:
+            if provider.way_out:  # Its hints name a version that the configuration may not allow.
+                providers.append(updated._evaluate(provider.entry, provider.audit))
+            else:
+                providers.append(advise_on_missing_platforms(provider, context))
+        return replace(updated, providers=tuple(providers))
 
     def with_decisions(self, decisions: Decisions) -> Review:
         return replace(self, decisions=decisions)
@@ -119,8 +125,7 @@ class Review(Struct, frozen=True, kw_only=True):
             return problem
         for provider in self.providers:
             if provider.audit is not None and str(provider.address) == problem.subject:
-                constraints = self.context.constraints.locate(provider.address)
-                return advise_on_forbidden_version(problem, provider.audit, constraints)
+                return advise_on_forbidden_version(problem, provider.audit, self.context)
         return problem
 
     def get_decision(self, provider: ProviderReview, row: HashRow) -> Decision:

@@ -8,35 +8,36 @@ from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.constraint_conflicts import (
-    LocatedConstraint,
-    RootConstraints,
     explain_conflict,
     is_contradictory,
     select_allowed,
     suggest_editing,
 )
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import Platform, ProblemCode, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hints import suggest_unhiding, suggest_version
 
 
-def advise_on_forbidden_version(problem: Problem, audit: Audit, constraints: Sequence[LocatedConstraint]) -> Problem:
+def advise_on_forbidden_version(problem: Problem, audit: Audit, context: ReviewContext) -> Problem:
     """Replace the advice to run `fix` if the sources have no version that it could lock."""
     # `fix` removes the hint if its own refusal explains the problem.
     if not problem.hint:
         return problem
-    if hint := _explain_missing_version(audit, constraints):
+    if hint := _explain_missing_version(audit, context):
         return replace(problem, hint=hint, facts=(*problem.facts[:1], hint))
     return problem
 
 
-def _explain_missing_version(audit: Audit, constraints: Sequence[LocatedConstraint]) -> str:
+def _explain_missing_version(audit: Audit, context: ReviewContext) -> str:
+    constraints = context.constraints.locate(audit.address)
     hiding = audit.hiding_results
     results = hiding or audit.source_answers
     if any(result.versions is None for result in results):
         return ""
-    available = {version for result in results for version, _ in result.versions or ()}
+    listed = {version for result in results for version, _ in result.versions or ()}
+    available = {version for version in listed if not context.policy.find_denial(audit.address, version)}
     if select_allowed(constraints, available):
         return ""
     if hiding and not is_contradictory(constraints):
@@ -47,16 +48,15 @@ def _explain_missing_version(audit: Audit, constraints: Sequence[LocatedConstrai
     return explain_conflict(constraints, available)
 
 
-def advise_on_missing_platforms(provider: ProviderReview, root: RootConstraints) -> ProviderReview:
+def advise_on_missing_platforms(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Give each platform that the release was not built for a hint that names a version that was."""
     codes = {problem.code for problem in provider.problems}
     if provider.audit is None or ProblemCode.PLATFORM_MISSING not in codes:
         return provider
     missing = (problem for problem in provider.problems if problem.code is ProblemCode.PLATFORM_MISSING)
     names = {problem.subject for problem in missing if problem.subject}
-    constraints = root.locate(provider.address)
     # One version must serve them all, so they share a hint.
-    hint = suggest_version_for(frozenset(map(Platform.parse, names)), provider.entry, provider.audit, constraints)
+    hint = suggest_version_for(frozenset(map(Platform.parse, names)), provider.entry, provider.audit, context)
 
     def advise(problem: Problem) -> Problem:
         is_about_platform = problem.code in {ProblemCode.PLATFORM_MISSING, ProblemCode.INSTALL_FAILS}
@@ -70,7 +70,7 @@ def advise_on_missing_platforms(provider: ProviderReview, root: RootConstraints)
 
 
 def suggest_version_for(
-    platforms: Collection[Platform], entry: LockedProvider, audit: Audit, constraints: Sequence[LocatedConstraint]
+    platforms: Collection[Platform], entry: LockedProvider, audit: Audit, context: ReviewContext
 ) -> str:
     """Say which version has packages for the platforms. Return an empty string if the origin registry cannot tell."""
     origin = audit.origin
@@ -81,7 +81,12 @@ def suggest_version_for(
     if any(suggest_platform(platform, audit) for platform in platforms):
         return ""  # The name is probably mistyped.
     names = " and ".join(sorted(map(str, platforms)))
-    others = {version: listed for version, listed in origin.versions if version != entry.version}
+    constraints = context.constraints.locate(entry.address)
+    others = {
+        version: listed
+        for version, listed in origin.versions
+        if version != entry.version and not context.policy.find_denial(entry.address, version)
+    }
     suitable = [version for version, listed in others.items() if listed.issuperset(platforms)]
 
     # 1. The configuration allows a version that has the packages.

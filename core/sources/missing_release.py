@@ -71,6 +71,7 @@ class AbsentRelease:
         version: Version,
         unlisted: Unlisted | None = None,
         packages: tuple[PackageFacts, ...] = (),
+        versions: ListedVersions | None = None,
     ) -> AbsentRelease:
         """Convert a source error to a result. Every error except "not found" adds a problem.
 
@@ -105,6 +106,7 @@ class AbsentRelease:
             hint=error.hint,
             ended_at=error.stage,
             packages=packages,
+            versions=versions,
         )
 
     @property

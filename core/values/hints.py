@@ -52,6 +52,7 @@ class Action(Enum):
     MOVE_FILE_OUTSIDE = auto()
     PIN_KEY = auto()
     PIN_MANUALLY = auto()
+    PRUNE = auto()
     QUERY_MODULES = auto()
     QUERY_ONLINE = auto()
     RAISE_TIMEOUT = auto()

@@ -66,6 +66,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.MOVE_FILE_OUTSIDE: "move the CLI configuration outside the working tree to use it with a base revision",
     Action.PIN_KEY: "press ⟨keys⟩, then ⟨trust key⟩ to pin it",
     Action.PIN_MANUALLY: "edit the Terragrunt `source` by hand and set it to {source}",
+    Action.PRUNE: "quit, and run `lockwarden fix --prune` to remove its entry",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨query modules⟩ to query it",
     Action.QUERY_ONLINE: "restart without `--offline` to query the source",
     Action.RAISE_TIMEOUT: "press ⟨rerun⟩ to retry, or restart with a longer `--timeout`",

@@ -24,6 +24,7 @@ from lockwarden.core.reports.model.findings import (
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.broken_releases import SIGNATURE_ERRORS
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
@@ -37,6 +38,14 @@ _ONCE_PER_RUN_CODES: Final = frozenset({ProblemCode.REQUIREMENTS_INCOMPLETE, Pro
 _SOURCE_CHOICE_CODES: Final = frozenset({ProblemCode.MIRROR_ONLY, ProblemCode.ORIGIN_REQUIRED})
 _UNUSABLE_SOURCE: Final = frozenset(
     {ReasonKind.SOURCE_FAILED, ReasonKind.SOURCE_NOT_QUERIED, ReasonKind.CHECKSUMS_UNUSABLE}
+)
+_EFFECTS_OF_REJECTION: Final = frozenset(
+    {
+        ReasonKind.OBSERVATION,
+        ReasonKind.CHECKSUMS_UNUSABLE,
+        ReasonKind.PACKAGE_UNUSABLE,
+        ReasonKind.PACKAGE_NOT_DOWNLOADED,
+    }
 )
 
 
@@ -179,6 +188,11 @@ class _EntryIdentifier:
         if causes and set(causes) <= reported:
             failure = self._failures[causes[0]]
             return ProblemKey(code=failure.code, severity=failure.severity, details=causes[0])
+        # A rejected signature leaves every hash unchecked, each for several reasons that only repeat that error.
+        if all(reason.kind in _EFFECTS_OF_REJECTION for reason in finding.reasons):
+            for problem in self._provider.problems:
+                if problem.code in SIGNATURE_ERRORS and problem.severity is Severity.ERROR:
+                    return self.identify_problem(convert_to_finding(problem, address=self._provider.address))
         reasons = identify_reasons(omit_rejected_observations(finding.reasons))
         return ProblemKey(code=finding.code, severity=finding.severity, details=reasons)
 

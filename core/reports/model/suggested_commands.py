@@ -16,6 +16,7 @@ _COMMAND: Final = re.compile(
     r"`lockwarden(?: (?P<name>bundle|check|compare-registries|fill-mirror|fix|keys|lock|resolve)"
     r"(?P<arguments> [^`]*)?)?`"
 )
+_NAMED_VERSION: Final = re.compile(r"--upgrade \S+=")
 _MAX_PATHS: Final = 3
 """With more paths, a command searches their common directory."""
 
@@ -37,7 +38,7 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
     """Add the options and the paths of `lock_files` to each command in the hint."""
     if not _COMMAND.search(hint):
         return hint
-    paths = _select_paths([Path(path) for path in lock_files])
+    files = [Path(path) for path in lock_files]
 
     def complete(match: re.Match[str]) -> str:
         arguments = match["arguments"] or ""
@@ -57,6 +58,8 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
             added += options.platforms
         if match["name"] in {None, "check"}:
             added += options.comparison
+        # A named version would also be locked in the other roots under a common directory, even as a downgrade.
+        paths = _select_paths(files, lists_all=_NAMED_VERSION.search(arguments) is not None)
         command = match[0].strip("`")
         return f"`{' '.join([command, *map(shlex.quote, [*added, *paths])])}`"
 
@@ -75,11 +78,11 @@ def _remove_source_selection(options: Sequence[str]) -> list[str]:
     return kept
 
 
-def _select_paths(files: Sequence[Path]) -> list[str]:
+def _select_paths(files: Sequence[Path], *, lists_all: bool) -> list[str]:
     """Return the arguments that select the lock files from the current directory."""
     paths = sorted({str(file.parent if file.name == LOCK_FILE_NAME else file) for file in files})
     options = []
-    if len(paths) > _MAX_PATHS:
+    if len(paths) > _MAX_PATHS and not lists_all:
         options, paths = ["-r"], find_common_directories(files)
     if paths == ["."]:
         return options

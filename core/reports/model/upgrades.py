@@ -117,7 +117,7 @@ def summarize_upgrade(group: ReleaseGroup, locked: LockedVersions) -> Upgrade:
         lost_platforms=frozenset(lost),
         constraint_changes=list_constraint_changes(group),
         roots_behind=tuple((version, tuple(by_version[version])) for version in older),
-        newer_version=_find_newer_version(audits[:1], key.version),
+        newer_version=_find_newer_version(audits[:1], key.version, group),
     )
 
 
@@ -143,6 +143,11 @@ def list_constraint_changes(group: ReleaseGroup) -> tuple[tuple[str, str], ...]:
     return tuple(changes)
 
 
-def _find_newer_version(audits: Iterable[Audit], version: Version) -> Version | None:
+def _find_newer_version(audits: Iterable[Audit], version: Version, group: ReleaseGroup) -> Version | None:
     listed = (other for audit in audits for result in audit.source_answers for other, _ in result.versions or ())
-    return max((other for other in listed if other > version and not other.prerelease), default=None)
+    newer = [other for other in listed if other > version and not other.prerelease]
+    # The signer of a newer version is unknown here, so a rule about a key rules it out too.
+    policies = {id(entry.review.context.policy): entry.review.context.policy for entry in group.entries}
+    for policy in policies.values():
+        newer = [other for other in newer if not policy.denials_for(group.key.address, other)]
+    return max(newer, default=None)

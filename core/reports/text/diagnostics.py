@@ -50,7 +50,7 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
     for problem, findings in group_problems((*result.files, *result.unlocked_roots)).items():
         for located in findings:
             if _is_listed(located, verbose=verbose):
-                key = _choose_diagnostic(problem, located.finding, verbose=verbose)
+                key = _choose_diagnostic(problem, located, verbose=verbose)
                 groups[key, located.finding.ignored_by].append(located)
     builder = _DiagnosticBuilder(result, names, verbose=verbose)
     if verbose:
@@ -88,13 +88,18 @@ def _is_listed(located: LocatedFinding, *, verbose: bool) -> bool:
     return bool(provider.changes) or not review.context.can_compare
 
 
-def _choose_diagnostic(problem: ProblemKey, finding: Finding, *, verbose: bool) -> Hashable:
+def _choose_diagnostic(problem: ProblemKey, located: LocatedFinding, *, verbose: bool) -> Hashable:
     """Return a key that is equal for the findings that share a diagnostic. Usually that is their problem."""
+    finding = located.finding
     # The bad hashes of a release are listed together if one explanation fits them all.
-    if finding.all_reasons and problem.release is not None:
+    is_bad_hash = bool(finding.all_reasons) and finding.code is not ProblemCode.UNCHECKED
+    if is_bad_hash and problem.release is not None:
         return problem.code, problem.severity, problem.release, finding.all_reasons
     if problem.code is ProblemCode.UNCHECKED and verbose:
         return problem, identify_reasons(finding.reasons)
+    # Roots with other constraints need another version, and so another command.
+    if located.provider is not None and located.provider.way_out and problem.code is not ProblemCode.UNCHECKED:
+        return problem, located.provider.way_out
     return problem
 
 

@@ -11,14 +11,14 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.policy.model import DenyRule, Policy
 from lockwarden.core.policy.pins import has_checksum_documents
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, suggest_origin_check
-from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
 from lockwarden.core.values.hints import suggest_fix
 
 DENIAL_CODES: Final = frozenset({ProblemCode.PROVIDER_DENIED, ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED})
 LEAVE_HINT: Final = suggest_fix("move to a version that is not denied")
-REMOVE_HINT: Final = "remove the provider from the configuration. After `apply`, " + suggest_fix(
-    "remove its entry", "--prune"
+REMOVE_HINT: Final = "remove the provider from the configuration. After `apply`, " + Hint(
+    "run `lockwarden fix --prune` to remove its entry", Action.PRUNE
 )
 
 

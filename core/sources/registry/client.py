@@ -13,6 +13,7 @@ from urllib.parse import quote
 from msgspec import Struct
 
 from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.evidence.causes import GONE_STATUSES
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.http.access_hints import get_access_denied_hint, get_not_found_hint
 from lockwarden.core.http.client import HttpClient
@@ -339,11 +340,15 @@ def _format_status(document: HttpDocument) -> str:
 
 def _make_status_error(document: HttpDocument, stage: Stage) -> SourceError:
     # Transient statuses have already been retried, so the hint does not suggest trying again.
+    hint = "check whether a proxy or firewall is intercepting the request, or contact the registry's administrator"
+    # The registry has just named this file, so the connection works and the file itself is missing.
+    if stage in {Stage.SUMS, Stage.SIGNATURE} and document.status in GONE_STATUSES:
+        hint = "ask the publisher to restore the release's files, which seem to have been deleted"
     return NoAnswerError(
         f"{redact_url(document.url)} returned {_format_status(document)}",
         stage=stage,
         code=ProblemCode.HTTP_STATUS,
-        hint="check whether a proxy or firewall is intercepting the request, or contact the registry's administrator",
+        hint=hint,
     ).with_response(status=document.status, host=get_url_host(parse_http_url(document.url)))
 
 

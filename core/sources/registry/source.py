@@ -250,6 +250,7 @@ class RegistrySource:
             packages=fetched.describe_missing_packages(platforms),
             address=address,
             version=version,
+            versions=listed,
         )
 
     def _identify_invalid_list(self, address: ProviderAddress) -> Cause:

@@ -123,7 +123,9 @@ def test_old_h1_that_the_registry_does_not_report_is_investigated(project: Proje
     old = project.releases["tofu old"]
     hashes = [*(old.packages[name].h1 for name in ALL[:-1]), PLANTED_H1]
     project.lock_file.write_text(render_header("tofu") + render_entry(old, hashes))
-    assert "fix-refused" in list_codes(project.assert_unchanged("--upgrade=widget", "--platform=auto", TRUST))
+    output = project.run("fix", "--upgrade=widget", "--platform=auto", TRUST).out
+    assert "may have been republished" in output
+    assert f"removed {PLANTED_H1}" in output
 
 
 def test_terraform_gets_only_h1_hashes_that_were_computed(project: Project) -> None:

@@ -83,11 +83,11 @@ def test_old_policy_gap_does_not_block_other_repairs(project: Project) -> None:
     assert project.lock_file.read_text() == project.render("new")
 
 
-@pytest.mark.parametrize("arguments", [(), UPGRADE])
-def test_swapped_mirror_package_is_refused(project: Project, arguments: tuple[str, ...]) -> None:
+def test_swapped_mirror_package_is_refused_but_can_be_left(project: Project) -> None:
     project.lock_file.write_text(project.render("old", platforms=[DARWIN]))
     project.publish("old", mirrored=["linux replaced", "new"])
-    assert "fix-refused" in list_codes(project.assert_unchanged(*arguments, MIRROR))
+    assert "fix-refused" in list_codes(project.assert_unchanged(MIRROR))
+    assert "the old version 1.0.0" in project.run("fix", *UPGRADE, MIRROR).out
 
 
 def test_swapped_package_of_an_unlocked_platform_is_found_whatever_is_cached(project: Project) -> None:
@@ -133,8 +133,7 @@ def test_not_found_at_a_trusted_mirror_removes_no_hash(project: Project) -> None
     project.lock_file.write_text(project.render("old", own_build))
     project.write({".lockwarden.hcl": TRUSTED_MIRROR})
     project.publish("old", "new")
-    for arguments in ((), UPGRADE):
-        assert "fix-refused" in list_codes(project.assert_unchanged(*arguments, AUTO))
+    assert "fix-refused" in list_codes(project.assert_unchanged(AUTO))
     project.publish("old", mirrored=["old"])
     project.assert_fixed(project.render("old"), AUTO)
 

@@ -86,12 +86,12 @@ def test_hashes_of_another_version_are_replaced(project: Project, h1_only: bool)
     project.assert_fixed(project.render("new"))
 
 
-@pytest.mark.parametrize("arguments", [(), UPGRADE])
 @pytest.mark.parametrize("name", ["all replaced", "darwin replaced", "windows replaced"])
-def test_replaced_release_is_left_alone(project: Project, name: str, arguments: tuple[str, ...]) -> None:
+def test_replaced_release_is_left_alone_until_it_is_upgraded(project: Project, name: str) -> None:
     project.publish(name, "new")
-    output = project.assert_unchanged(*arguments)
+    output = project.assert_unchanged()
     assert "fix-refused" in output
+    assert "may have been republished" in project.run("fix", *UPGRADE).out
     assert "New hashes" not in output
 
 
@@ -136,9 +136,8 @@ def test_signer_change_at_the_same_version_is_refused_on_every_run(project: Proj
         assert "fix-refused" in project.assert_unchanged(*UPGRADE, "--platform", WINDOWS)
 
 
-@pytest.mark.parametrize("name", ["old", "new"])
-def test_failed_download_prevents_an_upgrade(project: Project, name: str) -> None:
-    release = project.releases[name]
+def test_failed_download_prevents_an_upgrade(project: Project) -> None:
+    release = project.releases["new"]
     failure = {release.package_path(DARWIN): Response.from_status(503)}
     project.server.serve(make_world_handler(project.publish("old", "new").with_responses(release.host, failure)))
     assert "fix-incomplete" in project.assert_unchanged(*UPGRADE, expected=3)

@@ -1,0 +1,60 @@
+"""Verify the signatures of other versions of a broken or denied release, so that hints can name one that works."""
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.runner import AuditRunner
+from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.evidence.events import ignore_event
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.other_releases import ReleaseSearch, needs_other_release
+from lockwarden.core.values import ClientSettings, ProviderAddress, Version
+
+_Release = tuple[ProviderAddress, Version]
+_NO_PACKAGES = PlatformChoice(requested=frozenset(), explain=False)
+
+
+async def add_alternatives(
+    entries: Iterable[tuple[LockedProvider, ReviewContext]],
+    audits: Mapping[_Release, Audit],
+    runner: AuditRunner,
+    specs: Sequence[SourceSpec],
+    settings: ClientSettings,
+) -> dict[_Release, Audit]:
+    """Return the audits that need alternatives, with those added. No package is downloaded."""
+    if runner.is_replayable:
+        return {}  # An evidence bundle covers only the locked releases.
+    searches = []
+    for entry, context in entries:
+        audit = audits.get((entry.address, entry.version))
+        if audit is not None and not audit.is_offline and needs_other_release(entry, audit, context):
+            searches.append((audit, context, ReleaseSearch(entry, audit, context)))
+
+    # Each round fetches the next candidate of every search. Roots with the same constraints share their requests.
+    found: dict[ProviderAddress, dict[Version, Audit]] = {audit.address: {} for audit, _, _ in searches}
+    while True:
+        wanted: dict[_Release, bool] = {}
+        for audit, context, search in searches:
+            if version := search.find_unaudited(found[audit.address]):
+                release = audit.address, version
+                needs_date = context.policy.find_age_rule(*release) is not None
+                wanted[release] = wanted.get(release, False) or needs_date
+        if not wanted:
+            break
+        plans = [
+            ReleasePlan(address=address, version=version, locked=frozenset(), needs_date=dated)
+            for (address, version), dated in wanted.items()
+        ]
+        for other in await runner.audit(
+            plans, specs=specs, platforms=_NO_PACKAGES, settings=settings, report=ignore_event
+        ):
+            found[other.address][other.version] = other
+
+    return {
+        (audit.address, audit.version): replace(audit, alternatives=tuple(found[audit.address].values()))
+        for audit, _, _ in searches
+    }

@@ -1,0 +1,55 @@
+"""Recognise a release that its publisher or registry has broken, so that only another version can help."""
+
+from typing import Final
+
+from lockwarden.core.evidence.causes import GONE_STATUSES
+from lockwarden.core.evidence.observations import SignedBy
+from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.errors import Stage
+from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.signing_keys import SignatureState
+
+SIGNATURE_ERRORS: Final = frozenset(
+    {
+        ProblemCode.SIGNATURE_BAD,
+        ProblemCode.SIGNATURE_UNDECODABLE,
+        ProblemCode.SIGNATURE_UNKNOWN_ISSUER,
+        ProblemCode.SIGNED_OUTSIDE_VALIDITY,
+        ProblemCode.SIGNING_KEY_MISSING,
+        ProblemCode.SIGNING_KEY_REVOKED,
+    }
+)
+"""Errors that reject a release's checksums, and with them every hash."""
+_FILE_STAGES: Final = frozenset({Stage.SUMS, Stage.SIGNATURE, Stage.PACKAGE})
+
+
+def is_broken(entry: LockedProvider, audit: Audit) -> bool:
+    return bool(list_release_faults(audit)) or may_be_republished(entry, audit)
+
+
+def list_release_faults(audit: Audit) -> list[Problem]:
+    """Return the origin registry's problems that would be the same on any network and for any lock file."""
+    problems = audit.origin.problems if audit.origin else ()
+    return [problem for problem in problems if problem.severity is Severity.ERROR or _is_file_gone(problem)]
+
+
+def _is_file_gone(problem: Problem) -> bool:
+    cause = problem.cause
+    return cause is not None and cause.stage in _FILE_STAGES and cause.status in GONE_STATUSES
+
+
+def list_revoked_signers(audit: Audit) -> frozenset[str]:
+    """Return the keys whose signature of the release verifies, but that have since been revoked."""
+    observations = audit.origin.observations if audit.origin else ()
+    signatures = (observation for _, observation in observations if isinstance(observation, SignedBy))
+    return frozenset(signature.fingerprint for signature in signatures if signature.state is SignatureState.REVOKED)
+
+
+def may_be_republished(entry: LockedProvider, audit: Audit) -> bool:
+    """Return whether the origin registry's checksums have replaced some of the entry's. A surplus hash is not that."""
+    lists = audit.origin.lists if audit.origin else ()
+    published = {hash_ for hash_list in lists if hash_list.scheme == ZH for hash_ in hash_list.hashes}
+    locked = {hash_ for hash_ in entry.hash_set if hash_.scheme == ZH and hash_.usable}
+    return bool(locked - published) and bool(published - locked)

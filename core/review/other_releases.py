@@ -1,0 +1,214 @@
+"""Name a version to move to when a release is broken or denied.
+
+`audit/other_releases.py` calls `ReleaseSearch.find_unaudited` until it has fetched enough signatures, and stores them
+in `Audit.alternatives`. `advise_on_release` then repeats the search on that data alone.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.policy.pins import has_checksum_documents
+from lockwarden.core.review.broken_releases import is_broken, list_release_faults, may_be_republished
+from lockwarden.core.review.changes.signer_rules import list_signers
+from lockwarden.core.review.checks.denials import check_denials
+from lockwarden.core.review.checks.release_age import check_release_age
+from lockwarden.core.review.constraint_conflicts import select_allowed, suggest_editing
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.reasons import ReasonKind
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import ProblemCode, Severity, Version
+from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.hints import suggest_version
+
+_MAX_ALLOWED: Final = 8
+_MAX_EXCLUDED: Final = 2
+"""How many versions are tried inside and outside the constraints. Each costs a few requests."""
+_WITHDRAWN_HINT: Final = "check whether the release was withdrawn or comes from another registry"
+_LEFT_BY_FIX: Final = frozenset({ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED})
+
+
+class ReleaseSearch:
+    """The search for a replacement of one entry's release, under its root's constraints and policy."""
+
+    def __init__(self, entry: LockedProvider, audit: Audit, context: ReviewContext) -> None:
+        self._entry = entry
+        self._audit = audit
+        self._context = context
+        self._constraints = context.constraints.locate(entry.address)
+        self.is_denied = any(problem.code in _LEFT_BY_FIX for problem in check_denials(audit, context.policy))
+        self._is_broken = is_broken(entry, audit)
+
+        versions = self._list_other_versions()
+        self.allowed = self._order_by_recorded_constraints(select_allowed(self._constraints, versions))
+        """The versions that the configuration allows, best first."""
+        self._excluded = [version for version in select_allowed((), versions) if version not in self.allowed]
+
+    def _list_other_versions(self) -> list[Version]:
+        origin, policy = self._audit.origin, self._context.policy
+        listed = origin.versions if origin and origin.versions else ()
+        address, locked = self._entry.address, self._entry.version
+        versions = [version for version, _ in listed if version != locked and not policy.find_denial(address, version)]
+        if self._is_broken or self.is_denied:
+            return versions
+        # The release is only signed by an unpinned key. An older one would undo what is probably a key rotation.
+        return [version for version in versions if version > locked]
+
+    def _order_by_recorded_constraints(self, allowed: Sequence[Version]) -> list[Version]:
+        """The lock file also records the constraints of modules that were not read."""
+        if self._context.constraints.required.get_constraints(self._entry.address) is not None:
+            return list(allowed)
+        recorded = VersionConstraints.parse(self._entry.constraints)
+        return sorted(allowed, key=lambda version: not recorded.allows(version))
+
+    def _list_candidates(self) -> list[Version]:
+        return [*self.allowed[:_MAX_ALLOWED], *self._excluded[:_MAX_EXCLUDED]]
+
+    def find_unaudited(self, audited: Mapping[Version, Audit]) -> Version | None:
+        """Return the next version whose signature is needed, or None if the search is over."""
+        for version in self._list_candidates():
+            if version not in audited:
+                return version
+            if self._is_usable(audited[version]):
+                return None
+        return None
+
+    def _is_usable(self, other: Audit) -> bool:
+        if other.origin is None or not has_checksum_documents(other.origin) or list_release_faults(other):
+            return False
+        policy = self._context.policy
+        # Some publishers sign nothing. But an unsigned release must not replace a signed one.
+        needs_signature = bool(list_signers(self._audit)) or policy.requires_signed_hashes(other.address)
+        if needs_signature and not list_signers(other):
+            return False
+        problems = [*check_denials(other, policy), *check_release_age(other, policy, self._context.now)]
+        # `fix` leads from a denied key to the pin of the new one, so a missing pin does not rule that release out.
+        if not self.is_denied:
+            problems += _iter_pin_problems(other, self._context)
+        return all(problem.severity is not Severity.ERROR for problem in problems)
+
+    def find_usable(self) -> Audit | None:
+        """Return the best of the audited alternatives."""
+        audited = {other.version: other for other in self._audit.alternatives or ()}
+        candidates = (audited[version] for version in self._list_candidates() if version in audited)
+        return next(filter(self._is_usable, candidates), None)
+
+    def describe(self) -> str:
+        """Return a sentence that names a version and its command, or says that there is none. It may be empty."""
+        usable = self.find_usable()
+        if usable is None:
+            return self._describe_failure()
+        version = usable.version
+        evidence = "its signature verifies" if list_signers(usable) else "has checksums, but no signature"
+        lock = suggest_version(self._entry.address, version)
+        if version in self.allowed:
+            return f"Version {version} is allowed and {evidence}. To lock it, " + lock
+        excluding = [str(located) for located in self._constraints if not located.allows(version)]
+        return (
+            f"Version {version} is not allowed, but {evidence}. To use it, {suggest_editing(excluding)}. Then " + lock
+        )
+
+    def _describe_failure(self) -> str:
+        if not self._is_broken and not self.is_denied:
+            return ""
+        audited = {other.version: other for other in self._audit.alternatives or ()}
+        candidates = self._list_candidates()
+        if not all(version in audited and _is_conclusive(audited[version]) for version in candidates):
+            return "The signatures of the other versions could not be checked"
+        if len(candidates) < len(self.allowed) + len(self._excluded):
+            return f"None of the {len(candidates)} newest other versions has a signature that verifies and is accepted"
+        return "No other version has a signature that verifies and is accepted"
+
+
+def _is_conclusive(audit: Audit) -> bool:
+    has_responded = audit.origin is not None and audit.origin.outcome is not Outcome.NO_ANSWER
+    return has_responded or bool(list_release_faults(audit))
+
+
+def _iter_pin_problems(audit: Audit, context: ReviewContext) -> Iterator[Problem]:
+    for policy_context in context.per_policy:
+        yield from policy_context.apply_policy_to(audit).problems
+
+
+def needs_other_release(entry: LockedProvider, audit: Audit, context: ReviewContext) -> bool:
+    """Return whether to search for a replacement. This runs for every entry, so it evaluates no hash."""
+    if audit.origin is None or audit.origin.versions is None:
+        return False
+    if is_broken(entry, audit):
+        return True
+    if any(problem.code in _LEFT_BY_FIX for problem in check_denials(audit, context.policy)):
+        return True
+    pins = context.list_pins(entry.address)
+    return bool(pins) and pins.isdisjoint(list_signers(audit))
+
+
+def advise_on_release(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
+    """Add the way out to the hint of each finding about a broken release."""
+    audit, entry = provider.audit, provider.entry
+    if audit is None or audit.alternatives is None or not needs_other_release(entry, audit, context):
+        return provider
+    search = ReleaseSearch(entry, audit, context)
+    way_out = search.describe()
+    if not way_out:
+        return provider
+    problems = tuple(_advise_on_problem(problem, audit, search, way_out) for problem in provider.problems)
+    rows = tuple(_advise_on_row(row, provider.entry, audit, problems, way_out) for row in provider.rows)
+    return replace(provider, problems=problems, rows=rows, way_out=way_out)
+
+
+def _advise_on_problem(problem: Problem, audit: Audit, search: ReleaseSearch, way_out: str) -> Problem:
+    usable = search.find_usable()
+    is_unpinned = problem.code is ProblemCode.KEY_CHANGED
+
+    # 1. The hint for a denied release is plain `fix`. It suits every root that has a version to move to.
+    if problem.code in _LEFT_BY_FIX or (is_unpinned and search.is_denied):
+        if usable is not None and usable.version in search.allowed:
+            return problem
+        return replace(problem, hint=append_way_out("`fix` has no version to move to", way_out))
+
+    # 2. If a pinned key signed a newer release, the old key was probably retired, and should not be pinned again.
+    if is_unpinned and usable is not None:
+        return replace(problem, hint=append_way_out("move to a release that a pinned key signed", way_out))
+
+    # 3. The source's hint for a withdrawn release names a version without verifying it.
+    if problem.code is ProblemCode.VERSION_WITHDRAWN:
+        return replace(problem, hint=append_way_out(_WITHDRAWN_HINT, way_out))
+
+    faults = {fault.code for fault in list_release_faults(audit)}
+    if problem.code in faults or problem.code is ProblemCode.PINNED_KEY_MISSING:
+        return replace(problem, hint=append_way_out(problem.hint, way_out))
+    return problem
+
+
+def _advise_on_row(
+    row: HashRow, entry: LockedProvider, audit: Audit, problems: Sequence[Problem], way_out: str
+) -> HashRow:
+    hint = next((reason for reason in reversed(row.reasons) if reason.kind is ReasonKind.HINT), None)
+    if hint is None or not row.locked:
+        return row
+    hints_by_code = {problem.code: problem.hint for problem in problems}
+    # If the hashes are those of another version, the lock file is at fault and not the release.
+    is_edited = ProblemCode.HASHES_OF_ANOTHER_VERSION in hints_by_code
+
+    if row.awaits_pin:
+        text = hints_by_code[ProblemCode.KEY_CHANGED]
+    elif row.verdict is Verdict.UNCHECKED and ProblemCode.VERSION_WITHDRAWN in hints_by_code:
+        text = "check against a mirror that has this release, or lock another version"
+    elif row.is_blocking and may_be_republished(entry, audit) and not is_edited:
+        text = append_way_out(hint.text, way_out)
+    else:
+        return row
+    reasons = tuple(replace(hint, text=text) if reason is hint else reason for reason in row.reasons)
+    return replace(row, reasons=reasons)
+
+
+def append_way_out(hint: str, way_out: str) -> str:
+    """Join a hint and the sentence from `ReleaseSearch.describe`, preserving their actions."""
+    if not hint or not way_out:
+        return hint or way_out
+    return hint + ". " + way_out
