@@ -103,6 +103,7 @@ def build_run_result(
         configuration=reduce(_merge_configurations, configurations) if configurations else None,
         evidence=None if runtime.evidence is None else runtime.evidence.recorded,
         options=options.repeated,
+        affected_only=options.affected_only,
     )
 
 

@@ -100,7 +100,8 @@ def run_check(
     files = tuple(map(partial(_apply_context, state), result.files, state.files))
     result = replace(result, files=files, unlocked_roots=state.unlocked_roots, left_out=state.skipped)
     if state.affected is not None:
-        result = replace(result, skipped_roots=len(state.affected.skipped))
+        skipped_roots = len(state.affected.skipped)
+        result = replace(result, skipped_roots=skipped_roots, is_partial=skipped_roots > 0)
 
     # 5. Resolve the module sources and compare them with the module locks.
     if modules is not None:

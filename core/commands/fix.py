@@ -123,6 +123,7 @@ async def fix_lock_files(
         selected = (root for root in failing if is_selected(Path(root.path).with_name(LOCK_FILE_NAME)))
         run = replace(run, unlocked_roots=tuple(selected))
     run = replace(run, left_out=(*skipped, *affected.describe_skipped(), *unchanged.describe_skipped()))
+    run = replace(run, is_partial=bool(affected.skipped or unchanged.skipped))
 
     # 5. Write.
     result = FixResult(run=run, files=tuple(files))

@@ -103,7 +103,7 @@ def _check_affected(
         return None
     # With `--recursive`, the check has already reported the roots in the directories among `names`.
     unlocked_roots = {root.path: root for root in (*result.unlocked_roots, *missing)}
-    return replace(result, unlocked_roots=tuple(unlocked_roots.values()))
+    return replace(result, unlocked_roots=tuple(unlocked_roots.values()), is_partial=True)
 
 
 class FixHook:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import Final
@@ -85,6 +85,35 @@ class ChangedPaths:
         for submodule in self._submodules.values():
             found |= submodule.found
         return frozenset(found)
+
+    def iter_paths(self) -> Iterator[str]:
+        """Yield every path that Git tracks, would track or has in a commit, whether it has changed or not."""
+        yield from map(self._make_absolute, set(self._current).union(*self._committed))
+        for submodule in self._open_submodules():
+            yield from submodule.iter_paths()
+
+    @cached_property
+    def symlinks(self) -> dict[str, str]:
+        """The real path of each symlink that Git tracks or would track."""
+        links = {link: os.path.realpath(link) for link in map(self._make_absolute, self._symlinks)}
+        for submodule in self._open_submodules():
+            links |= submodule.symlinks
+        return links
+
+    @cached_property
+    def ignored(self) -> frozenset[str]:
+        """The files and directories that Git ignores. A directory stands for everything in it."""
+        arguments = ("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
+        listing = self.repository.git.check_output(*arguments, operation="list the ignored files")
+        paths = {self._make_absolute(record.removesuffix(b"/")) for record in _split_records(listing)}
+        for submodule in self._open_submodules():
+            paths |= submodule.ignored
+        return frozenset(paths)
+
+    def _open_submodules(self) -> list[ChangedPaths]:
+        """Return the submodules whose files can be compared, because they are checked out and have not moved."""
+        unmoved = [name for name in self._list_current(_SUBMODULE) if not self._has_changed(name)]
+        return [self._submodules[name] for name in unmoved if name in self._submodules]
 
     def _make_absolute(self, name: bytes) -> str:
         return os.fsdecode(self._prefix + name)

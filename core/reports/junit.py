@@ -26,7 +26,7 @@ from lockwarden.core.reports.model.module_findings import (
 )
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.reports.model.policy_lines import describe_context
-from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
@@ -68,7 +68,7 @@ def render_junit(result: RunResult) -> str:
     max_length = max(_MIN_CASE_LENGTH, _MAX_SIZE // max(1, case_count))
     grouped = group_findings(collect_findings_with_coverage(result), result.files)
     for file in (*result.files, *result.unlocked_roots, *result.rule_files):
-        _add_suite(root, file, grouped, result.configuration, max_length)
+        _add_suite(root, file, grouped, result, max_length)
     if result.modules is not None:
         _add_module_suites(root, result.modules)
     if result.left_out:
@@ -89,13 +89,13 @@ def _add_suite(
     root: ET.Element,
     file: FileResult,
     grouped: GroupedFindings,
-    configuration: UsedConfiguration | None,
+    result: RunResult,
     max_length: int,
 ) -> None:
     suite = ET.SubElement(root, "testsuite", {"name": escape_controls(file.path)})
-    if configuration is not None:
+    if result.configuration is not None:
         properties = ET.SubElement(suite, "properties")
-        value = escape_controls(describe_configuration(configuration))
+        value = escape_controls(describe_configuration(result.configuration))
         ET.SubElement(properties, "property", {"name": "configuration", "value": value})
     for case in _build_cases(file, grouped):
         _fill_case(
@@ -108,7 +108,8 @@ def _add_suite(
     for entry in () if file.review is None else file.review.skipped:
         name = escape_controls(f"{entry.address} {entry.version}")
         element = ET.SubElement(suite, "testcase", {"classname": escape_controls(file.path), "name": name, "time": "0"})
-        ET.SubElement(element, "skipped", {"message": "not verified: `--changed-only` skips unchanged providers"})
+        message = f"not verified: `{result.skipping_option}` skips unchanged providers"
+        ET.SubElement(element, "skipped", {"message": message})
     _set_counts(suite, suite.iter("testcase"))
     if file.review is None and file.checked:
         ET.SubElement(suite, "system-out").text = escape_controls(format_headline(file))

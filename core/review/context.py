@@ -96,6 +96,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """Whether the change edits only the rules of this lock file. Only set for `--affected-only`, which skips it."""
     constraints: RootConstraints = msgspec.field(default_factory=RootConstraints)
     """The readable version constraints of the roots. They affect only hints."""
+    partly_read_roots: frozenset[str] = frozenset()
+    """The real paths of the roots that a `requirements-incomplete` problem is about. Roots can share a lock file."""
     installed_providers: str = ""
     """The root's `.terraform/providers`, which may not exist. Empty if the lock file is not on disk."""
     real_path: Path | None = None

@@ -24,6 +24,8 @@ class ChildModule:
     """Empty if absent, and None if computed."""
     definitions: str = ""
     """The expressions that a computed source or version depends on."""
+    possible_sources: frozenset[str] = frozenset()
+    """What a computed source may be, with `UNKNOWN_TEXT` in place of each unknown part. May contain secrets."""
     variables: frozenset[str] = frozenset()
     """The root module variables that were used to evaluate `source` and `version`."""
     path: str = ""
@@ -117,6 +119,8 @@ def evaluate_call(call: ChildModule, scope: ConstantScope) -> ChildModule:
         call = replace(call, source=source.value, variables=call.variables | source.variables)
     if call.version is None and (version := scope.evaluate(version_argument)):
         call = replace(call, version=version.value, variables=call.variables | version.variables)
+    if not call.source and source_argument is not None:
+        call = replace(call, possible_sources=scope.list_possible_values(source_argument))
     if call.is_computed:
         return replace(call, definitions=scope.describe(source_argument, version_argument))
     return replace(call, definitions="")

@@ -5,11 +5,17 @@ from functools import partial
 from typing import NamedTuple, Protocol
 
 from lockwarden.core.tfconfig.expressions import (
+    CONDITION,
     MAX_STORED_LENGTH,
     Evaluated,
+    Guess,
     LazyObject,
+    evaluate_expression,
     evaluate_string,
+    list_outcomes,
     list_references,
+    memoize,
+    to_partial_string,
 )
 from lockwarden.core.tfconfig.syntax import Attribute, SourceFile, Text
 from lockwarden.core.values import Client
@@ -79,6 +85,33 @@ class ConstantScope:
 
         value = evaluate_string(attribute.expression, resolve)
         return None if value is None else Constant(value, frozenset(variables))
+
+    def list_possible_values(self, attribute: Attribute) -> frozenset[str]:
+        """Return the value for each result of the unknown conditions, with `UNKNOWN_TEXT` for the unknown parts."""
+        return frozenset(list_outcomes(partial(self._evaluate_partly, attribute)))
+
+    def _evaluate_partly(self, attribute: Attribute, guess: Guess) -> str:
+        def get_local(name: str) -> Evaluated:
+            if name not in self._locals:
+                return None
+            return evaluate_expression(self._locals[name].expression, resolve)
+
+        def get_variable(name: str) -> Evaluated:
+            constant = self._look_up(f"var.{name}")
+            if constant is None:
+                return None
+            return constant.value
+
+        scopes = {"local": memoize(get_local), "var": memoize(get_variable)}
+
+        def resolve(name: str, arguments: Sequence[Evaluated] | None) -> Evaluated:
+            if name == CONDITION:
+                return guess()
+            if arguments is None:
+                return scopes.get(name)
+            return None
+
+        return to_partial_string(evaluate_expression(attribute.expression, resolve))
 
     def describe(self, *attributes: Attribute | None) -> str:
         """Return text that changes when these attributes, or the definitions that they refer to, are edited."""

@@ -10,7 +10,7 @@ import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Final, NamedTuple, TypeAlias
+from typing import Final, NamedTuple, TypeAlias, TypeVar
 
 from msgspec import Struct
 
@@ -42,6 +42,9 @@ Evaluated: TypeAlias = str | bool | int | Rendered | LazyObject | None
 """None means unknown."""
 Resolver: TypeAlias = Callable[[str, Sequence[Evaluated] | None], Evaluated]
 """Returns the value of a function call, or of a name such as `local` if the arguments are None."""
+Guess: TypeAlias = Callable[[], bool | None]
+"""Returns the result to assume for the next unknown condition."""
+_Outcome = TypeVar("_Outcome")
 
 CONDITION: Final = "?"
 """Resolve this name to True or False to guess the result of every condition that is unknown."""
@@ -58,6 +61,7 @@ MAX_STORED_LENGTH: Final = 4 * 1024 * 1024
 _MAX_ITEMS: Final = 100
 """Limit on the terms and operators of one expression outside brackets, because evaluating them is quadratic."""
 _MAX_DIGITS: Final = 18
+_MAX_OUTCOMES: Final = 16
 UNKNOWN_TEXT: Final = "run--time_value"
 """Valid as an HCL identifier, but not in a provider address or a version constraint."""
 _CLOSING: Final = {"(": ")", "[": "]", "{": "}"}
@@ -104,6 +108,45 @@ def to_rendered(value: Evaluated) -> Rendered | None:
             return Rendered(str(value))
         case _:
             return None
+
+
+def to_partial_string(value: Evaluated) -> str:
+    """Like `to_string`, but put `UNKNOWN_TEXT` in place of whatever is unknown."""
+    rendered = to_rendered(value)
+    if rendered is None:
+        return UNKNOWN_TEXT
+    return rendered.text.replace(TRUNCATED, UNKNOWN_TEXT)
+
+
+def make_no_guess() -> None:
+    """A `Guess` that leaves every condition unknown."""
+
+
+def list_outcomes(evaluate: Callable[[Guess], _Outcome]) -> list[_Outcome]:
+    """Evaluate once for each way in which the unknown conditions can turn out.
+
+    If there are too many ways, an evaluation without guesses stands for the rest.
+    """
+    pending: list[list[bool]] = [[]]
+    planned: list[bool] = []
+    made: list[bool] = []
+
+    def guess() -> bool | None:
+        if len(made) >= _MAX_OUTCOMES:
+            return None
+        if len(made) == len(planned):  # No earlier evaluation has come to this condition.
+            pending.append([*made, False])
+            planned.append(True)
+        made.append(planned[len(made)])
+        return made[-1]
+
+    outcomes: list[_Outcome] = []
+    while pending and len(outcomes) < _MAX_OUTCOMES:
+        planned, made = pending.pop(), []
+        outcomes.append(evaluate(guess))
+    if pending:
+        outcomes.append(evaluate(make_no_guess))
+    return outcomes
 
 
 def list_references(expression: str) -> list[str]:

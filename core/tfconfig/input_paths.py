@@ -7,6 +7,7 @@ from msgspec import Struct
 
 from lockwarden.core.tfconfig.files import ConfigurationFiles, DirectoryListing
 from lockwarden.core.tfconfig.syntax import Body
+from lockwarden.core.tfconfig.unknown_paths import PathPattern, UnknownPath
 
 
 class InputPaths(Struct, frozen=True, kw_only=True):
@@ -16,15 +17,19 @@ class InputPaths(Struct, frozen=True, kw_only=True):
     """The paths that were opened or looked for, including absent ones."""
     listed: frozenset[str] = frozenset()
     """The directories that were listed. A file that the change deletes from one was possibly an input."""
+    unknown: frozenset[UnknownPath] = frozenset()
+    """The paths that a requirement or a module call depends on, but that are computed at run time."""
 
 
 def merge_input_paths(records: Iterable[InputPaths]) -> InputPaths:
     opened: set[str] = set()
     listed: set[str] = set()
+    unknown: set[UnknownPath] = set()
     for record in records:
         opened |= record.opened
         listed |= record.listed
-    return InputPaths(opened=frozenset(opened), listed=frozenset(listed))
+        unknown |= record.unknown
+    return InputPaths(opened=frozenset(opened), listed=frozenset(listed), unknown=frozenset(unknown))
 
 
 class RecordedFiles:
@@ -35,10 +40,13 @@ class RecordedFiles:
         self._files = files
         self._opened: set[str] = set()
         self._listed: set[str] = set()
+        self._unknown: set[UnknownPath] = set()
 
     @property
     def inputs(self) -> InputPaths:
-        return InputPaths(opened=frozenset(self._opened), listed=frozenset(self._listed))
+        return InputPaths(
+            opened=frozenset(self._opened), listed=frozenset(self._listed), unknown=frozenset(self._unknown)
+        )
 
     def note_paths(self, paths: Iterable[Path]) -> None:
         """Record paths that matter although they are not read now, such as those of a cached module."""
@@ -46,6 +54,10 @@ class RecordedFiles:
 
     def note_listing(self, directory: Path) -> None:
         self._listed.add(str(directory))
+
+    def note_unknown(self, pattern: PathPattern, path: Path | str, line: int) -> None:
+        """Record a path that the expression at `path` and `line` computes at run time."""
+        self._unknown.add(UnknownPath(pattern=pattern, path=str(path), line=line))
 
     def exists(self, path: Path) -> bool:
         """Look for one path. The other files in its directory are no inputs. Raises UnreadableProblem."""

@@ -240,6 +240,10 @@ class ModuleReader:
 def _describe_unread_file(name: str, entry: Path | GeneratedFile, problem: UnreadableProblem) -> UnreadPart:
     reason = f"cannot read {name}: {problem}"
     if isinstance(entry, GeneratedFile):
+        # A syntax error in such a file usually comes from our own placeholder, so it must not be blamed on the user.
+        if entry.is_partly_unknown:
+            reason = f"Lockwarden cannot evaluate the `generate` block for {name}"
+            return replace(entry.describe_unread(reason), is_template=True)
         return entry.describe_unread(reason)
     cause = f"cannot read this configuration file: {problem.message}"
     return describe_unread_path(entry, reason, cause=cause, line=problem.line)

@@ -26,6 +26,7 @@ from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimi
 from lockwarden.core.tfconfig.hosts import is_on_generic_host
 from lockwarden.core.tfconfig.instances import ModuleInstance
 from lockwarden.core.tfconfig.module_files import ModuleCache, ModuleReader
+from lockwarden.core.tfconfig.package_calls import PackagePath, find_modules_directory, split_package_path
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import (
     ConfigurationRequirements,
@@ -38,6 +39,7 @@ from lockwarden.core.tfconfig.requirements import (
 from lockwarden.core.tfconfig.root_inputs import RootInputs
 from lockwarden.core.tfconfig.root_module import RootReader, find_base
 from lockwarden.core.tfconfig.terragrunt import TerragruntSource
+from lockwarden.core.tfconfig.unknown_paths import iter_call_patterns
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.tfconfig.walker import Destination, Refusal, Visit, walk_modules
 from lockwarden.core.values import Client
@@ -121,6 +123,9 @@ class _RequirementCollector:
         self._base = find_base(root, reader)
         self._backend_host = ""
         self._source_caller: _Caller | None = None
+        self._modules_directory = find_modules_directory(root, environ)
+        self._remote_calls: dict[str, tuple[_Visit, ChildModule]] = {}
+        """The calls that download a package, by module key."""
         self._requirements: set[ProviderRequirement] = set()
         self._directories: set[Path] = set()
         self._gaps: list[str] = []
@@ -143,6 +148,8 @@ class _RequirementCollector:
         inputs = RootInputs(self._root, self._reader.files, self._environ)
         instance = ModuleInstance(directory, module, self._reader, inputs)
         package = find_package(directory.path) or _ANYWHERE
+        # Terragrunt runs `init` in a copy of the unit's source.
+        self._modules_directory = find_modules_directory(directory.path, self._environ)
         root = Visit(instance=instance, calls=instance.list_calls(), package=package, tag=self._source_caller)
         if exceeded := walk_modules(root, self._reader, self):
             self._gaps.append(exceeded)
@@ -171,16 +178,51 @@ class _RequirementCollector:
         )
 
     def locate(self, visit: _Visit, call: ChildModule) -> Destination[_Caller | None] | None:
-        if call.is_local:
-            path = Path(os.path.normpath(visit.directory / call.source.replace("\\", "/")))
-            self._directories.add(path)
+        if call is visit.calls[0]:
+            # A local call may lead into the package of a call that comes later in the module.
+            remote_calls = (other for other in visit.calls if not other.is_local)
+            self._remote_calls |= {visit.prefix + other.key: (visit, other) for other in remote_calls}
+
+        destination = self._find_destination(visit, call)
+        if destination is not None:
+            self._directories.add(destination.directory)
+        return destination
+
+    def _find_destination(self, visit: _Visit, call: ChildModule) -> Destination[_Caller | None] | None:
+        if not call.is_local:
+            return self._locate_remote(visit, call)
+        path = _join_source(visit, call)
+        in_package = split_package_path(path, self._modules_directory)
+        if in_package is None or in_package.key not in self._remote_calls:
             return Destination(path, visit.package, visit.tag)
+        return self._locate_in_package(path, in_package)
+
+    def _locate_in_package(self, path: Path, in_package: PackagePath) -> Destination[_Caller | None] | None:
+        """Follow a call to `.terraform/modules/KEY/DIR` through the call named `KEY`."""
+        package_visit, package_call = self._remote_calls[in_package.key]
+        caller = self._build_caller(package_call, package_visit)
+        # A change to either of the two calls can bring new requirements.
+        caller = caller._replace(origin=f"{caller.origin}\n{in_package.subdirectory}")
+        if self._use_installed(in_package.key, package_call, caller.call):
+            return Destination(path, _ANYWHERE, caller)
+        directory = self._find_downloaded(caller)
+        if directory is None:
+            return None
+        package = find_package(directory) or directory  # The source may name a subdirectory of the package.
+        return Destination(package / in_package.subdirectory, package, caller)
+
+    def _locate_remote(self, visit: _Visit, call: ChildModule) -> Destination[_Caller | None] | None:
         caller = self._build_caller(call, visit)
         directory = self._use_installed(visit.prefix + call.key, call, caller.call) or self._find_downloaded(caller)
         if directory is None:
             return None
-        self._directories.add(directory)
         return Destination(directory, find_package(directory) or _ANYWHERE, caller)
+
+    def _is_only_a_package(self, visit: _Visit, call: ChildModule) -> bool:
+        """Return whether other calls lead into this one's package, whose top directory then need not be a module."""
+        paths = (_join_source(visit, other) for other in visit.calls if other.is_local)
+        in_packages = (split_package_path(path, self._modules_directory) for path in paths)
+        return visit.prefix + call.key in {in_package.key for in_package in in_packages if in_package}
 
     def refuse(
         self, visit: _Visit, call: ChildModule, destination: Destination[_Caller | None], refusal: Refusal
@@ -189,7 +231,7 @@ class _RequirementCollector:
         if refusal is Refusal.OUTSIDE_PACKAGE:
             self._directories.discard(path)
             self._add_module_gaps(visit, [f"the source {call.source} is outside the module's package"])
-        elif refusal is Refusal.MISSING:
+        elif refusal is Refusal.MISSING and not self._is_only_a_package(visit, call):
             reason = f"the module {self._describe(path, caller)} is missing or has no configuration files"
             self._gaps.append(reason)
             self._record_partly_read(caller, f"its child module “{call.name}” is missing or in a Git submodule")
@@ -204,11 +246,21 @@ class _RequirementCollector:
         self._invalid_requirements += (_locate_invalid(item, caller) for item in module.invalid_requirements)
         self._invalid_files += module.invalid_files
         self._removed_blocks += (_locate_removed_block(block, caller) for block in module.removed_blocks)
-        self._add_module_gaps(visit, list(module.own_gaps))
+        # Without the module's name, the reason is the same for all units, and a report gives it once.
+        templates = [part.reason for part in module.unread_parts if part.is_template]
+        self._add_module_gaps(visit, [reason for reason in module.own_gaps if reason not in templates])
+        self._gaps += templates
         self._gaps += (self._name_module(visit, reason) for reason in module.list_call_gaps(located))
         # A change cannot edit a remote module. A unit adds its own files to a downloaded source, though.
         if caller is None or not visit.prefix:
             self._unread_parts += (part for part in module.unread_parts if find_package(Path(part.path)) is None)
+            self._note_unknown_paths(visit)
+
+    def _note_unknown_paths(self, visit: _Visit) -> None:
+        for call in visit.calls:
+            if find_package(Path(call.path)) is None:
+                for pattern in iter_call_patterns(call, (*visit.ancestors, visit.directory)):
+                    self._reader.files.note_unknown(pattern, call.path, call.line)
 
     def _add_module_gaps(self, visit: _Visit, reasons: list[str]) -> None:
         self._gaps += (self._name_module(visit, reason) for reason in reasons)
@@ -290,6 +342,11 @@ class _RequirementCollector:
         if caller is None or find_package(directory) is None:
             return os.path.relpath(directory, self._base)
         return str(caller.call)
+
+
+def _join_source(visit: _Visit, call: ChildModule) -> Path:
+    """Return the directory that a local call names."""
+    return Path(os.path.normpath(visit.directory / call.source.replace("\\", "/")))
 
 
 def _locate_in_checkout(requirement: ProviderRequirement, caller: _Caller | None) -> ProviderRequirement:

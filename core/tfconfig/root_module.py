@@ -129,7 +129,7 @@ class RootReader:
 
         possible = {directory}
         if local is None:
-            possible = self._unit_reader.list_possible_sources()
+            possible = self._unit_reader.list_possible_sources(source)
         self.facts = replace(
             self.facts,
             directories=self.facts.directories | possible,

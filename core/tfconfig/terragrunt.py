@@ -13,7 +13,18 @@ from typing import Final, NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.tfconfig.expressions import Evaluated, LazyObject, get_attribute, to_rendered, to_string
+from lockwarden.core.tfconfig.expressions import (
+    TRUNCATED,
+    UNKNOWN_TEXT,
+    Evaluated,
+    Guess,
+    LazyObject,
+    get_attribute,
+    list_outcomes,
+    to_partial_string,
+    to_rendered,
+    to_string,
+)
 from lockwarden.core.tfconfig.hosts import read_default_registry
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.names import UNIT_FILE
@@ -21,6 +32,7 @@ from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.stacks import place_unit
 from lockwarden.core.tfconfig.syntax import Block, Body, Table, Text, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
+from lockwarden.core.tfconfig.unknown_paths import PathPattern, build_pattern, may_be_local
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.values import Client
 
@@ -43,6 +55,8 @@ class TerragruntSource(Struct, frozen=True, kw_only=True):
     line: int
     version: str | None = ""
     """The block's `version` argument. Empty if absent, and None if it is known only at run time."""
+    partial_value: str = ""
+    """The value with `UNKNOWN_TEXT` in place of each unknown part. May contain secrets."""
     definitions: str = ""
     """The expressions and files that an unknown value or version depends on."""
     local_directory: Path | None = None
@@ -70,7 +84,11 @@ class GeneratedFile(Struct, frozen=True, kw_only=True):
     line: int
     """The number of lines before the contents in that file."""
     trace: Callable[[], str] = str
-    """Returns the expressions and files that the block depends on."""
+    """Returns the expressions and files that the block depends on, and records them as inputs of the unit."""
+
+    @property
+    def is_partly_unknown(self) -> bool:
+        return self.contents is None or UNKNOWN_TEXT in self.contents or self.contents.endswith(TRUNCATED)
 
     def describe_unread(self, reason: str) -> UnreadPart:
         return UnreadPart(reason=reason, path=str(self.path), line=max(1, self.line), origin=self.trace())
@@ -136,7 +154,7 @@ class UnitReader:
             generated |= self._read_generated_files(scope, generate_gaps)
         source = _read_source(scopes, evaluation)
         if source is not None and (source.value is None or source.version is None):
-            source = replace(source, definitions=self._trace(_read_source))
+            source = replace(source, definitions=self._trace(_read_source, source.path, source.line))
         return TerragruntUnit(
             source=source,
             generated=tuple(filter(None, (*generated.values(), backend_file))),
@@ -149,18 +167,33 @@ class UnitReader:
             is_certain=not generate_gaps,
         )
 
-    def list_possible_sources(self) -> set[Path]:
-        """Return the local directories that a conditional or partly known `source` may name."""
-        directories = set()
-        for guess in (True, False):
-            evaluation = Evaluation(files=self._files, guess=guess)
-            with suppress(UnreadableProblem):
-                scopes = self._load_scopes(evaluation)
-                source = _read_source(scopes, evaluation)
-                if source is not None and source.value is not None:
-                    # `git::../..//modules/app?ref=v1` is another revision of a module in this repository.
-                    directories.add(evaluation.find_local_source(source.value.removeprefix("git::"), scopes.directory))
+    def list_possible_sources(self, source: TerragruntSource) -> set[Path]:
+        """Return the local directories that a conditional or partly known `source` may name.
+
+        If the source is unknown, also record whatever it may name as an unknown input.
+        """
+        directories = list_outcomes(partial(self._guess_source, source))
         return set(filter(None, directories))
+
+    def _guess_source(self, source: TerragruntSource, guess: Guess) -> Path | None:
+        evaluation = Evaluation(files=self._files, guess=guess)
+        try:
+            scopes = self._load_scopes(evaluation)
+        except UnreadableProblem:
+            # Reading the files again has exceeded a limit.
+            self._files.note_unknown(PathPattern(is_module=True), source.path, source.line)
+            return None
+        guessed = _read_source(scopes, evaluation) or source
+        text = guessed.partial_value
+
+        if source.value is None and may_be_local(text):
+            # A relative source in a stack's unit can also start from the catalog. See `find_local_source`.
+            for directory in {scopes.directory, evaluation.locate(scopes.directory)}:
+                pattern = build_pattern(text, directory, source.definitions, is_module=True, locate=evaluation.locate)
+                self._files.note_unknown(pattern, source.path, source.line)
+
+        # `git::../..//modules/app?ref=v1` is another revision of a module in this repository.
+        return evaluation.find_local_source(text.removeprefix("git::"), scopes.directory)
 
     def _load_scopes(self, evaluation: Evaluation) -> _Scopes:
         """Raises UnreadableProblem if the unit's own files cannot be read."""
@@ -191,32 +224,42 @@ class UnitReader:
             evaluation.copies.clear()  # In this revision, the stack does not have the unit.
         return self._directory, None
 
-    def _trace(self, evaluate: Callable[[_Scopes, Evaluation], object]) -> str:
-        """Return what an unknown value depends on, so that a change to it can still be noticed."""
+    def _trace(self, evaluate: Callable[[_Scopes, Evaluation], object], path: Path, line: int) -> str:
+        """Return what the unknown value at `path` and `line` depends on, so that a change to it can still be noticed.
+
+        The files whose paths are unknown too are recorded as unknown inputs.
+        """
         # Scopes evaluate each definition once, so only new ones show all that is needed.
         evaluation = Evaluation(files=self._files)
         with suppress(UnreadableProblem):
             scopes = self._load_scopes(evaluation)
             evaluation.trace = []
+            evaluation.unknown_files.clear()
             evaluate(scopes, evaluation)
-        return "\n".join(evaluation.trace or ())
+        definitions = "\n".join(evaluation.trace or ())
+        for file in evaluation.unknown_files:
+            pattern = build_pattern(file.text, file.directory, definitions, locate=evaluation.locate)
+            self._files.note_unknown(pattern, path, line)
+        return definitions
 
-    def _trace_arguments(self, owner: Scope, body: Body) -> str:
+    def _trace_arguments(self, owner: Scope, body: Body, line: int) -> str:
         def evaluate(scopes: _Scopes, _: Evaluation) -> None:
             for scope in scopes.merged:
                 if scope.path == owner.path:
                     for attribute in body.attributes:
                         scope.evaluate(body, attribute.name)
 
-        return self._trace(evaluate)
+        return self._trace(evaluate, owner.path, line)
 
     def _describe_unread(self, reason: str, scope: Scope, body: Body, line: int) -> UnreadPart:
-        return UnreadPart(reason=reason, path=str(scope.path), line=line, origin=self._trace_arguments(scope, body))
+        origin = self._trace_arguments(scope, body, line)
+        return UnreadPart(reason=reason, path=str(scope.path), line=line, origin=origin)
 
     def _iter_include_gaps(self, scopes: _Scopes) -> Iterator[UnreadPart]:
         for block, problem in scopes.failed_includes:
             reason = f"cannot read the Terragrunt `include` at {UNIT_FILE}:{block.line}: {problem}"
-            part = self._describe_unread(reason, scopes.unit, block.body, block.line)
+            origin = self._trace(partial(_evaluate_include, block), scopes.unit.path, block.line)
+            part = UnreadPart(reason=reason, path=str(scopes.unit.path), line=block.line, origin=origin)
             name = scopes.unit.evaluate_string(block.body, "path")
             if name is not None:
                 part = replace(part, input_path=os.path.normpath(scopes.directory / name))
@@ -235,7 +278,7 @@ class UnitReader:
         blocks = {"".join(block.labels): block for block in scope.body.get_blocks("generate")}
         generated = {}
         for label, block_settings in scope.read_generate_blocks().items():
-            trace = partial(self._trace_arguments, scope, blocks[label].body)
+            trace = partial(self._trace_arguments, scope, blocks[label].body, blocks[label].line)
             generated[label] = _build_generated_file(block_settings, scope.path, blocks[label].line, trace)
 
         attribute = scope.body.get_attribute("generate")
@@ -249,7 +292,7 @@ class UnitReader:
             for label in by_label.names:
                 settings = get_attribute(by_label, label)
                 if isinstance(settings, LazyObject) and settings.names is not None:
-                    trace = partial(self._trace_arguments, scope, argument)
+                    trace = partial(self._trace_arguments, scope, argument, attribute.line)
                     generated[label] = _build_generated_file(settings, scope.path, attribute.line, trace)
                 else:
                     is_complete = False
@@ -259,19 +302,24 @@ class UnitReader:
         return generated
 
 
+def _evaluate_include(block: Block, scopes: _Scopes, _: Evaluation) -> None:
+    for attribute in block.body.attributes:
+        value = scopes.unit.evaluate(block.body, attribute.name)
+        if attribute.name == "path":
+            scopes.unit.note_if_unknown(value, is_relative_to_unit=True)
+
+
 def _read_source(scopes: _Scopes, evaluation: Evaluation) -> TerragruntSource | None:
     """Terragrunt merges `source` and `version` separately."""
-    accepts_partial = evaluation.guess is not None
     source = None
     version: str | None = ""
     for scope in scopes.merged:
         for block in scope.body.get_blocks("terraform"):
             if attribute := block.body.get_attribute("source"):
-                rendered = to_rendered(scope.evaluate(block.body, "source"))
-                value = None
-                if rendered is not None and (rendered.is_complete or accepts_partial):
-                    value = rendered.text
-                source = TerragruntSource(value=value, path=scope.path, line=attribute.line)
+                value = scope.evaluate(block.body, "source")
+                source = TerragruntSource(
+                    value=to_string(value), partial_value=to_partial_string(value), path=scope.path, line=attribute.line
+                )
             if block.body.get_values("version"):
                 version = scope.evaluate_string(block.body, "version")
     if source is None:

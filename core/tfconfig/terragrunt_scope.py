@@ -14,28 +14,33 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
 from lockwarden.core.tfconfig.data_files import decode_json, decode_yaml
 from lockwarden.core.tfconfig.expressions import (
     CONDITION,
+    UNKNOWN_TEXT,
     Evaluated,
+    Guess,
     LazyObject,
     Rendered,
     evaluate_expression,
     get_attribute,
     list_term_values,
+    make_no_guess,
     memoize,
     merge_objects,
     render_template,
+    to_partial_string,
     to_rendered,
     to_string,
 )
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.tfconfig.syntax import Block, Body, UnreadableProblem
+from lockwarden.core.tfconfig.unknown_paths import FILE_FUNCTIONS
 
 _MAX_READ_DEPTH: Final = 4
 _MAX_PATH_LENGTH: Final = 1024
@@ -44,6 +49,16 @@ _CONFIGURATION: Final = re.compile(
     rf'^[ \t]*+(?:{_BLOCK_TYPES})(?:[ \t][^=\n{{]*+)?\{{|\A\s*+\{{\s*+"(?:{_BLOCK_TYPES})"\s*+:', re.MULTILINE
 )
 _VERSION: Final = re.compile(r"(?:[\s,<>=!~]*+v?\d{1,4}(?:\.\d{1,4}){1,2}(?:-[a-z]{1,8}\.?\d{0,3})?){1,4}\s*")
+_NOT_FOUND: Final = Rendered(f"{UNKNOWN_TEXT}_not_found", is_complete=False)
+"""The result of a search that found nothing. Unlike other unknown values, it cannot name a file that exists."""
+
+
+class PartialPath(NamedTuple):
+    """A path with `UNKNOWN_TEXT` in place of each unknown part."""
+
+    text: str
+    directory: Path
+    """What the path is relative to."""
 
 
 @dataclass(kw_only=True)
@@ -51,12 +66,13 @@ class Evaluation:
     """The settings and records that all scopes of one unit share."""
 
     files: RecordedFiles
-    guess: bool | None = None
-    """The result to assume for unknown conditions."""
+    guess: Guess = make_no_guess
     trace: list[str] | None = None
     """If set, receives every definition and file that was needed."""
     read_paths: set[Path] = field(default_factory=set)
     """The files that functions have read."""
+    unknown_files: set[PartialPath] = field(default_factory=set)
+    """The files that functions would read, if we knew their paths."""
     copies: list[tuple[Path, Path]] = field(default_factory=list)
     """The directories that a stack generates, each with the one that it copies. Outermost first."""
 
@@ -119,6 +135,16 @@ class Scope:
         scope = Scope(path, self._unit, self._evaluation, values=self._values)
         self.includes["".join(block.labels)] = scope
         return scope
+
+    def note_if_unknown(self, path: Evaluated, *, is_relative_to_unit: bool) -> None:
+        """Record a file that is needed, if its path is not fully known."""
+        text = to_partial_string(path)
+        if UNKNOWN_TEXT not in text or _NOT_FOUND.text in text:
+            return
+        if is_relative_to_unit:
+            self._evaluation.unknown_files.add(PartialPath(text, self._unit))
+        else:
+            self._evaluation.unknown_files.add(PartialPath(text, self._directory))
 
     def _reject_ignored(self, path: Path) -> None:
         """A change can put any value into a module's URL, and a checkout often holds secrets that Git ignores."""
@@ -196,6 +222,12 @@ class Scope:
     def _resolve(self, name: str, arguments: Sequence[Evaluated] | None) -> Evaluated:
         if arguments is None:
             return self._look_up(name)
+        if name in FILE_FUNCTIONS and arguments:
+            self.note_if_unknown(arguments[0], is_relative_to_unit=name == "read_terragrunt_config")
+        if name == "run_cmd":  # Any argument may name a file.
+            for argument in arguments:
+                self.note_if_unknown(argument, is_relative_to_unit=False)
+
         texts = [to_string(argument) for argument in arguments]
         match name, texts:
             case "file", [str(path)]:
@@ -219,9 +251,13 @@ class Scope:
             case "basename", [str(path)]:
                 return Path(path).name
             case "find_in_parent_folders", []:
-                return self._find_in_parents(UNIT_FILE)
-            case "find_in_parent_folders", [str(path), *_]:
-                return self._find_in_parents(path)
+                return self._find_in_parents(UNIT_FILE) or _NOT_FOUND
+            case "find_in_parent_folders", [str(path)]:
+                return self._find_in_parents(path) or _NOT_FOUND
+            case "find_in_parent_folders", [str(path), _]:
+                # The unit may run in a place where the search succeeds, so the fallback is only a possible result.
+                fallback = Rendered(f"{UNKNOWN_TEXT}/{to_partial_string(arguments[1])}", is_complete=False)
+                return self._find_in_parents(path) or fallback
             case _ if None not in texts:
                 return self._list_path_functions(list(filter(None, texts))).get(name)
             case _:
@@ -229,7 +265,7 @@ class Scope:
 
     def _look_up(self, name: str) -> Evaluated:
         if name == CONDITION:
-            return self._evaluation.guess
+            return self._evaluation.guess()
         if name == "local":
             return self._locals
         if name == "values":

@@ -41,7 +41,8 @@ class Visit(Generic[_Tag]):
     tag: _Tag
     prefix: str = ""
     """The start of its children's keys in `modules.json`. Empty for the root."""
-    ancestors: frozenset[Path] = frozenset()
+    ancestors: tuple[Path, ...] = ()
+    """The directories of the modules that lead to this one, starting with the root."""
 
     @property
     def directory(self) -> Path:
@@ -116,7 +117,7 @@ def _enter(
     directory = reader.read_child(destination.directory)
     if directory.module is None:
         return Refusal.MISSING
-    ancestors = visit.ancestors | {visit.directory}
+    ancestors = (*visit.ancestors, visit.directory)
     if directory.path in ancestors:
         return Refusal.CYCLE
 

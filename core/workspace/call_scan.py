@@ -11,9 +11,11 @@ from lockwarden.core.system.watching import note_directory, note_file
 from lockwarden.core.tfconfig.names import TESTS
 
 _SOURCE: Final = re.compile(
-    rb'source(?<!resource)\b(?!\s*=\s*"[A-Za-z0-9])(?:\s*=\s*"(\.\.?/[\w./-]*)"[ \t]*[\r\n}#])?'
+    rb'source(?<!resource)\b(?!\s*=\s*"[A-Za-z0-9][^"$%]*+")(?:\s*=\s*"(\.\.?/[\w./-]*)"[ \t]*[\r\n}#])?'
 )
-"""Any `source`, except a string that starts like a remote address. The group is set for a plain local path."""
+"""Any `source`, except a constant that starts like a remote address. The group is set for a plain local path."""
+_MODULE_BLOCK: Final = re.compile(rb'module\s++[\w"-]++\s*+\{')
+_COMPUTED_VERSION: Final = re.compile(rb'version(?<![\w.]version)\s*+=\s*+(?!"[^"$%]*+"[ \t]*+[\r\n}#,])')
 _MAX_SCANNED_BYTES: Final = 1024 * 1024
 _MAX_DIRECTORIES: Final = 500
 
@@ -67,6 +69,9 @@ def _scan_directory(directory: str) -> list[str] | None:
         note_file(path)
         data = read_regular_file(path, follow=False, max_bytes=_MAX_SCANNED_BYTES)
         if data is None or len(data) == _MAX_SCANNED_BYTES:
+            return None
+        # A computed `version` of a module can come from any file.
+        if _COMPUTED_VERSION.search(data) and _MODULE_BLOCK.search(data):
             return None
         for source in _SOURCE.findall(data):
             if not source:

@@ -1,7 +1,8 @@
 """Work out which configurations of one repository a change affects.
 
 Reading a configuration records the paths that it depends on (see `core/tfconfig/input_paths.py`). A configuration is
-*touched* if the change edits one of them. `affects_directory` has the rules that follow from that.
+*touched* if the change edits one of them, or if we cannot tell. `_is_touched` has those rules, and `affects_directory`
+the ones that follow from them.
 
 A change to one root must not cost the time of parsing a thousand, so only the possible readers of a changed path are
 parsed. Paths are handled as strings where pathlib would dominate the time.
@@ -23,7 +24,9 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots, find_on_disk
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.generated_inputs import GeneratedInputs
 from lockwarden.core.workspace.governing_files import GoverningFiles
+from lockwarden.core.workspace.unknown_inputs import UnknownInputs
 
 
 class _Use(NamedTuple):
@@ -46,6 +49,8 @@ class ChangeEffects:
         self._committed = CommittedRoots(self._model, finder.environ)
         self._index = self._model.get_index(repository.root)
         self._changed_directories = {os.path.dirname(path) for path in paths.found}  # noqa: PTH120
+        self._generated_inputs = GeneratedInputs(paths, finder.environ)
+        self._unknown_inputs = UnknownInputs(self._model, repository.root, paths)
 
         self._touched = self._find_touched()
         self.used_differently = self._find_used_differently()
@@ -85,7 +90,9 @@ class ChangeEffects:
     # Configurations whose inputs have changed
 
     def _find_touched(self) -> set[Path]:
-        readers = self._index.list_possible_readers(self.paths.found)
+        # `found` lacks an edited file such as `version.txt`, which a computed module call may read.
+        changed_paths = self.paths.found or self._unknown_inputs.changed_files
+        readers = self._index.list_possible_readers({*changed_paths, *self._generated_inputs.list_discoverable()})
         touched = {directory for directory in readers if self._is_touched(directory)}
         touched.update(self._iter_deleted_configurations())
 
@@ -94,14 +101,23 @@ class ChangeEffects:
         return touched.union(released_units)
 
     def _is_touched(self, directory: Path) -> bool:
-        inputs = self._model.inspect(directory).inputs
+        required = self._model.inspect(directory)
+        inputs = required.inputs
 
         # 1. The change edits the lock file, or a path that was opened, looked for or listed.
         current_paths = (str(directory / LOCK_FILE_NAME), *inputs.opened, *inputs.listed)
         if any(map(self.paths.touches, current_paths)):
             return True
 
-        # 2. The change deletes an input. That file is no longer opened, so only the base shows that it was one.
+        # 2. Git ignores an input, so it cannot tell whether that has changed.
+        if self._generated_inputs.is_any_read(inputs):
+            return True
+
+        # 3. The configuration computes a path at run time, which may lead to a changed file.
+        if self._unknown_inputs.find_changed(directory, required):
+            return True
+
+        # 4. The change deletes an input. That file is no longer opened, so only the base shows that it was one.
         #    Reading the base is slow, and is needed only if something changed in a directory that was listed.
         real_listed = {os.path.realpath(path) for path in inputs.listed if os.path.lexists(path)}
         if self._changed_directories.isdisjoint(inputs.listed | real_listed):

@@ -24,11 +24,13 @@ from lockwarden.core.review.checks.unread_modules import (
     report_changed_part,
     report_not_fetched,
     report_not_read,
+    report_possible_input,
     select_changed_calls,
     select_changed_parts,
 )
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall, merge_requirements
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProblemCode, ProviderAddress
@@ -39,6 +41,7 @@ if TYPE_CHECKING:
     from lockwarden.core.git.changes import ChangedPaths
     from lockwarden.core.git.repository import Repository
     from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
+    from lockwarden.core.workspace.unknown_inputs import PossibleInput, UnknownInputs
 
 
 class UnreadChanges(NamedTuple):
@@ -46,6 +49,8 @@ class UnreadChanges(NamedTuple):
 
     calls: Sequence[UnreadCall] = ()
     parts: Sequence[UnreadPart] = ()
+    possible_input: "PossibleInput | None" = None
+    """A changed file that the root may read through a computed path."""
 
 
 class ConfigurationChecker:
@@ -72,7 +77,7 @@ class ConfigurationChecker:
         self._environ = environ
         self.model = model
         self._list_overrides = list_overrides
-        self._changed_paths: dict[tuple[Path, tuple[str, ...]], ChangedPaths] = {}
+        self._comparisons: dict[tuple[Path, tuple[str, ...]], tuple[ChangedPaths, UnknownInputs]] = {}
 
     def list_exempt_providers(self, client: Client) -> Collection[ProviderAddress]:
         """Return the providers that need no entry. Terraform skips development builds, but OpenTofu does not."""
@@ -93,7 +98,13 @@ class ConfigurationChecker:
             problems = tuple(problem for problem in problems if problem.subject not in removed)
         if not problems:
             return context
+        if any(problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE for problem in problems):
+            context = replace(context, partly_read_roots=self._find_partly_read(lock_file))
         return replace(context, problems=(*context.problems, *problems))
+
+    def _find_partly_read(self, lock_file: LockFile) -> frozenset[str]:
+        roots = self.model.list_roots(lock_file)
+        return frozenset(str(root) for root, client in roots if not self.model.read(root, client).is_complete)
 
     def _read_constraints(self, lock_file: LockFile) -> RootConstraints:
         path, client = Path(lock_file.path), self.model.get_client(lock_file)
@@ -131,6 +142,11 @@ class ConfigurationChecker:
                 if has_warning and self._fetching is Fetching.OFF:
                     continue
                 call_problems.append(report_changed_part(part, format_path(part.path or root), self._fetching))
+            if changed.possible_input is not None:
+                changed_path, unknown = changed.possible_input
+                call_problems.append(
+                    report_possible_input(format_path(changed_path), unknown, format_path(unknown.path), self._fetching)
+                )
         yield from check_configuration(
             lock_file,
             required,
@@ -175,18 +191,30 @@ class ConfigurationChecker:
     def _compare_unread(
         self, root: Path, client: Client, repository: "Repository", commits: tuple[str, ...]
     ) -> UnreadChanges:
-        from lockwarden.core.git.changes import ChangedPaths
-
         required = self.model.read(root, client)
         if not required.unread_calls and not required.unread_parts:
             return UnreadChanges()
         at_base = [self._committed.read(root, client, repository, commit) for commit in commits]
-        paths = ChangedPaths(repository, commits)
-        paths = self._changed_paths.setdefault((repository.root, commits), paths)
-        return UnreadChanges(
-            calls=select_changed_calls(required.unread_calls, at_base),
-            parts=select_changed_parts(required.unread_parts, at_base, paths.touches),
-        )
+        paths, unknown_inputs = self._open_comparison(repository, commits)
+        calls = select_changed_calls(required.unread_calls, at_base)
+        parts = select_changed_parts(required.unread_parts, at_base, paths.touches)
+
+        # If the computation itself has changed, its finding already says that the root was not checked.
+        if parts or any(unread.cause is UnreadCause.COMPUTED for unread in calls):
+            return UnreadChanges(calls, parts)
+        return UnreadChanges(calls, parts, unknown_inputs.find_changed(root, required))
+
+    def _open_comparison(
+        self, repository: "Repository", commits: tuple[str, ...]
+    ) -> tuple["ChangedPaths", "UnknownInputs"]:
+        from lockwarden.core.git.changes import ChangedPaths
+        from lockwarden.core.workspace.unknown_inputs import UnknownInputs
+
+        key = repository.root, commits
+        if key not in self._comparisons:
+            paths = ChangedPaths(repository, commits)
+            self._comparisons[key] = paths, UnknownInputs(self.model, repository.root, paths)
+        return self._comparisons[key]
 
     def has_other_requirements(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
         """Return whether the change edits the lock file, or what its roots require. Most only edit resources."""
@@ -204,7 +232,8 @@ class ConfigurationChecker:
         before = self._committed.read(root, client, repository, commit)
         if _summarize(before) != _summarize(self.model.read(root, client)):
             return True
-        return bool(self._compare_unread(root, client, repository, (commit,)).parts)
+        unread = self._compare_unread(root, client, repository, (commit,))
+        return bool(unread.parts) or unread.possible_input is not None
 
     def has_other_registry(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
         """Return whether the change gives a root another client, or another host for `localterraform.com`."""

@@ -9,7 +9,7 @@ from msgspec import Struct
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
 from lockwarden.core.reports.model.release_groups import Edit, group_entries, list_root_entries
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.model.upgrades import Upgrade, index_locked_versions, summarize_upgrade
+from lockwarden.core.reports.model.upgrades import Upgrade, index_run_versions, summarize_upgrade
 from lockwarden.core.review.bumps import SignerChange
 
 
@@ -57,6 +57,7 @@ class UpgradeJson(Struct, frozen=True, kw_only=True):
     """The platforms that lose their last hash, or their last `h1`."""
     constraint_changes: list[ConstraintChangeJson]
     older_versions: list[OlderVersionJson]
+    """Empty if the run left out the lock files that the change does not affect."""
     newer_version: str | None
     """The newest stable version that a source lists. Null if none is newer, or if no source lists its versions."""
 
@@ -89,7 +90,7 @@ def iter_upgrades(result: RunResult) -> Iterator[UpgradeJson]:
     changed = [review for review in result.reviews if review.changed]
     if not changed:
         return
-    locked = index_locked_versions(review.lock_file for review in result.reviews)
+    locked = index_run_versions(result)
     entries = (entry for review in changed for entry in list_root_entries(review, summarizer=summarizer))
     for group in group_entries(entry for entry in entries if entry.key.edit is Edit.VERSION):
         yield UpgradeJson.from_model(summarize_upgrade(group, locked))

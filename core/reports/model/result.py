@@ -109,6 +109,9 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     left_out: tuple[SkippedPaths, ...] = ()
     skipped_roots: int = 0
     """The number of lock files that `--affected-only` left out."""
+    is_partial: bool = False
+    """Whether the run may have left out lock files because the change does not affect them, as a hook does too."""
+    affected_only: bool = False
     evidence: RecordedEvidence | None = None
     """The evidence bundle used instead of querying the sources, if any."""
     modules: ModuleReview | None = None
@@ -158,6 +161,13 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     def skipped_entries(self) -> int:
         """The number of unchanged entries that `--changed-only` did not authenticate."""
         return sum(len(review.skipped) for review in self.reviews)
+
+    @property
+    def skipping_option(self) -> str:
+        """The option with which the user asked to skip unchanged entries."""
+        if self.affected_only:
+            return "--affected-only"
+        return "--changed-only"
 
     @property
     def exit_code(self) -> ExitCode:

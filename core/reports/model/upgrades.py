@@ -11,6 +11,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.platform_changes import find_gained_platforms
 from lockwarden.core.reports.model.platform_concerns import list_platforms
 from lockwarden.core.reports.model.release_groups import ReleaseGroup, RootEntry, summarize_roots
+from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.release_notes import find_release_notes
 from lockwarden.core.values import Platform, ProviderAddress, Version
@@ -83,6 +84,13 @@ def index_locked_versions(lock_files: Iterable[LockFile]) -> LockedVersions:
         for entry in lock_file.entries:
             index[entry.address][entry.version].append(lock_file.path)
     return index
+
+
+def index_run_versions(result: RunResult) -> LockedVersions:
+    """Return nothing for a partial run, whose list of the roots that stay on a version would look complete."""
+    if result.is_partial:
+        return {}
+    return index_locked_versions(review.lock_file for review in result.reviews)
 
 
 def summarize_upgrade(group: ReleaseGroup, locked: LockedVersions) -> Upgrade:

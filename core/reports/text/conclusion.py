@@ -15,6 +15,7 @@ from lockwarden.core.reports.model.summary import Summary
 from lockwarden.core.review.checks.release_age import DateSource, find_release_date
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, Severity
@@ -79,15 +80,13 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
     elif not result.files and not result.skipped_roots and not _list_compared(result):
         yield "No lock files were checked"
     if skipped := _count_unverified(result):
-        yield f"{describe_skipped_entries(skipped)} (`--changed-only`)"
+        yield f"{describe_skipped_entries(skipped)} (`{result.skipping_option}`)"
     if result.rules is not None and result.rules.has_effect:
         yield _describe_comparison(result.rules)
     if result.skipped_roots:
         yield f"Skipped {format_count(result.skipped_roots, 'root')} that the change does not affect"
-    touched = [file.review for file in result.files if file.review is not None and not file.untouched]
-    problems = (problem for review in touched for problem in review.context.problems)
-    if partly_read := [problem for problem in problems if problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE]:
-        yield _describe_partly_read(partly_read, is_comparison=any(review.context.can_compare for review in touched))
+    if partly_read := [review for review in result.reviews if _list_incomplete(review)]:
+        yield _describe_partly_read(partly_read)
     if result.files and result.files[0].checked:  # A metadata audit puts its totals first.
         yield f"Checked {result.files[0].checked}"
     if result.modules is not None:
@@ -98,12 +97,21 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         yield f"Based on an evidence bundle{queries}"
 
 
-def _describe_partly_read(problems: Sequence[Problem], *, is_comparison: bool) -> str:
+def _list_incomplete(review: Review) -> list[Problem]:
+    return [problem for problem in review.context.problems if problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE]
+
+
+def _describe_partly_read(reviews: Sequence[Review]) -> str:
     """The short report of a change has no note for these roots, so this sentence gives the advice."""
-    text = f"{format_count(len(problems), 'root was', 'roots were')} only partly read"
-    if not is_comparison:
+    roots: set[str] = set()
+    for review in reviews:
+        # A file with an unknown name was not compared with any root, and stands for one.
+        roots.update(review.context.partly_read_roots or [review.lock_file.path])
+    text = f"{format_count(len(roots), 'root was', 'roots were')} only partly read"
+    if not any(review.context.can_compare for review in reviews):
         return text
-    if all(suggests(problem.hint, Action.FETCH_MODULES) for problem in problems):
+    hints = (problem.hint for review in reviews for problem in _list_incomplete(review))
+    if all(suggests(hint, Action.FETCH_MODULES) for hint in hints):
         return f"{text} (add `--fetch-modules` to read remote modules)"
     return f"{text} (`-v` says why)"
 

@@ -21,7 +21,7 @@ from lockwarden.core.reports.model.release_groups import (
 from lockwarden.core.reports.model.report import Item, Mark, Section
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.summary import summarize_release, summarize_root
-from lockwarden.core.reports.model.upgrades import MAJOR, LockedVersions, index_locked_versions, summarize_upgrade
+from lockwarden.core.reports.model.upgrades import MAJOR, LockedVersions, index_run_versions, summarize_upgrade
 from lockwarden.core.reports.text.change_details import describe_change
 from lockwarden.core.reports.text.change_rows import ChangeRows, describe_problems
 from lockwarden.core.reports.text.changes import describe_base
@@ -146,7 +146,7 @@ def _build_changes(
         return Section("", (Item(f"{subject} unchanged since {base}"),))
 
     groups = [group for group in _group(changed, summarizer) if group.key.edit is not Edit.NONE]
-    locked = index_locked_versions(review.lock_file for review in result.reviews)
+    locked = index_run_versions(result)
     name_roots = total > 1
     if verbose:
         items = [_build_full_change(group, names, locked, name_roots=name_roots) for group in groups]

@@ -10,12 +10,14 @@ from typing import Final
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall
+from lockwarden.core.tfconfig.unknown_paths import UnknownPath
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 
 FETCH_HINT: Final = Hint("add `--fetch-modules` to read the requirements of remote modules", Action.FETCH_MODULES)
 INSTALL_HINT: Final = "install the module with `terraform get` or `tofu get`, then run Lockwarden again"
 _COMPUTED_HINT: Final = "use a constant `source` and `version`, or test the change with `init -lockfile=readonly`"
+_UNKNOWN_PATH_HINT: Final = "use a constant path, or test the change with `init -lockfile=readonly`"
 _UNREAD_PART_HINT: Final = "test the change with `init -lockfile=readonly`"
 _MISSING_MODULE_HINT: Final = (
     "run `git submodule update --init` if the module is in a submodule, or correct its `source`"
@@ -109,16 +111,33 @@ def _suggest_for_call(unread: UnreadCall) -> str:
     return unread.failure.hint or INSTALL_HINT
 
 
-def report_changed_part(part: UnreadPart, path: str, fetching: Fetching) -> Problem:
-    """Report a change to an unread part with the severity of a changed call that cannot be downloaded."""
-    code = ProblemCode.MODULE_NOT_READ
+def _select_code(fetching: Fetching) -> ProblemCode:
+    """A change to an unread part has the severity of a changed call that cannot be downloaded."""
     if fetching is Fetching.OFF:
-        code = ProblemCode.MODULE_CHANGE_UNCHECKED
+        return ProblemCode.MODULE_CHANGE_UNCHECKED
+    return ProblemCode.MODULE_NOT_READ
+
+
+def report_possible_input(changed_path: str, unknown: UnknownPath, path: str, fetching: Fetching) -> Problem:
+    """Report a changed file that a computed path may lead to. `path` is that of `unknown`, formatted for display."""
+    return Problem(
+        code=_select_code(fetching),
+        severity=Severity.WARNING,
+        message=f"the change to {changed_path} was not checked. The root may read it through a path that Lockwarden "
+        "cannot evaluate",
+        hint=_UNKNOWN_PATH_HINT,
+        subject=changed_path,
+        path=path,
+        line=unknown.line or None,
+    )
+
+
+def report_changed_part(part: UnreadPart, path: str, fetching: Fetching) -> Problem:
     hint = _UNREAD_PART_HINT
     if part.is_missing:
         hint = _MISSING_MODULE_HINT
     return Problem(
-        code=code,
+        code=_select_code(fetching),
         severity=Severity.WARNING,
         message=f"a new or changed part of the configuration was not checked: {part.reason}",
         hint=hint,

@@ -9,6 +9,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from builders.document_signing import NAMESPACE, ed25519
 from builders.thorough import THOROUGH
 from builders.versioned_releases import LOCK_FILE, render_configuration
 from end_to_end.fix_project import PLANTED_H1, Project, render_rule
@@ -20,12 +21,18 @@ MODULES = ("modules/m", "modules/n", "library")
 UNITS = ("live/u", "live/deep/v", "catalog/w")
 DIRECTORIES = (*ROOTS, *MODULES, *UNITS)
 CONSTRAINTS = ("", ">= 1.0", ">= 1.0", ">= 2.0")
+APPROVALS = ".lockwarden/approvals.hcl"
+SIGNER = ed25519()
+CONFIGURATION_ERRORS = {"version-not-allowed", "provider-not-locked"}
 
 
 class Generator:
     """Every method is an edit. A repository starts as one edit of each part."""
 
-    def __init__(self, project: Project, seed: int) -> None:
+    def __init__(self, project: Project, seed: int, *, computes_paths: bool = True) -> None:
+        """Without `computes_paths`, the same seed gives the same repository, but with each path written out."""
+        self.computes_paths = computes_paths
+        self.generated: dict[str, tuple[str, bool]] = {}
         self.project, self.top, self.random = project, project.directory, random.Random(seed)
         self.log: list[str] = []
 
@@ -37,17 +44,29 @@ class Generator:
         for directory in UNITS:
             self.write_unit(directory)
         self.write_stack()
+        for _ in range(self.random.choice((0, 1, 2))):
+            self.add_generated_file()
         for directory in DIRECTORIES:
             if self.random.random() < (0.3 if directory in MODULES else 0.8):
                 self.write_lock_file(directory)
         for _ in range(4):
             self.edit()
+        self.run_generators()
+
+    def change(self) -> None:
+        self.log.append("THE CHANGE")
+        # Half of the changes start by breaking the roots that read a shared input, whichever way they reach it.
+        self.random.choice((*[self.edit] * 3, self.write_template, self.write_pins, self.write_requirements))()
+        for _ in range(self.random.choice((0, 0, 1, 2))):
+            self.edit()
+        self.run_generators()
 
     def edit(self) -> None:
         edits = (
             *(self.write_module, self.write_module, self.write_unit, self.write_lock_file, self.write_stack),
             *(self.write_shared_file, self.write_test, self.write_variables, self.write_policy),
             *(self.link_file, self.link_lock_file, self.link_directory, self.move, self.delete, self.delete),
+            self.sign_approvals,
         )
         self.random.choice(edits)()
 
@@ -64,9 +83,26 @@ class Generator:
         name = self.random.choice(("widget", "widget", "widget", "gadget"))
         return render_configuration({f"acme/{name}": constraint or self.random.choice(CONSTRAINTS)})
 
+    def compute(self, directory: str, name: str) -> str:
+        """Return an expression for `directory/name`, which Lockwarden often cannot evaluate."""
+        literal = f'"{directory}/{name}"'
+        expressions = (
+            literal,
+            f'format("%s/%s", "{directory}", "{name}")',
+            f'replace("{directory}/NAME", "NAME", "{name}")',
+            f'"{directory}/${{lower("{name.upper()}")}}"',
+            f'"${{trimsuffix("{directory}/", "/")}}/{name}"',
+            f'upper("a") == "A" ? {literal} : "{directory}/other"',
+        )
+        expression = self.random.choice(expressions)
+        return expression if self.computes_paths else literal
+
     def point_to(self, directory: str) -> str:
         target = self.random.choice((*MODULES, *MODULES, "alias", "c"))
         return "./" + os.path.relpath(target, directory)
+
+    def compute_relative(self, directory: str) -> str:
+        return self.compute("./" + os.path.relpath("modules", directory), self.random.choice("mn"))
 
     def write_module(self, directory: str = "") -> None:
         directory = directory or self.random.choice((*ROOTS, *MODULES))
@@ -78,6 +114,7 @@ class Generator:
             ('terraform {\n  backend "local" {}\n}\n', 0.6 if directory in ROOTS else 0.1),
             ('provider "widget" {}\n', 0.2),
             (call, 0.5),
+            (f'module "c" {{\n  source = {self.compute_relative(directory)}\n}}\n', 0.15),
             (computed % ("./" + os.path.relpath("modules", directory)), 0.15),
         )
         self.write(f"{directory}/main.tf", "".join(text for text, chance in parts if self.random.random() < chance))
@@ -87,13 +124,14 @@ class Generator:
     def write_unit(self, directory: str = "") -> None:
         directory = directory or self.random.choice(UNITS)
         source = self.random.choice((*MODULES, "alias"))
-        version = self.random.choice(("local.versions.widget", 'lookup(local.versions, "widget")'))
+        pins = f"yamldecode(file({self.compute('${get_repo_root()}/pins', 'dev.yaml')})).widget"
+        version = self.random.choice(("local.versions.widget", 'lookup(local.versions, "widget")', pins))
         generate = (
             'generate "versions" {\n  path = "versions.tf"\n  if_exists = "overwrite"\n  contents = <<EOT\n%sEOT\n}\n'
         )
         parts = (
             ('include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n', 0.7),
-            (f'terraform {{\n  source = "${{get_repo_root()}}//{source}"\n}}\n', 0.8),
+            (f"terraform {{\n  source = {self.compute('${get_repo_root()}/', source)}\n}}\n", 0.8),
             ('locals {\n  versions = yamldecode(file(find_in_parent_folders("versions.yaml")))\n}\n', 1),
             (generate % self.require(f"${{{version}}}"), 0.4),
         )
@@ -113,6 +151,36 @@ class Generator:
         self.write("live/root.hcl", "")
         self.write("versions.yaml", "widget: '>= 1.0'\n")
         self.write("shared/versions.txt", self.require())
+        self.write("templates/versions.in", self.require(">= 1.0"))
+        self.write("pins/dev.yaml", "widget: '>= 1.0'\n")
+        self.write(".gitignore", "*.generated.tf\n")
+        self.write(APPROVALS, 'document {\n  serial = 1\n  signer = "a@example.test"\n}\n')
+        self.sign_approvals()
+
+    def write_template(self) -> None:
+        self.write("templates/versions.in", self.require(">= 2.0"))
+
+    def write_pins(self) -> None:
+        self.write("pins/dev.yaml", "widget: '>= 2.0'\n")
+
+    def write_requirements(self) -> None:
+        for module in self.random.sample(MODULES, 2):
+            self.write(f"{module}/versions.tf", self.require(">= 2.0"))
+
+    def sign_approvals(self) -> None:
+        self.write(f"{APPROVALS}.sig", SIGNER.over(self.random.randbytes(8), namespace=NAMESPACE))
+
+    def add_generated_file(self) -> None:
+        name = f"{self.random.choice(DIRECTORIES)}/ci.generated.tf"
+        self.generated[name] = "templates/versions.in", self.random.random() < 0.5
+
+    def run_generators(self) -> None:
+        """Copy or link the ignored files, as CI does before the check."""
+        for name, (template, is_link) in self.generated.items():
+            if is_link:
+                self.link(name, template)
+            elif (self.top / template).is_file():
+                self.write(name, (self.top / template).read_text())
 
     def write_shared_file(self) -> None:
         place = self.random.choice(("", "live/", "live/deep/"))
@@ -187,21 +255,52 @@ def find_problems(project: Project, base: str, *options: str) -> set[tuple[str, 
     return found
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-def test_affected_only_finds_every_new_problem(project: Project, seed: int) -> None:
+def make_change(project: Project, generator: Generator, seed: int) -> tuple[str, set[tuple[str, str, str]]]:
+    """Return the base, and the problems that a full check finds only after the change."""
     project.publish("old", "newest")
-    generator = Generator(project, seed)
     generator.create()
     project.commit()
     base = git(project.directory, "rev-parse", "HEAD").strip()
     before = find_problems(project, base)
 
-    generator.log.append("THE CHANGE")
-    for _ in range(generator.random.choice((1, 1, 2, 3))):
-        generator.edit()
+    generator.change()
     if seed % 2:
         git(project.directory, "add", "--all")
         git(project.directory, "commit", "--allow-empty", "-m", "Change")
+    return base, find_problems(project, base) - before
 
-    missed = find_problems(project, base) - before - find_problems(project, base, "--affected-only")
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_affected_only_finds_every_new_problem(project: Project, seed: int) -> None:
+    generator = Generator(project, seed)
+    base, new_problems = make_change(project, generator, seed)
+    missed = new_problems - find_problems(project, base, "--affected-only")
     assert not missed, "\n".join(generator.log)
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_error_behind_a_computed_path_does_not_pass_silently(project: Project, seed: int) -> None:
+    """A full check cannot see these errors either, so they come from the same repository with constant paths."""
+    _, new_problems = make_change(project, Generator(project, seed, computes_paths=False), seed)
+    broken = {path for path, code, _ in new_problems if code in CONFIGURATION_ERRORS}
+    if not broken:
+        pytest.skip("this change breaks no root")
+
+    generator = Generator(project, seed)
+    base, _ = make_change(project, generator, seed)
+    found = find_problems(project, base, "--affected-only")
+    reported = {path for path, code, _ in found if code in {*CONFIGURATION_ERRORS, "module-change-unchecked"}}
+    assert broken <= reported, "\n".join(generator.log)
+
+
+@pytest.mark.parametrize("seed", SEEDS[: max(1, len(SEEDS) // 8)])
+def test_edit_to_the_signature_of_the_approvals_skips_no_root(project: Project, seed: int) -> None:
+    project.publish("old", "newest")
+    generator = Generator(project, seed)
+    generator.create()
+    project.commit()
+    generator.sign_approvals()
+
+    report = project.check("-r", "--base", "HEAD", "--affected-only", "--format", "json", expected=None).report
+    assert report["lock_files"]
+    assert "skipped_roots" not in report, "\n".join(generator.log)

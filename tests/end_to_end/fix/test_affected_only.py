@@ -93,7 +93,7 @@ def test_edit_affects_the_roots_that_read_the_file(repository: Project) -> None:
         "README.md": set(),
         "plain/README.md": set(),
         "plain/prod.tfvars": set(),
-        "plain/override.tf": set(),
+        "plain/override.tf": {"plain"},
         ".terraform-version": set(),
         "plain/main.tf": {"plain"},
         "plain/new.tofu": {"plain"},

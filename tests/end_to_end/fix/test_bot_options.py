@@ -64,7 +64,8 @@ def append(project: Project, name: str, text: str = COMMENT) -> None:
 @pytest.mark.parametrize(
     ("edited", "expected"),
     [
-        (["plain/README.md", "plain/override.tf", f"modules/net/{LOCK_FILE}"], set()),
+        (["plain/README.md", f"modules/net/{LOCK_FILE}"], set()),
+        pytest.param(["plain/override.tf"], {"plain"}, marks=pytest.mark.thorough),
         pytest.param(["plain/main.tf"], {"plain"}, marks=pytest.mark.thorough),
         (["plain/new.tf", "unlocked/main.tf"], {"plain", "unlocked"}),
         pytest.param([f"caller/{LOCK_FILE}"], {"caller"}, marks=pytest.mark.thorough),
