@@ -29,7 +29,8 @@ WILDCARD: Final = "…"
 """Matches any text within a line, or any number of lines if it stands alone."""
 LOCKED: Final = ("acme/widget", "acme/gauge")
 """One healthy demo provider and one with planted hashes."""
-_BLOCK: Final = re.compile(r"^( *)```(?:console|sh)\n(?P<lines>.*?)^ *```", re.DOTALL | re.MULTILINE)
+_EDIT: Final = "# Add to "
+_BLOCK: Final = re.compile(r"^( *)```(?:console|sh|hcl)\n(?P<lines>.*?)^ *```", re.DOTALL | re.MULTILINE)
 _INVOCATION: Final = re.compile(r"(?:^|xargs -0 (?:-r )?|-m )lockwarden(?:\.cli)?\b(?P<rest>.*)")
 
 
@@ -41,17 +42,25 @@ class Example(NamedTuple):
     sample: tuple[str, ...] = ()
     """The expected output, if the page shows any."""
     is_git: bool = False
+    edited_file: str = ""
+    """If set, the step appends `command` to this file."""
 
 
 def find_examples(page: Path) -> Iterator[Example]:
     """Yield a page's `lockwarden` commands."""
-    return (step for step in find_steps(page) if not step.is_git)
+    return (step for step in find_steps(page) if not step.is_git and not step.edited_file)
 
 
 def find_steps(page: Path) -> Iterator[Example]:
-    """Yield a page's `lockwarden` and `$ git` commands. Lines after a `$ ` prompt are the expected output."""
+    """Yield a page's `lockwarden` and `$ git` commands, and its `hcl` blocks that start with `# Add to FILE`.
+
+    Lines after a `$ ` prompt are the expected output.
+    """
     for block in _BLOCK.finditer(page.read_text(encoding="utf-8")):
         lines = [line.removeprefix(block[1]) for line in block["lines"].replace("\\\n", " ").splitlines()]
+        if lines and lines[0].startswith(_EDIT):
+            yield Example(page.name, "\n".join((*lines[1:], "")), edited_file=lines[0].removeprefix(_EDIT))
+            continue
         prompts = [index for index, line in enumerate(lines) if line.startswith("$ ")]
         for index in prompts or range(len(lines)):
             rest = lines[index + 1 : min((prompt for prompt in prompts if prompt > index), default=len(lines))]

@@ -6,7 +6,7 @@ It has two roots, `envs/dev` and `envs/prod`, and no lock file at its top. Both 
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
@@ -20,6 +20,7 @@ from lockwarden.demo.scenario import DemoScenario, get_h1_hashes, signed_hashes
 
 _ROOTS: Final = ("envs/dev", "envs/prod")
 _DOCUMENTED_FINGERPRINT: Final = "C3010297A52F3340212B303603A2F049C1D1F562"
+_DOCUMENTED_LEAKED_FINGERPRINT: Final = "7E1B5C40A9D3F2866B0E4D1795C8A3F0D24E6B71"
 _KEY_ID_DIGITS: Final = 16
 _CONFIGURATION: Final = """\
 terraform {{
@@ -73,10 +74,28 @@ def _use_terraform(top: Path, widget: DemoScenario) -> None:
     commit_all(top)
 
 
+def _allow_older_versions(top: Path, widget: DemoScenario) -> None:
+    _upgrade(top, widget)
+    for root in _ROOTS:
+        (top / root / "versions.tf").write_text(_CONFIGURATION.format(version="~> 3.2"), encoding="utf-8")
+    commit_all(top)
+
+
+def _add_relay_root(top: Path, relay: DemoScenario) -> None:
+    """Add a root that locks acme/relay 1.7.2. The next version is signed with another key."""
+    assert relay.previous is not None
+    root = top / "network"
+    root.mkdir()
+    configuration = _CONFIGURATION.format(version=">= 1.6.0").replace("widget", "relay")
+    (root / "versions.tf").write_text(configuration, encoding="utf-8")
+    _write_lock_file(root, relay.previous)
+
+
 WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
     "adopt.md": _neglect_lock_files,
     "air-gap.md": _commit_upgrade,
     "fix.md": _raise_constraints,
+    "incidents.md": _allow_older_versions,
     "keys.md": _commit_upgrade,
     "mirrors.md": _commit_upgrade,
     "opentofu.md": _use_terraform,
@@ -86,18 +105,20 @@ WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
 """The pages whose commands run in order, each with what the reader has done before the first command."""
 
 
-def _find_widget(demo: DemoWorld) -> DemoScenario:
-    (widget,) = (scenario for scenario in demo.scenarios if scenario.address.endswith("/acme/widget"))
-    return widget
+def _find_scenario(demo: DemoWorld, provider: str) -> DemoScenario:
+    (scenario,) = (scenario for scenario in demo.scenarios if scenario.address.endswith(f"/{provider}"))
+    return scenario
 
 
 def create_walkthrough_repository(top: Path, demo: DemoWorld, page: str) -> Path:
-    widget = _find_widget(demo)
+    widget = _find_scenario(demo, "acme/widget")
     assert widget.previous is not None
     for root in _ROOTS:
         (top / root).mkdir(parents=True)
         _write_constraint(top / root, widget.previous)
         _write_lock_file(top / root, widget.previous)
+    if page == "incidents.md":
+        _add_relay_root(top, _find_scenario(demo, "acme/relay"))
     commit_all(top)
     WALKTHROUGHS[page](top, widget)
     return top
@@ -116,11 +137,23 @@ def create_signing_home(home: Path) -> Path:
 
 
 def substitute_documented_key(printed: str, demo: DemoWorld) -> str:
-    """Replace the demo's signing key, which is generated for each test run, with the one that the pages show."""
-    (key,) = _find_widget(demo).release.offered
-    for actual, documented in zip(_spell(key.fingerprint), _spell(_DOCUMENTED_FINGERPRINT), strict=True):
+    """Replace the demo's signing keys, which are generated for each test run, with those that the pages show."""
+    for actual, documented in _pair_keys(demo):
         printed = printed.replace(actual, documented)
     return printed
+
+
+def substitute_actual_keys(text: str, demo: DemoWorld) -> str:
+    for actual, documented in _pair_keys(demo):
+        text = text.replace(documented, actual)
+    return text
+
+
+def _pair_keys(demo: DemoWorld) -> Iterator[tuple[str, str]]:
+    (current,) = _find_scenario(demo, "acme/widget").release.offered
+    (retired,) = _find_scenario(demo, "acme/relay").previous.offered
+    yield from zip(_spell(current.fingerprint), _spell(_DOCUMENTED_FINGERPRINT), strict=True)
+    yield from zip(_spell(retired.fingerprint), _spell(_DOCUMENTED_LEAKED_FINGERPRINT), strict=True)
 
 
 def _spell(fingerprint: str) -> tuple[str, ...]:

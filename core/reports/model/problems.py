@@ -35,7 +35,9 @@ from lockwarden.core.values.amounts import format_count
 
 _ONCE_PER_RUN_CODES: Final = frozenset({ProblemCode.REQUIREMENTS_INCOMPLETE, ProblemCode.LOCK_FILE_MISSING})
 """These describe how a repository is set up, so they are one problem however many roots have them."""
-_SOURCE_CHOICE_CODES: Final = frozenset({ProblemCode.MIRROR_ONLY, ProblemCode.ORIGIN_REQUIRED})
+_SOURCE_CHOICE_CODES: Final = frozenset(
+    {ProblemCode.MIRROR_ONLY, ProblemCode.ORIGIN_REQUIRED, ProblemCode.DENIED_KEY_UNCHECKED}
+)
 _UNUSABLE_SOURCE: Final = frozenset(
     {ReasonKind.SOURCE_FAILED, ReasonKind.SOURCE_NOT_QUERIED, ReasonKind.CHECKSUMS_UNUSABLE}
 )

@@ -28,6 +28,7 @@ from end_to_end.doc_walkthroughs import (
     WALKTHROUGHS,
     create_signing_home,
     create_walkthrough_repository,
+    substitute_actual_keys,
     substitute_documented_key,
 )
 from msgspec.structs import replace
@@ -125,6 +126,14 @@ RUN: Final = sorted(
 )
 
 
+def _read_exit_code(example: Example) -> int:
+    """A command must pass, unless the page shows another result."""
+    for start, code in (("Failed: ", 1), ("Incomplete: ", 3)):
+        if any(line.startswith(start) for line in example.sample):
+            return code
+    return 0
+
+
 def _compare_with_sample(example: Example, printed: str) -> None:
     if example.sample and not matches_sample(example.sample, printed):
         lines = difflib.unified_diff(example.sample, printed.splitlines(), example.page, "printed", lineterm="", n=99)
@@ -161,10 +170,13 @@ def test_page_can_be_followed_from_the_top_of_a_repository(
         if example.is_git:
             run_git_step(top, example)
             continue
-        arguments = shlex.split(example.command.replace(" ~/", f" {shlex.quote(str(home))}/"))
-        # A command must pass, unless the page shows that it fails.
-        shows_failure = any(line.startswith("Failed: ") for line in example.sample)
-        result = documented.lockwarden.run(*arguments, folder=top, expected=int(shows_failure), HOME=str(home))
+        command = substitute_actual_keys(example.command, demo_world)
+        if example.edited_file:
+            with (top / example.edited_file).open("a", encoding="utf-8") as file:
+                file.write(command)
+            continue
+        arguments = shlex.split(command.replace(" ~/", f" {shlex.quote(str(home))}/"))
+        result = documented.lockwarden.run(*arguments, folder=top, expected=_read_exit_code(example), HOME=str(home))
         _compare_with_sample(example, substitute_documented_key(result.out, demo_world))
 
 
