@@ -16,7 +16,7 @@ from lockwarden.core.values.provider_patterns import ProviderPattern
 _FOLDER = Path("/repository")
 _KEY = "0123456789ABCDEF0123456789ABCDEF01234567"
 _PATTERNS = (ProviderPattern.parse("example.test/*/*"),)
-_BLOCK = re.compile(rb"^(?:signing_key|mirror|require|deny|approval)\b[^\n={}#/]*\{", re.MULTILINE)
+_BLOCK = re.compile(rb"^(?:signing_key|mirror|require|deny|ignore|approval)\b[^\n={}#/]*\{", re.MULTILINE)
 _NOT_PLAIN = re.compile(rb"/\*|<<")
 """Syntax in which a line that looks like a block may be part of a comment or heredoc."""
 
@@ -28,7 +28,7 @@ def policy(data: bytes) -> None:
     except PolicyError as error:
         _check_line_numbers(data, [diagnostic.line for diagnostic in error.diagnostics])
         return
-    rules = len(parsed.keys) + len(parsed.mirrors) + len(parsed.requirements) + len(parsed.denials)
+    rules = sum(map(len, (parsed.keys, parsed.mirrors, parsed.requirements, parsed.denials, parsed.ignores)))
     _check_no_block_skipped(data, rules)
     try:
         added = with_signing_key(parsed, _KEY, "An owner", _PATTERNS)

@@ -12,6 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+import yaml
 from builders.three_providers import ThreeProviders
 from end_to_end.ci_action import ROOT, Runner, evaluate_expression, read_input_default, read_steps
 from end_to_end.hostile_checkout import create_offline_action, hostile_environment, make_hostile
@@ -100,6 +101,16 @@ def test_documented_job_checks_out_the_head_commit() -> None:
     (ref,) = re.findall(r"\n          ref: (.*)\n", text)
     assert evaluate_expression(ref, {"github.event.pull_request.head.sha": "head", "github.sha": COMMIT}) == "head"
     assert evaluate_expression(ref, {"github.sha": COMMIT}) == COMMIT
+
+
+def test_required_check_runs_again_for_a_new_base_and_has_a_name_of_its_own() -> None:
+    blocks = re.findall(r"```yaml\n(on:\n.*?)```", (ROOT / "docs" / "ci.md").read_text(encoding="utf-8"), re.DOTALL)
+    workflows = list(map(yaml.safe_load, blocks))
+    names = [name for workflow in workflows for name in workflow["jobs"]]
+    assert len(set(names)) == len(names) == 3
+    triggers = [workflow[True] for workflow in workflows]  # YAML 1.1 reads `on` as a boolean.
+    (required,) = [trigger["pull_request_target"] for trigger in triggers if "pull_request_target" in trigger]
+    assert set(required["types"]) == {"opened", "synchronize", "reopened", "edited"}
 
 
 def test_planted_hash_fails_job_and_appears_in_summary_and_sarif(

@@ -1,0 +1,75 @@
+"""The steps in mirrors.md lead from a mirror's own build to a passing default branch, without any override."""
+
+import re
+from contextlib import chdir
+
+import pytest
+from builders.versioned_releases import LINUX
+from end_to_end.fix_project import MIRROR_URL, Project, list_codes, render_rule
+from end_to_end.rule_changes import MAIN, POLICY, ROOT, Team
+from fakes.driver import Driver, drive
+
+from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.review.screen import ReviewScreen
+from lockwarden.tui.screens.approval import ApprovalScreen
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+
+pytestmark = pytest.mark.integration
+
+
+async def approve(driver: Driver) -> None:
+    await driver.press("s", "a")
+    await driver.fill(MIRROR_URL)
+    await driver.press("enter")
+    await driver.until_shown("1 different")
+    await driver.press("space", "a")
+    await driver.reach(ApprovalScreen)
+    await driver.fill("our build")
+    await driver.press("enter", "enter")
+    await driver.reach(FileDiffScreen)
+    await driver.press("y")
+    await driver.until(lambda: driver.shows(ReviewScreen))
+    await driver.settle()
+
+
+def merge_staged(team: Team) -> str:
+    """Commit the staged files through the hook, pass the pull request's check and merge it. Return its report."""
+    unstaged = {name: (team.project.directory / name).read_text() for name in team.git("diff", "--name-only").split()}
+    team.git("checkout", "--", ".")  # Neither pre-commit nor CI sees the unstaged edits.
+    team.run_hook()
+    team.git("commit", "-m", "Change")
+    output = team.review().out
+    team.git("update-ref", MAIN, "HEAD")
+    team.project.write(unstaged)
+    return output
+
+
+@pytest.mark.parametrize("is_saved", [True, False], ids=["the base fails", "the mirror is new"])
+def test_own_build_reaches_the_default_branch(project: Project, *, is_saved: bool) -> None:
+    world = project.publish("old", mirrored=["linux replaced"])
+    own_build = project.releases["linux replaced"].packages[LINUX].h1
+    team = Team.create(project, prod="old", staging="old")
+    policy = team.render_pins("old")
+    if is_saved:
+        policy += render_rule("sources", f'mirrors = ["{MIRROR_URL}"]', "with_origin = true")
+    team.merge({POLICY: policy})
+    team.run("check", "--recursive", expected=int(is_saved))
+
+    # Steps 1 to 5.
+    with chdir(project.directory):
+        drive(LockwardenApp(project.build_setup(world, paths=(".",), recursive=True)), approve, size=(100, 30))
+    team.review(expected=1)  # One pull request for everything would approve its own hash.
+
+    # Step 6.
+    command = re.search(r"^6\. .*`git (add [^`]*)`", (ROOT / "docs/mirrors.md").read_text(), re.MULTILINE)
+    team.git(*command[1].split())
+    output = merge_staged(team)
+    assert own_build in output
+    assert "roots-will-fail" not in list_codes(output)
+
+    # Step 7.
+    team.git("add", "--all")
+    merge_staged(team)
+    assert not team.git("status", "--porcelain")
+    assert all(own_build in project.read_lock(root) for root in ("prod", "staging"))
+    assert "accepted by approval" in team.run("check", "--recursive").out
