@@ -15,7 +15,7 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.module_audit.compare import check_added_entries, verify_unlocked_dotfiles
-from lockwarden.core.module_audit.downloads import FetchedModules
+from lockwarden.core.module_audit.downloads import FetchedModules, allow_indirect_hosts
 from lockwarden.core.module_audit.lock_store import LoadedModuleLock, compare_with_module_lock, load_module_lock
 from lockwarden.core.module_audit.nested import resolve_with_nested_calls
 from lockwarden.core.module_audit.resolve import resolve_modules
@@ -102,6 +102,16 @@ async def review_modules(
     With `--offline`, only sources that specify their own revision are resolved.
     """
     fetched = fetched or FetchedModules()
+    review = await _review(modules, fetched, options, runtime)
+    # Installed modules are not downloaded, so this can be the first time that a Git host is denied a login.
+    if await allow_indirect_hosts(fetched, options, runtime):
+        return await _review(modules, fetched, options, runtime)
+    return review
+
+
+async def _review(
+    modules: LoadedModules, fetched: FetchedModules, options: AuditOptions, runtime: Runtime
+) -> ModuleReview:
     resolve = partial(_resolve_listings, fetched)
     listings = await resolve_with_nested_calls(resolve, modules.listings, options, runtime, fetched)
     compared = [

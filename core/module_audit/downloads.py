@@ -4,10 +4,10 @@ Packages are unpacked in temporary directories. Only their configuration files a
 """
 
 import asyncio
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 
 import msgspec
 from msgspec import Struct
@@ -46,6 +46,8 @@ from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.workspace.roots import RepositoryModel
 
+_Key = TypeVar("_Key")
+_Result = TypeVar("_Result")
 MAX_CALLS: Final = 1_000
 """Limit on distinct module calls per run, including nested ones."""
 _CONCURRENCY: Final = 8
@@ -88,18 +90,34 @@ async def download_modules(
     )
     await download()
 
-    # A host that was denied a login may be one that the base reaches through a registry or through another module.
-    hosts = runtime.login_hosts
-    if hosts is not None and hosts.has_refused and not hosts.has_followed_calls:
-        await _follow_base_calls(hosts, options, runtime)
-        await asyncio.to_thread(_forget_failures, hosts, model.downloads, fetched)
+    if await allow_indirect_hosts(fetched, options, runtime):
+        model.downloads.failures.clear()
         model.apply_downloads()
         await download()
     return fetched
 
 
-async def _follow_base_calls(hosts: LoginHosts, options: AuditOptions, runtime: Runtime) -> None:
-    """Download the base's modules with every login, as `init` on the base would, and allow their Git hosts."""
+async def allow_indirect_hosts(fetched: FetchedModules, options: AuditOptions, runtime: Runtime) -> bool:
+    """If a Git host was denied a login, look for the hosts that the base reaches through registries or other modules.
+
+    Return whether the failed requests should be repeated. Their results are then removed from `fetched`.
+    """
+    hosts = runtime.login_hosts
+    if hosts is None or not hosts.has_refused or hosts.has_followed_calls:
+        return False
+    hosts.has_followed_calls = True
+    urls = await _list_base_repositories(hosts, options, runtime)
+    # The refusal has read all of the base, so `allows` does not block.
+    if all(map(hosts.allows, urls)):
+        return False
+    hosts.add(urls)
+    fetched.resolutions = _drop_failures(fetched.resolutions)
+    fetched.packages = _drop_failures(fetched.packages)
+    return True
+
+
+async def _list_base_repositories(hosts: LoginHosts, options: AuditOptions, runtime: Runtime) -> list[str]:
+    """Download the base's modules with every login, as `init` on the base would, and return their Git URLs."""
     downloads, fetched = DownloadedModules(), FetchedModules()
 
     def list_pending() -> list[RemoteCall]:
@@ -107,19 +125,11 @@ async def _follow_base_calls(hosts: LoginHosts, options: AuditOptions, runtime: 
 
     await _download_levels(list_pending, downloads, fetched, options, replace(runtime, login_hosts=None))
     sources = (*fetched.resolutions, *(location.source for location, _ in fetched.packages))
-    hosts.add(source.url for source in sources if isinstance(source, GitRepository))
-    hosts.has_followed_calls = True
+    return [source.url for source in sources if isinstance(source, GitRepository)]
 
 
-def _forget_failures(hosts: LoginHosts, downloads: DownloadedModules, fetched: FetchedModules) -> None:
-    """Let the failed requests to allowed hosts be repeated."""
-
-    def may_succeed(result: object) -> bool:
-        return isinstance(result, Unresolved | CallFailure) and hosts.allows(f"https://{result.host}")
-
-    downloads.failures = {call: failure for call, failure in downloads.failures.items() if not may_succeed(failure)}
-    fetched.resolutions = {key: result for key, result in fetched.resolutions.items() if not may_succeed(result)}
-    fetched.packages = {key: result for key, result in fetched.packages.items() if not may_succeed(result)}
+def _drop_failures(results: Mapping[_Key, _Result]) -> dict[_Key, _Result]:
+    return {key: result for key, result in results.items() if not isinstance(result, Unresolved)}
 
 
 async def _download_levels(

@@ -1,6 +1,7 @@
 """With a base, a Git login that names no host goes only to the repository's remotes and to the base's module hosts."""
 
 import base64
+import json
 import os
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -179,6 +180,18 @@ def test_host_that_the_base_has_stopped_using_gets_no_login(setup: Setup) -> Non
 def test_host_behind_a_module_of_the_base_gets_the_login(setup: Setup, base_call: str) -> None:
     setup.commit_to_base("other/main.tf", base_call)
     setup.check(ASKPASS, call(GIT_MODULE, "v2.1.0"), expected=READ)
+
+
+def test_host_behind_an_installed_module_of_the_base_gets_the_login(setup: Setup) -> None:
+    project = setup.project
+    setup.commit_to_base("other/main.tf", call(GIT_MODULE, "v2.0.0"))
+    manifest = {"Modules": [{"Key": "net", "Source": f"{NEW_MODULE}?ref=v1.0.0", "Dir": ".terraform/modules/net"}]}
+    project.write({".terraform/modules/modules.json": json.dumps(manifest), ".terraform/modules/net/main.tf": ""})
+    project.require("", call(NEW_MODULE))
+    askpass = str(Path(project.lockwarden.environment["HOME"], "askpass"))
+    result = project.lockwarden.run("check", "--modules", "--base=HEAD", folder=project.directory, GIT_ASKPASS=askpass)
+    assert "module-not-locked" in result.out
+    assert "module-unresolved" not in result.out
 
 
 def test_host_behind_a_module_of_the_change_gets_no_login(setup: Setup) -> None:

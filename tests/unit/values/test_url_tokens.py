@@ -5,7 +5,10 @@ import random
 
 import pytest
 
+from lockwarden.core.audit.source_specs import build_mirror_spec, name_sources
 from lockwarden.core.http.server_messages import extract_server_message
+from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.mirror_locations import oci_mirror_location
 from lockwarden.core.values.source_redaction import redact_source
 from lockwarden.core.values.urls import format_mirror_url, redact_url
 
@@ -87,3 +90,21 @@ def test_part_of_a_source_that_cannot_be_a_token_is_shown(source: str) -> None:
 
 def test_mirrors_that_differ_only_in_a_token_stay_distinct() -> None:
     assert format_mirror_url(f"{HOST}/x7Kq2mZ9/?key=1") == f"{HOST}/x7Kq2mZ9/"
+    specs = [build_mirror_spec(f"{HOST}/{token}/") for token in TOKENS[:3]]
+    sources = name_sources(specs)
+    assert [source.location for source in sources] == [spec.location for spec in specs]
+    assert {source.display_location for source in sources} == {f"{HOST}/REDACTED/"}
+    assert len({source.id for source in sources}) == 3
+    assert not any(token in source.id for source in sources for token in TOKENS)
+
+
+def test_directory_of_a_mirror_is_shown() -> None:
+    assert name_sources([build_mirror_spec("/tmp/x7Kq2mZ9")])[0].display_location == "/tmp/x7Kq2mZ9"
+
+
+@pytest.mark.parametrize("login", ["ada:sesame", "ada:sesame/x", "sesame"])
+def test_rejected_oci_mirror_reveals_no_password(login: str) -> None:
+    with pytest.raises(InputError) as raised:
+        oci_mirror_location(f"{login}@oci.example.test/{{namespace}}/{{type}}")
+    assert "oci.example.test" in raised.value.message
+    assert "sesame" not in raised.value.message
