@@ -270,8 +270,7 @@ def plan_releases(
                 trust = decide_registry_trust(entry.address, choice, context)
             needs_date = context.needs_release_date(entry)
             release = entry.address, entry.version
-            if context.installed_providers:
-                installations[release].append(Installation(context.installed_providers, entry.hash_set))
+            installations[release] += (Installation(path, entry.hash_set) for path in context.installed_providers)
             if other := plans.get(release):
                 # The files share one audit, so it must satisfy the strictest policy.
                 locked, trust = locked | other.locked, min(trust, other.registry_trust)

@@ -25,6 +25,7 @@ from lockwarden.core.fix.model import (
     FixedFile,
     FixResult,
     FixTarget,
+    OutdatedRoot,
 )
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.steps import FixJob, fix_entries, review_file, uses_any
@@ -35,12 +36,14 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.system.project_files import save_project_file
+from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.argument_lists import split_lists
 from lockwarden.core.values.errors import LockwardenError, SaveError
 from lockwarden.core.workspace.affected_roots import AffectedRoots
-from lockwarden.core.workspace.context_finder import ContextFinder, locate_installed_providers
+from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.installed_providers import locate_installed_providers
 from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 
 
@@ -176,14 +179,17 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
     )
 
 
-def _find_outdated_roots(target: FixTarget, fixes: Sequence[EntryFix], environ: Mapping[str, str]) -> Iterator[str]:
+def _find_outdated_roots(
+    target: FixTarget, fixes: Sequence[EntryFix], environ: Mapping[str, str]
+) -> Iterator[OutdatedRoot]:
     """Yield the roots in which `plan` will fail until `init` has installed the newly locked releases."""
     releases = [Path(str(fix.after.address), str(fix.after.version)) for fix in fixes if fix.locks_new_release]
     for root in target.roots:
-        installed = locate_installed_providers(root, environ)
+        installed = locate_installed_providers(root, environ)[-1]
         is_initialised = os.path.lexists(installed)
         if is_initialised and not all(os.path.lexists(installed / release) for release in releases):
-            yield target.format_path(root)
+            command = "terragrunt" if os.path.lexists(root / UNIT_FILE) else target.client.command
+            yield OutdatedRoot(path=target.format_path(root), command=command)
 
 
 def save_fixes(result: FixResult, is_interrupted: Callable[[], bool] = lambda: False) -> FixResult:

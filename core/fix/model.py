@@ -149,6 +149,12 @@ class Hold(Struct, frozen=True, kw_only=True):
     """The file and line of the constraint."""
 
 
+class OutdatedRoot(Struct, frozen=True, kw_only=True):
+    path: str
+    command: str
+    """The program that runs the root: a client or Terragrunt."""
+
+
 class FixedFile(Struct, frozen=True, kw_only=True):
     result: FileResult
     """The audit result after the fix."""
@@ -161,7 +167,7 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     holds: tuple[Hold, ...] = ()
     too_new: Mapping[ProviderAddress, tuple[Version, ...]] = {}
     """The versions that were skipped because of `min_age_days`."""
-    outdated_roots: tuple[str, ...] = ()
+    outdated_roots: tuple[OutdatedRoot, ...] = ()
     """The initialised roots that have not installed a newly locked release."""
 
 

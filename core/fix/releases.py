@@ -30,8 +30,8 @@ class AuditRequest(NamedTuple):
     trust: RegistryTrust | None = None
     """None if the request works with whatever the release's other requests decide."""
     needs_date: bool = False
-    installed_providers: str = ""
-    """A directory in which to look for a modified copy of the release."""
+    installed_providers: tuple[str, ...] = ()
+    """The directories in which to look for a modified copy of the release."""
 
     @classmethod
     def for_metadata(cls, entry: LockedProvider) -> Self:
@@ -65,7 +65,7 @@ class _Scope(NamedTuple):
         # The files share one audit, so it must satisfy the strictest policy.
         trust = min((item for item in (self.trust, request.trust) if item is not None), default=None)
         needs_date = self.needs_date or request.needs_date
-        directories = self.installed_providers.union(filter(None, [request.installed_providers]))
+        directories = self.installed_providers.union(request.installed_providers)
         return _Scope(self.hashes | request.entry.hash_set, choice, trust, needs_date, directories)
 
 

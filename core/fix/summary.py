@@ -9,7 +9,7 @@ from lockwarden.core.fix.model import EntryFix, FixedFile, Hold
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.values import Client, ProblemCode, ProviderAddress, Version
+from lockwarden.core.values import ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_EXAMPLES: Final = 3
@@ -102,13 +102,13 @@ def describe_skipped_versions(files: Iterable[FixedFile], names: ProviderNames) 
 
 def describe_next_steps(files: Iterable[FixedFile]) -> Iterator[str]:
     """Name the initialised roots in which other commands fail until `init` runs again."""
-    roots_by_client: defaultdict[Client, list[str]] = defaultdict(list)
+    roots_by_command: defaultdict[str, list[str]] = defaultdict(list)
     for file in files:
-        if file.result.review is not None and file.outdated_roots:
-            roots_by_client[file.result.review.settings.client] += file.outdated_roots
-    for client, roots in roots_by_client.items():
+        for root in file.outdated_roots:
+            roots_by_command[root.command].append(root.path)
+    for command, roots in roots_by_command.items():
         place = "" if roots == ["."] else f" in {summarize_names(roots, _MAX_EXAMPLES)}"
-        yield f"Run `{client.command} init`{place} to install the newly locked providers."
+        yield f"Run `{command} init`{place} to install the newly locked providers."
 
 
 def count_outcomes(files: Iterable[FixedFile]) -> str:

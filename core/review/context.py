@@ -98,8 +98,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """The readable version constraints of the roots. They affect only hints."""
     partly_read_roots: frozenset[str] = frozenset()
     """The real paths of the roots that a `requirements-incomplete` problem is about. Roots can share a lock file."""
-    installed_providers: str = ""
-    """The root's `.terraform/providers`, which may not exist. Empty if the lock file is not on disk."""
+    installed_providers: tuple[str, ...] = ()
+    """The root's `.terraform/providers` directories, which may not exist. Empty if the lock file is not on disk."""
     real_path: Path | None = None
     """The lock file's absolute path. None if no `ignore` block applies, as in the audit of an organisation."""
     problems: tuple[Problem, ...] = ()

@@ -35,7 +35,7 @@ from lockwarden.core.review.checks.requirements import check_allowed_address, ch
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
 from lockwarden.core.review.ignores import Ignores
-from lockwarden.core.review.installed_copies import report_installed_copy
+from lockwarden.core.review.installed_copies import report_installed_copies
 from lockwarden.core.review.other_releases import advise_on_release
 from lockwarden.core.review.own_builds import advise_on_own_builds
 from lockwarden.core.review.provider_review import ProviderReview
@@ -85,7 +85,7 @@ def review_provider(
 
 def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Add what depends on one root's directory and configuration. It changes no verdict, so roots share the rest."""
-    provider = report_installed_copy(provider, context.installed_providers)
+    provider = report_installed_copies(provider, context.installed_providers)
     provider = advise_on_release(provider, context)
     provider = advise_on_missing_platforms(provider, context)
     return _mark_ignored(provider, context.ignores)

@@ -1,5 +1,7 @@
 """Report the modified packages in a root's `.terraform/providers`. Such a copy never confirms a hash."""
 
+from collections.abc import Collection
+
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import InstalledCopy, Problem
@@ -11,12 +13,18 @@ from lockwarden.core.values import Action, ProblemCode, Severity
 from lockwarden.core.values.hints import suggest_fix, suggests
 
 
-def report_installed_copy(provider: ProviderReview, providers_directory: str) -> ProviderReview:
-    """Add a warning if the root has a modified copy of the provider, and explain a hash that came from it."""
-    copy = _find_copy(provider, providers_directory)
-    if copy is None:
+def report_installed_copies(provider: ProviderReview, providers_directories: Collection[str]) -> ProviderReview:
+    """Add a warning for each modified copy of the provider in the root, and explain a hash that came from it."""
+    if provider.audit is None:
         return provider
+    # All roots that lock a release share its audit.
+    for copy in provider.audit.installed_copies:
+        if copy.providers_directory in providers_directories:
+            provider = _report_copy(provider, copy)
+    return provider
 
+
+def _report_copy(provider: ProviderReview, copy: InstalledCopy) -> ProviderReview:
     # The user has accepted this package, for example as their own build.
     row = next((row for row in provider.rows if row.locked and row.hash == copy.h1), None)
     is_accepted = row is not None and (row.verdict is Verdict.CONFIRMED or row.approval is not None)
@@ -35,14 +43,6 @@ def report_installed_copy(provider: ProviderReview, providers_directory: str) ->
     )
     rows = tuple(_explain_hash(other, hint) if other is row else other for other in provider.rows)
     return replace(provider, rows=rows, problems=(*provider.problems, problem))
-
-
-def _find_copy(provider: ProviderReview, providers_directory: str) -> InstalledCopy | None:
-    """All roots that lock a release share its audit."""
-    if provider.audit is None:
-        return None
-    copies = provider.audit.installed_copies
-    return next((copy for copy in copies if copy.providers_directory == providers_directory), None)
 
 
 def _suggest_reinstalling(copy: InstalledCopy, row: HashRow | None) -> str:

@@ -50,6 +50,7 @@ from lockwarden.core.workspace.files.policy_files import (
     resolve_policy_path,
 )
 from lockwarden.core.workspace.files.working_tree_context import WorkingTreeContext, load_working_tree_context
+from lockwarden.core.workspace.installed_providers import locate_installed_providers
 from lockwarden.core.workspace.repositories import Repositories
 
 if TYPE_CHECKING:  # Imported lazily, because only runs that use Git need them.
@@ -176,7 +177,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         context = self._add_time_and_cached_releases(lock_file, context, now)
         context = _update_with_proposal(context, required_platforms=self.required_platforms)
         context = replace(context, real_path=Path(os.path.realpath(path.parent), path.name))
-        context = replace(context, installed_providers=str(locate_installed_providers(path.parent, self.environ)))
+        installed_providers = locate_installed_providers(path.parent, self.environ)
+        context = replace(context, installed_providers=tuple(map(str, installed_providers)))
         if self.model is not None:
             context = _update_with_proposal(context, backend_host=self.model.find_backend_host(lock_file))
 
@@ -445,11 +447,6 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     def save_new(self, path: Path, data: bytes) -> None:
         """Create a file. Raises FileChangedError if it already exists, or SaveError."""
         save_project_file(path, data, expected=None)
-
-
-def locate_installed_providers(root: Path, environ: Mapping[str, str]) -> Path:
-    """Return the directory in which `init` installs a root's providers."""
-    return root / (environ.get("TF_DATA_DIR") or ".terraform") / "providers"
 
 
 def _update_with_proposal(context: ReviewContext, **fields: object) -> ReviewContext:

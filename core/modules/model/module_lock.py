@@ -38,6 +38,8 @@ MAX_FILES: Final = 2_000
 """Per module."""
 _FORMAT_LINE: Final = "# Format: 2"
 """A comment, so that releases before 0.3.0 can still read the file."""
+_FORMAT_COMMENT: Final = re.compile(rb"\W*+format\s*+:\s*+2\b", re.IGNORECASE)
+"""Matches `_FORMAT_LINE` after an editor has changed its spaces or comment marker, or added a byte order mark."""
 HEADER: Final = f"""\
 # This file records the accepted revision and files of each module source. Terraform and OpenTofu ignore it.
 # Run "lockwarden modules --lock" to add new sources. To accept a change, delete its block and run that command again.
@@ -147,7 +149,7 @@ def _is_hidden(path: str) -> bool:
 
 def is_older_format(data: bytes) -> bool:
     """Return whether a release before 0.3.0 created the file. Those used OpenTofu for a root that names no client."""
-    return bool(data) and _FORMAT_LINE.encode() not in data.splitlines()
+    return bool(data) and not any(map(_FORMAT_COMMENT.match, data.splitlines()))
 
 
 def read_module_lock(data: bytes, *, path: str = MODULE_LOCK) -> ModuleLock:

@@ -11,6 +11,7 @@ from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.shared_findings import (
     RepositoryLocation,
     SharedFinding,
+    build_findings_key,
     is_reportable,
     rank_shared_finding,
 )
@@ -53,18 +54,18 @@ def _iter_occurrences(result: OrganisationResult) -> Iterator[_Occurrence]:
         for root in repository.unlocked_roots:
             yield from _iter_file_occurrences(repository.label, root.path, root)
 
-    # Identical entries share one `counts` object. The result keeps it alive, so its id is a safe key.
-    known: dict[int, list[KeyedFinding]] = {}
+    known: dict[Hashable, list[KeyedFinding]] = {}
     for repository, file in result.files:
         yield from _iter_file_occurrences(repository.label, file.path, file.result)
         review = file.result.review
         if review is None:
             continue
         for provider in review.providers:
-            if id(provider.counts) not in known:
+            entry_key = build_findings_key(provider)
+            if entry_key not in known:
                 findings = identify_entry_findings(review, provider).own
-                known[id(provider.counts)] = [keyed for keyed in findings if is_reportable(keyed.finding)]
-            for key, finding in known[id(provider.counts)]:
+                known[entry_key] = [keyed for keyed in findings if is_reportable(keyed.finding)]
+            for key, finding in known[entry_key]:
                 location = RepositoryLocation(repository.label, file.path, _find_line(provider, finding))
                 yield _Occurrence(key, finding, provider.entry, location)
 

@@ -110,9 +110,8 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def repositories(self) -> tuple[RepositoryRow, ...]:
         """Rows ordered by worst result, then input order."""
-        entries = _EntryCounter()
         drifting = self._drifting
-        rows = [_build_row(repository, entries, drifting) for repository in self.result.repositories]
+        rows = [_build_row(repository, drifting) for repository in self.result.repositories]
         order = list(RepositoryStatus)
         return tuple(sorted(rows, key=lambda row: (order.index(row.status), -row.disowned, -row.unexplained)))
 
@@ -159,32 +158,20 @@ class OrganisationTables(Struct, frozen=True, kw_only=True, dict=True):
         return {path: frozenset(addresses) for path, addresses in by_path.items()}
 
 
-class _EntryCounter:
-    """Counts findings once per distinct provider entry."""
-
-    def __init__(self) -> None:
-        self._cache: dict[int, tuple[int, ...]] = {}
-
-    def count(self, provider: ProviderReview) -> tuple[int, ...]:
-        # Identical entries share one `counts` object. The result keeps it alive, so its id is a safe key.
-        key = id(provider.counts)
-        if key not in self._cache:
-            self._cache[key] = (
-                provider.counts.get(Verdict.DISOWNED, 0),
-                sum(row.is_blocking for row in provider.rows if row.verdict is Verdict.UNEXPLAINED),
-                provider.approved_count,
-                provider.counts.get(Verdict.UNCHECKED, 0),
-                int(provider.audit is not None and get_signing_status(provider.audit) is Signing.UNSIGNED),
-                sum(problem.severity is Severity.ERROR for problem in provider.problems),
-            )
-        return self._cache[key]
+def _count_findings(provider: ProviderReview) -> tuple[int, ...]:
+    return (
+        provider.counts.get(Verdict.DISOWNED, 0),
+        sum(row.is_blocking for row in provider.rows if row.verdict is Verdict.UNEXPLAINED),
+        provider.approved_count,
+        provider.counts.get(Verdict.UNCHECKED, 0),
+        int(provider.audit is not None and get_signing_status(provider.audit) is Signing.UNSIGNED),
+        sum(problem.severity is Severity.ERROR for problem in provider.problems),
+    )
 
 
-def _build_row(
-    repository: RepositoryResult, entries: _EntryCounter, drifting: Mapping[str, frozenset[ProviderAddress]]
-) -> RepositoryRow:
+def _build_row(repository: RepositoryResult, drifting: Mapping[str, frozenset[ProviderAddress]]) -> RepositoryRow:
     reviews = [file.result.review for file in repository.files if file.result.review is not None]
-    numbers = [entries.count(provider) for review in reviews for provider in review.providers]
+    numbers = [_count_findings(provider) for review in reviews for provider in review.providers]
     disowned, unexplained, approved, unchecked, unsigned, errors = map(sum, zip(_ZERO_COUNTS, *numbers, strict=True))
     file_problems = [problem for review in reviews for problem in review.problems]
     file_problems += (problem for root in repository.unlocked_roots for problem in root.problems)

@@ -13,9 +13,11 @@ from lockwarden.core.reports.model.findings import (
     iter_file_level_findings,
     rank_finding,
 )
+from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.amounts import format_count
 
@@ -91,15 +93,25 @@ class _KeyedFinding(Struct, frozen=True, kw_only=True):
     """Unchecked hashes and the reason for each."""
 
 
+def build_findings_key(provider: ProviderReview) -> Hashable:
+    """Return a value that is equal for entries with the same findings. Line numbers are left out."""
+    reported_rows = (row for row in provider.rows if row.verdict is not Verdict.CONFIRMED)
+    rows = tuple((row.hash, row.locked, row.verdict, row.reasons, row.approval) for row in reported_rows)
+    requests = None
+    if provider.incomplete:
+        requests = tuple(iter_open_requests(provider))
+    # Roots that lock the same hashes can have other sources, advice and `ignore` blocks.
+    return provider.address, provider.entry.version, rows, requests, provider.problems, provider.ignores
+
+
 class _FindingCache:
     """Computes findings once per distinct provider entry."""
 
     def __init__(self) -> None:
-        self._cache: dict[int, tuple[_KeyedFinding, ...]] = {}
+        self._cache: dict[Hashable, tuple[_KeyedFinding, ...]] = {}
 
     def get(self, provider: ProviderReview) -> tuple[_KeyedFinding, ...]:
-        # Identical entries share one `counts` object. The result keeps it alive, so its id is a safe key.
-        key = id(provider.counts)
+        key = build_findings_key(provider)
         if key not in self._cache:
             self._cache[key] = tuple(_collect_findings(provider))
         return self._cache[key]
@@ -159,7 +171,8 @@ def is_reportable(finding: Finding) -> bool:
 
 def _build_key(entry: LockedProvider | None, finding: Finding) -> Hashable:
     release = None if entry is None else (entry.address, entry.version)
-    return release, finding.key
+    # The facts tell apart the advice for roots with different constraints.
+    return release, finding.key, finding.facts
 
 
 def _find_line(occurrence: _KeyedFinding, provider: ProviderReview) -> int | None:

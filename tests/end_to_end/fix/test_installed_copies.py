@@ -1,11 +1,15 @@
 """Modified packages in `.terraform/providers`, and the advice to run `init` after a fix."""
 
+import os
+import shutil
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, PLATFORMS
 from end_to_end.fix_project import UPGRADE, Project, drop_zh, list_codes, list_commands, list_hints, require_widget
+from servers.terraform import Workspace, require_terraform
 
 from lockwarden.core.audit import installed_copies
 from lockwarden.core.cache.unpacked_packages import inspect_directory
@@ -122,6 +126,56 @@ def test_init_is_advised_after_an_upgrade(project: Project, installed, arguments
     for name in installed:
         install(project, name=name)
     assert ("Run `terraform init` to" in project.run("fix", *arguments).out) is is_advised
+
+
+def install_with_terragrunt(project: Project, source: str, used_at: int, name: str = "old") -> Path:
+    manifest = f"{source}/.terragrunt-module-manifest"
+    project.write({"terragrunt.hcl": 'terraform_binary = "terraform"\n', manifest: ""})
+    os.utime(project.directory / manifest, (used_at, used_at))
+    return install(project, f"{source}/.terraform/providers", name)
+
+
+def test_only_the_copy_that_terragrunt_used_last_is_checked(project: Project) -> None:
+    (install_with_terragrunt(project, ".terragrunt-cache/unit/b/modules/app", used_at=2) / "stray").touch()
+    install_with_terragrunt(project, ".terragrunt-cache/unit/a", used_at=1)
+    install(project)
+    assert list_codes(project.check().out) == [MODIFIED]
+    assert list_codes(project.run("fix").out) == [MODIFIED]
+    install_with_terragrunt(project, ".terragrunt-cache/unit/c", used_at=3)
+    assert list_codes(project.check().out) == []
+    assert "Run `terragrunt init` to" in project.run("fix", *UPGRADE).out
+
+
+def test_symlinked_terragrunt_cache_is_not_searched(project: Project) -> None:
+    (install_with_terragrunt(project, "elsewhere/unit/a", used_at=1) / "stray").touch()
+    (project.directory / ".terragrunt-cache").symlink_to("elsewhere")
+    assert list_codes(project.check().out) == []
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_advice_ends_the_loop_with_real_terragrunt(project: Project, tmp_path, is_shared: bool) -> None:
+    variables = {"TG_TF_PATH": require_terraform()}
+    if is_shared:
+        variables["TG_DOWNLOAD_DIR"] = str(tmp_path / "downloads")
+    environment = {**project.lockwarden.environment, **variables}
+    terragrunt = Workspace(folder=project.directory, program=require_terraform("terragrunt"), environment=environment)
+    run = partial(project.lockwarden.run, folder=project.directory, **variables)
+    (project.directory / "main.tf").unlink()
+    project.write(
+        {"terragrunt.hcl": 'terraform {\n  source = "./modules//app"\n}\n', "modules/app/main.tf": require_widget()}
+    )
+
+    terragrunt.run("init")
+    (executable,) = tmp_path.rglob("terraform-provider-widget*")
+    executable.with_name("stray").touch()
+    terragrunt.run("init")
+    assert list_codes(run("check", expected=1).out) == [MODIFIED, "unexplained"]
+
+    shutil.rmtree(executable.parent)
+    run("fix", expected=0)
+    terragrunt.run("init")
+    assert list_codes(run("check", expected=0).out) == []
 
 
 def test_copy_that_is_a_source_is_reported_once(project: Project) -> None:

@@ -23,6 +23,8 @@ INCLUDE = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'
         *(("1.2.3", "1.2.3"), ("~> 5.0", "~> 5.0"), ('"1.10"', "1.10"), ("'y'", "y"), ("true", "true")),
         *(("5.0", "5"), ("1.10", "1.1"), ("0.50", "0.5"), ("20", "20"), ("10.0", "10")),
         *((text, None) for text in ("yes", "y", "007", "1e3", "1_000", "2024-01-01", "1:20", "null", '!!int "1"')),
+        *(("!!str 1.10", "1.10"), ("|-\n  1.2.3", "1.2.3"), ("|\n  1.10\n", "1.10\n"), ("12ab", "12ab")),
+        *((text, None) for text in ("|-\n  1.10", ">-\n  true", "|-", "-0", "1p2", "+inf", "2024-1-2", "e\u0301")),
     ],
 )
 def test_yaml_scalar_is_unknown_unless_terraform_agrees(text: str, expected: str | None) -> None:
@@ -39,7 +41,33 @@ def test_yaml_aliases_lists_and_merge_keys() -> None:
     assert decode_yaml(f"l0: &l0 a\n{levels}").get("l1").get("8") == "a"
 
 
-@table("text", ["", "a: [", "1: a", "[" * 2000, "a: " + "b" * MAX_LENGTH, "a: 1\n---\nb: 2"])
+@table(
+    ("mapping", "expected"),
+    [
+        ("{x: own, z: own, <<: *a}", [None, "own"]),
+        ("{x: one, z: own, <<: *a}", ["one", "own"]),
+        ("{<<: *a, <<: *b}", [None, "three"]),
+        ("{x: true, z: own, <<: {x: 1}}", [None, "own"]),
+    ],
+)
+def test_key_above_a_merge_is_unknown_if_the_merge_overrides_it(mapping: str, expected: list[str | None]) -> None:
+    merged = decode_yaml(f"a: &a {{x: one}}\nb: &b {{x: two, z: three}}\nc: {mapping}").get("c")
+    assert [merged.get(name) for name in "xz"] == expected
+
+
+@table("mapping", ["{x: a, '<<': {x: b}}", "{x: a, <<: [{x: b}]}", "{x: a, ! <<: {x: b}}", "{[k]: {x: b}}"])
+def test_mapping_with_an_unusual_merge_is_unknown(mapping: str) -> None:
+    assert decode_yaml(mapping) is None
+
+
+def test_large_yaml_is_read_in_linear_time() -> None:
+    for text in ("1" * 200_000 + "x", "1:" * 100_000 + "x", "2024-01-01" + " " * 200_000 + "x"):
+        assert decode_yaml(f"a: {text}").get("a") == text
+    keys = ", ".join(f"k{number}: 1" for number in range(1000))
+    assert decode_yaml(f"a: &a {{{keys}}}\nb: [{'{<<: *a}, ' * 1000}]") is None
+
+
+@table("text", ["", "a: [", "1: a", "[&a x, &a z]", "[" * 200_000, "a: " + "b" * MAX_LENGTH, "a: 1\n---\nb: 2"])
 def test_unusable_yaml_is_unknown(text: str) -> None:
     assert decode_yaml(text) is None
 

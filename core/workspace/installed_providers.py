@@ -1,0 +1,70 @@
+"""Find the directories in which `init` installs a root's providers."""
+
+import base64
+import hashlib
+import os
+from collections import deque
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Final
+
+_TERRAGRUNT_CACHE: Final = ".terragrunt-cache"
+_MANIFEST: Final = ".terragrunt-module-manifest"
+"""Terragrunt rewrites this file in its working directory on every run."""
+_MAX_DIRECTORIES: Final = 2_000
+"""Limit on the search in one downloaded source, which can be a large repository."""
+
+
+def locate_installed_providers(root: Path, environ: Mapping[str, str]) -> tuple[Path, ...]:
+    """Return the root's own directory, which may not exist, and then the one that Terragrunt has used last, if any."""
+    providers = Path(environ.get("TF_DATA_DIR") or ".terraform", "providers")
+    if providers.is_absolute():
+        return (providers,)
+    found = (_find_working_directory(source, providers) for source in _iter_downloaded_sources(root, environ))
+    # Terragrunt keeps the copies of a unit's earlier sources, but no command reads them any more.
+    latest = max(filter(None, found), key=_read_last_use, default=None)
+    if latest is None:
+        return (root / providers,)
+    return (root / providers, latest / providers)
+
+
+def _iter_downloaded_sources(unit: Path, environ: Mapping[str, str]) -> Iterator[Path]:
+    """Terragrunt copies a source to CACHE/UNIT/SOURCE, where the last two names are hashes."""
+    if shared_cache := environ.get("TG_DOWNLOAD_DIR") or environ.get("TERRAGRUNT_DOWNLOAD"):
+        digest = hashlib.sha1(os.fsencode(os.path.realpath(unit)), usedforsecurity=False).digest()
+        yield from _list_directories(unit / shared_cache / base64.urlsafe_b64encode(digest).decode().rstrip("="))
+        return
+    # In a container, the unit has another path and so another hash.
+    for directory in _list_directories(unit / _TERRAGRUNT_CACHE):
+        yield from _list_directories(directory)
+
+
+def _find_working_directory(source: Path, providers: Path) -> Path | None:
+    """The client runs in the subdirectory that follows `//` in the unit's `source`."""
+    pending = deque([source])
+    for _ in range(_MAX_DIRECTORIES):
+        if not pending:
+            break
+        directory = pending.popleft()
+        if os.path.lexists(directory / providers):
+            return directory
+        pending += (child for child in _list_directories(directory) if child.name != ".git")
+    return None
+
+
+def _list_directories(directory: Path) -> list[Path]:
+    """Symlinks are not followed, because a repository could commit one that points anywhere."""
+    try:
+        if directory.is_symlink():
+            return []
+        with os.scandir(directory) as entries:
+            return sorted(directory / entry.name for entry in entries if entry.is_dir(follow_symlinks=False))
+    except OSError:
+        return []
+
+
+def _read_last_use(working_directory: Path) -> int:
+    try:
+        return (working_directory / _MANIFEST).lstat().st_mtime_ns
+    except OSError:
+        return 0
