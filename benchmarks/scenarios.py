@@ -16,6 +16,7 @@ from benchmarks.processes import LOCKWARDEN, RunError, Usage
 from benchmarks.releases import HOST, OPENTOFU_HOST, PLATFORMS, TERRAFORM_HOST, ProviderSet, Release
 from benchmarks.roots import COMMIT_ALL, LOCK_FILE, verify_lock_file, write_root, write_tree
 from benchmarks.runner import Runner
+from benchmarks.slow_link import LARGE_PACKAGES, SMALL_PACKAGES, measure_slow_link, measure_slow_link_start
 from benchmarks.table import Row, compute_median, compute_ratio, format_goal, format_speed_goal
 from benchmarks.terminal import REPOSITORY_KEYS, measure_key_presses, measure_startup
 
@@ -205,6 +206,8 @@ SCENARIOS: Final = {
     "bump-opentofu": Scenario(_BUMPED, measure_opentofu_bump, OPENTOFU_HOST),
     "everyday": Scenario(EVERYDAY_PROVIDERS, measure_everyday_checks),
     "latency": Scenario(ProviderSet("latency", 5, PLATFORMS, 2 * _MB), _measure_latency),
+    "slow-link": Scenario(SMALL_PACKAGES, measure_slow_link),
+    "slow-link-large": Scenario(LARGE_PACKAGES, measure_slow_link_start),
     "configuration": Scenario(_SHARED, _measure_configuration),
     "tree": Scenario(_SHARED, _measure_large_tree),
     "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),

@@ -21,6 +21,27 @@ from benchmarks.releases import HOST, NAMESPACE, OPENTOFU_HOST, read_releases
 
 _SERVICE: Final = "/v1/providers/"
 _BLOCK_SIZE: Final = 1024 * 1024
+_PACKET_SIZE: Final = 16 * 1024
+
+
+class Link:
+    """A bandwidth limit that all connections share, as on one user's internet connection."""
+
+    def __init__(self) -> None:
+        self.bytes_per_second: float | None = None
+        self._lock = threading.Lock()
+        self._free_at = 0.0
+
+    def send(self, connection: ssl.SSLSocket, data: bytes) -> None:
+        if self.bytes_per_second is None:
+            connection.sendall(data)
+            return
+        for start in range(0, len(data), _PACKET_SIZE):
+            packet = data[start : start + _PACKET_SIZE]
+            with self._lock:
+                arrives_at = self._free_at = max(self._free_at, time.monotonic()) + len(packet) / self.bytes_per_second
+            time.sleep(max(arrives_at - time.monotonic(), 0))
+            connection.sendall(packet)
 
 
 class Registry(socketserver.ThreadingTCPServer):
@@ -36,6 +57,7 @@ class Registry(socketserver.ThreadingTCPServer):
         """The URL paths of the packages served."""
         self.latency = 0.0
         """Seconds to wait before each response."""
+        self.link = Link()
         authority = trustme.CA()
         authority.cert_pem.write_to_path(str(ca_file))
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -69,7 +91,7 @@ class _Handler(socketserver.StreamRequestHandler):
                 while request := _read_request(reader):
                     time.sleep(self.server.latency)
                     for block in self._respond(request[1]):
-                        tls.sendall(block)
+                        self.server.link.send(tls, block)
                         if request[0] == "HEAD":
                             break
 

@@ -1,4 +1,4 @@
-"""Measure the TUI's start-up time and key latency in a pseudo-terminal."""
+"""Measure the time until a text is shown, and the TUI's key latency, in a pseudo-terminal."""
 
 from __future__ import annotations
 
@@ -48,9 +48,14 @@ _TIMEOUT: Final = 60.0
 
 def measure_startup(command: Sequence[str], *, directory: Path, environ: Mapping[str, str]) -> float:
     """Return the seconds until the first provider is displayed."""
+    return measure_time_to_text(command, _FIRST_PROVIDER, directory=directory, environ=environ)
+
+
+def measure_time_to_text(command: Sequence[str], text: bytes, *, directory: Path, environ: Mapping[str, str]) -> float:
+    """Return the seconds until the program displays `text`, and then kill it."""
     start = time.perf_counter()
     with _open_terminal(command, directory, environ) as terminal:
-        _wait_for(terminal, _FIRST_PROVIDER)
+        _wait_for(terminal, text)
         return time.perf_counter() - start
 
 
@@ -90,7 +95,7 @@ def _wait_for(terminal: int, text: bytes) -> None:
     output, deadline = b"", time.monotonic() + _TIMEOUT
     while text not in output:
         if time.monotonic() > deadline:
-            raise RunError("the TUI did not show the lock file")
+            raise RunError(f"the program did not show {text.decode()!r} within {_TIMEOUT:.0f} s")
         output = (output + _read_for(terminal, 0.005))[-200_000:]
 
 
@@ -101,5 +106,5 @@ def _read_for(terminal: int, seconds: float) -> bytes:
             try:
                 chunks.append(os.read(terminal, 65_536))
             except OSError as error:
-                raise RunError("the TUI exited unexpectedly") from error
+                raise RunError("the program exited unexpectedly") from error
     return b"".join(chunks)

@@ -104,6 +104,14 @@ def collect_garbage() -> Iterator[None]:
     gc.freeze()
 
 
+@pytest.fixture(scope="session", autouse=True)
+def never_slow() -> Iterator[None]:
+    """A slow run prints errors early, which must not depend on how busy the machine is."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("lockwarden.core.audit.release_queue.SLOW_RUN_SECONDS", 3600)
+        yield
+
+
 @pytest.fixture
 def tmp_path(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """An empty directory. Pytest's own fixture lists all earlier ones to choose a name, which takes ever longer."""

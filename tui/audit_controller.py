@@ -94,7 +94,7 @@ class AuditController:
         self.cancel()
         self._run = object()
         self.started_at = self._app.setup.now()
-        self._tracker = ProgressTracker(begun=self._app.setup.clock(), expected_releases=files.progress.total)
+        self._tracker = ProgressTracker(begun=self._app.setup.clock())
         self._app.show(files)
         audit = partial(self._audit, self._run, self._worker)
         self._worker = run_in_worker(self._host, audit, group="audit", exclusive=False)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.audits import run_with_progress
+from lockwarden.cli.shared.early_findings import EarlyFindings
 from lockwarden.cli.shared.evidence import apply_evidence
 from lockwarden.cli.shared.options import CHECK_REPORTS, SBOM_FORMAT
 from lockwarden.cli.shared.output import print_load_errors, print_skipped_paths, print_styled, write_stdout
@@ -69,15 +70,21 @@ def run_check_command(
     runtime = build_command_runtime(options, paths, recursive=recursive)
     _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
     options = replace(options, is_hook=is_hook)
-    check = partial(
-        run_check,
-        options=options,
-        runtime=runtime,
-        recursive=recursive,
-        with_modules=with_modules,
-        on_loaded=partial(_print_load_problems, options),
-        run_step=run_with_progress,
-    )
+
+    def check(selected: tuple[str, ...]) -> RunResult:
+        early_findings = EarlyFindings(has_cache=options.use_cache and runtime.cache_dir is not None)
+        with early_findings.report_interruption():
+            return run_check(
+                selected,
+                options,
+                runtime,
+                recursive=recursive,
+                with_modules=with_modules,
+                on_loaded=partial(_print_load_problems, options),
+                run_step=run_with_progress,
+                observer=early_findings,
+            )
+
     if is_hook:
         from lockwarden.core.commands.hooks import run_check_hook
 

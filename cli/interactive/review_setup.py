@@ -14,7 +14,7 @@ from lockwarden.cli.interactive.working_directory import WorkingDirectory
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.cli.shared.signals import ignore_keyboard_interrupts
 from lockwarden.cli.shared.theme_choice import remember_theme
-from lockwarden.core.audit.batch import audit_changes_first
+from lockwarden.core.audit.batch import audit_groups
 from lockwarden.core.audit.configured_sources import get_repository_template
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice, open_runners, plan_audit
@@ -144,7 +144,7 @@ class ReviewRun:
         plan = plan_audit((file for group in groups for file in group.files), options, self.runtime)
         skipped = {path: addresses for group in groups for path, addresses in group.skipped.items()}
         async with open_runners(plan, options, on_retry) as runners:
-            await audit_changes_first(runners, platforms, report, skipped)
+            await audit_groups(runners, platforms, report, skipped)
 
     async def _find_rereleases(self, provider: ProviderReview) -> tuple[Rerelease, ...]:
         from lockwarden.core.compare.rerelease_search import find_provider_rereleases

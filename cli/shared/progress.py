@@ -22,6 +22,7 @@ from lockwarden.core.evidence.events import (
     PackageChecked,
     PackageProgress,
     ProviderAudited,
+    ProviderPartlyAudited,
     RequestEnded,
     RequestSent,
     RetryScheduled,
@@ -32,9 +33,13 @@ from lockwarden.core.values.amounts import format_count, format_size
 from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
-    from rich.progress import Progress, ProgressColumn, Task
+    from rich.console import Console, OverflowMethod
+    from rich.progress import ProgressColumn, Task
 
 _POLL_SECONDS = 1.0
+_BAR_WIDTH = 12
+_RESERVED_WIDTH = 6
+"""For the spinner, the gaps and the terminal's `^C`. If the line wrapped, it could not be erased."""
 
 
 @contextmanager
@@ -99,7 +104,7 @@ def _describe_activity(event: AuditEvent) -> str:
             return f"{event.address.short} {event.version} {event.platform}"
         case PackageChecked():
             return f"{event.address.short} {event.version} {event.platform}: {event.outcome}"
-        case AuditPlanned() | ProviderAudited() | EarlierAudited() | AuditFinished():
+        case AuditPlanned() | ProviderPartlyAudited() | ProviderAudited() | EarlierAudited() | AuditFinished():
             return ""
         case ModuleProgress() | DownloadsPlanned() | RequestSent() | BytesArrived() | RequestEnded() | RetryScheduled():
             return ""  # Already covered by the snapshot.
@@ -110,7 +115,7 @@ def _describe_activity(event: AuditEvent) -> str:
 @contextmanager
 def _show_bar() -> Iterator[EventCallback]:
     from rich.console import Console
-    from rich.progress import BarColumn, Progress, SpinnerColumn
+    from rich.progress import Progress, SpinnerColumn
 
     from lockwarden.cli.shared.output import get_stderr_glyphs, is_stderr_colored
     from lockwarden.core.values.terminals import GlyphSet
@@ -123,47 +128,42 @@ def _show_bar() -> Iterator[EventCallback]:
             return "ascii" if ascii_only else super().encoding
 
     state = SharedProgress()
-    console = GlyphAwareConsole(stderr=True, highlight=False, no_color=not is_stderr_colored())
+    console = GlyphAwareConsole(stderr=True, highlight=False, no_color=not is_stderr_colored(), soft_wrap=True)
     spinner = SpinnerColumn("line" if ascii_only else "dots")
-    with Progress(
-        spinner, BarColumn(bar_width=20), _build_status_column(state, ascii_only), console=console, transient=True
-    ) as bar:
-        line = _ProgressBar(bar, state)
-        yield line.report
+    with Progress(spinner, *_build_columns(state, console, ascii_only), console=console, transient=True) as bar:
+        bar.add_task("", total=None)
+        yield state.report
 
 
-def _build_status_column(state: SharedProgress, ascii_only: bool) -> ProgressColumn:
-    """Build a single-line column that reads the current status on each redraw."""
+def _build_columns(state: SharedProgress, console: Console, ascii_only: bool) -> tuple[ProgressColumn, ProgressColumn]:
+    """Build the bar and the status text. Both read the current state on each redraw."""
     from rich.progress import ProgressColumn
+    from rich.progress_bar import ProgressBar
     from rich.table import Column
     from rich.text import Text
 
     from lockwarden.core.values.terminals import convert_to_ascii
 
+    class BarColumn(ProgressColumn):
+        def render(self, task: Task) -> ProgressBar:
+            snapshot = state.take_snapshot()
+            total = snapshot.total + snapshot.packages_total
+            return ProgressBar(
+                total=total or None,
+                completed=snapshot.done + snapshot.packages_done,
+                width=_BAR_WIDTH,
+                animation_time=task.get_time(),
+            )
+
     class StatusColumn(ProgressColumn):
-        max_refresh = 0.2
+        def render(self, task: Task) -> Text:  # noqa: ARG002 - overrides
+            status = format_bar_text(state)
+            text = Text(convert_to_ascii(status) if ascii_only else status, no_wrap=True)
+            text.truncate(max(console.width - _BAR_WIDTH - _RESERVED_WIDTH, 1), overflow=overflow)
+            return text
 
-        def render(self, task: Task) -> Text:
-            count = f"{int(task.completed)}/{int(task.total)}" if task.total is not None else "reading"
-            text = f"{count} {state.format_status() or 'providers'}"
-            return Text(convert_to_ascii(text) if ascii_only else text, no_wrap=True, overflow="ellipsis")
-
-    return StatusColumn(table_column=Column(no_wrap=True, overflow="ellipsis"))
-
-
-class _ProgressBar:
-    def __init__(self, bar: Progress, state: SharedProgress) -> None:
-        self._bar, self._state = bar, state
-        self._planned = 0
-        self._task = bar.add_task("", total=None)
-
-    def report(self, event: AuditEvent) -> None:
-        self._state.report(event)
-        if isinstance(event, AuditPlanned):
-            self._planned += len(event.releases)
-            self._bar.update(self._task, total=self._planned)
-        elif isinstance(event, ProviderAudited):
-            self._bar.advance(self._task)
+    overflow: OverflowMethod = "crop" if ascii_only else "ellipsis"
+    return BarColumn(), StatusColumn(table_column=Column(no_wrap=True))
 
 
 @contextmanager
@@ -189,7 +189,13 @@ def _log_periodically() -> Iterator[EventCallback]:
         thread.join()
 
 
+def format_bar_text(state: SharedProgress) -> str:
+    snapshot = state.take_snapshot()
+    releases = f"{snapshot.done}/{snapshot.total}" if snapshot.total else "reading"
+    return f"{releases} {state.format_status() or 'providers'}"
+
+
 def format_log_line(state: SharedProgress) -> str:
     snapshot = state.take_snapshot()
-    done = f"{snapshot.done} of {format_count(snapshot.total, 'provider')}" if snapshot.total else ""
+    done = f"{snapshot.done} of {format_count(snapshot.total, 'release')}" if snapshot.total else ""
     return "; ".join(filter(None, [done, *describe_progress(snapshot)]))

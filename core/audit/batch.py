@@ -1,10 +1,12 @@
 """Audit a batch of lock files, querying each provider version only once."""
 
+import asyncio
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import product
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.audit_log import log_file_problems
@@ -13,12 +15,19 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.other_releases import add_alternatives
 from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.registry_trust import decide_registry_trust
+from lockwarden.core.audit.release_queue import ReleaseQueue
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import OpenedOrigins, PlatformChoice, RegistryTrust, ReleasePlan
-from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, EventCallback, ProviderAudited, ignore_event
+from lockwarden.core.audit.scheduler import AuditPlan, OpenedOrigins, PlatformChoice, RegistryTrust, ReleasePlan
+from lockwarden.core.evidence.events import (
+    AuditEvent,
+    EarlierAudited,
+    EventCallback,
+    ProviderAudited,
+    ProviderPartlyAudited,
+    ignore_event,
+)
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
@@ -59,9 +68,9 @@ async def audit_files(
             finished += _build_reviews(group, options, skipped, earlier=(), current=())
     else:
         async with open_runners(groups, options, report) as runners:
-            for group, runner in runners:
-                origins: OpenedOrigins = {}
-                earlier, current = await audit_group(runner, group, options.platforms, report, skipped, origins=origins)
+            results = await audit_groups(runners, options.platforms, lambda _, event: report(event), skipped)
+            for (group, runner), audits in zip(runners, results, strict=True):
+                earlier, current, origins = audits.earlier, audits.current, audits.origins
                 reviewed = _build_reviews(group, options, skipped, earlier=earlier, current=current)
                 if further := list_further_platforms(reviewed):
                     current += await _audit_again(runner, group, options.platforms, further, origins)
@@ -70,70 +79,116 @@ async def audit_files(
 
     # By identity, because the sides of a merge conflict share a path.
     reviews = {id(review.lock_file): review for review in finished}
-    results = [build_file_result(file.path, reviews.get(id(file.lock_file)), file.problems) for file in loaded]
-    run = build_run_result(groups, _with_other_providers(results), options, runtime)
+    files = [build_file_result(file.path, reviews.get(id(file.lock_file)), file.problems) for file in loaded]
+    run = build_run_result(groups, _with_other_providers(files), options, runtime)
     log_file_problems(run.files)
     return replace(run, evidence=_summarize_evidence(run.evidence, run.reviews))
 
 
-async def audit_group(
-    runner: AuditRunner,
-    group: SourceGroup,
-    platforms: PlatformChoice,
-    report: EventCallback,
-    skipped: Mapping[str, frozenset[ProviderAddress]] | None = None,
-    *,
-    is_urgent: bool = False,
-    origins: OpenedOrigins | None = None,
-) -> tuple[tuple[Audit, ...], tuple[Audit, ...]]:
-    """Return the audits of the versions that the base locked, and of the current ones."""
-    plans = [replace(plan, is_urgent=is_urgent) for plan in plan_releases(group.files, skipped, platforms)]
-    earlier = await audit_previous_versions(runner, group.files, plans, specs=group.sources, settings=group.settings)
-    if earlier:
-        report(EarlierAudited(audits=earlier))
-    paths = frozenset(lock_file.path for lock_file, _ in group.files)
-
-    def report_for_group(event: AuditEvent) -> None:
-        report(replace(event, paths=paths) if isinstance(event, ProviderAudited) else event)
-
-    current = await runner.audit(
-        plans,
-        specs=group.sources,
-        platforms=add_policy_platforms(platforms, (context for _, context in group.files)),
-        settings=group.settings,
-        report=report_for_group,
-        origins=origins,
-    )
-    entries = ((entry, context) for lock_file, context in group.files for entry in lock_file.entries)
-    advised = await add_alternatives(entries, index_by_release(current), runner, group.sources, group.settings)
-    for audit in advised.values():
-        report_for_group(ProviderAudited(audit=audit))
-    return earlier, tuple(advised.get((audit.address, audit.version), audit) for audit in current)
+class GroupAudits(Struct, frozen=True, kw_only=True):
+    earlier: tuple[Audit, ...]
+    """The audits of the versions that the base locked."""
+    current: tuple[Audit, ...]
+    origins: OpenedOrigins
 
 
-async def audit_changes_first(
+async def audit_groups(
     runners: Sequence[tuple[SourceGroup, AuditRunner]],
     platforms: PlatformChoice,
     report: Callable[[ClientSettings, AuditEvent], None],
     skipped: Mapping[str, frozenset[ProviderAddress]],
-) -> None:
-    """Audit the releases that the change edits, and then the others, for a user who watches the results arrive."""
-    files = [pair for group, _ in runners for pair in group.files]
-    changed = {
-        (entry.address, entry.version)
-        for lock_file, context in files
-        for entry in lock_file.entries
-        if context.has_changed(entry)
-    }
-    for is_changed in (True, False):
-        left_out = {}
-        for lock_file, _ in files:
-            others = (entry for entry in lock_file.entries if ((entry.address, entry.version) in changed) != is_changed)
-            left_out[lock_file.path] = skipped[lock_file.path].union(entry.address for entry in others)
-        for group, runner in runners:
-            if not _are_all_skipped(group.files, left_out):
-                report_for_group = partial(report, group.settings)
-                await audit_group(runner, group, platforms, report_for_group, left_out, is_urgent=is_changed)
+) -> list[GroupAudits]:
+    """Audit all groups through one queue, so that no group's signatures wait for another group's packages."""
+    if not runners:
+        return []
+    queue = ReleaseQueue(max(runner.jobs for _, runner in runners))
+    runs = []
+    for group, runner in runners:
+        earlier, current = await _prepare_group(runner, group, platforms, skipped, queue)
+        reporter = _GroupReporter(group, skipped, partial(report, group.settings))
+        runs.append(partial(_run_group, runner, group, earlier, current, reporter))
+    # All plans join the queue in the same iteration of the event loop, before any release starts.
+    async with asyncio.TaskGroup() as task_group:
+        tasks = [task_group.create_task(run()) for run in runs]
+    return [task.result() for task in tasks]
+
+
+async def _prepare_group(
+    runner: AuditRunner,
+    group: SourceGroup,
+    platforms: PlatformChoice,
+    skipped: Mapping[str, frozenset[ProviderAddress]],
+    queue: ReleaseQueue,
+) -> tuple[AuditPlan | None, AuditPlan]:
+    """Return the plans for the versions that the base locked, if there are any, and for the current ones."""
+    prepare = partial(runner.prepare, specs=group.sources, settings=group.settings, queue=queue)
+    releases = plan_releases(group.files, skipped, platforms)
+    earlier = None
+    if previous := _plan_previous_versions(group.files, releases, is_replayable=runner.is_replayable):
+        explain = any(release.locked for release in previous)
+        earlier = await prepare(previous, platforms=PlatformChoice(requested=frozenset(), explain=explain))
+    choice = add_policy_platforms(platforms, (context for _, context in group.files))
+    return earlier, await prepare(releases, platforms=choice)
+
+
+class _GroupReporter:
+    """Adds to each result the lock files that it applies to."""
+
+    def __init__(
+        self, group: SourceGroup, skipped: Mapping[str, frozenset[ProviderAddress]], report: EventCallback
+    ) -> None:
+        self._report = report
+        self._paths: defaultdict[LockedRelease, set[str]] = defaultdict(set)
+        self._needs_earlier: set[LockedRelease] = set()
+        """These are compared with the version that they replace, so their result must not be reported before it."""
+        self._delayed: list[ProviderAudited] = []
+        for lock_file, context in group.files:
+            for entry in lock_file.entries:
+                if entry.address not in skipped.get(lock_file.path, ()):
+                    self._paths[entry.address, entry.version].add(lock_file.path)
+            for side, entry in product(context.sides, lock_file.providers):
+                if side.find_replaced_entry(entry) is not None:
+                    self._needs_earlier.add((entry.address, entry.version))
+
+    def report_earlier(self, audits: tuple[Audit, ...]) -> None:
+        self._report(EarlierAudited(audits=audits))
+        self._needs_earlier.clear()
+        for event in self._delayed:
+            self._report(event)
+
+    def report(self, event: AuditEvent) -> None:
+        if not isinstance(event, ProviderAudited | ProviderPartlyAudited):
+            self._report(event)
+            return
+        release = event.audit.address, event.audit.version
+        event = replace(event, paths=frozenset(self._paths[release]))
+        if isinstance(event, ProviderAudited) and release in self._needs_earlier:
+            self._delayed.append(event)
+            self._report(ProviderPartlyAudited(audit=event.audit, paths=event.paths))
+        else:
+            self._report(event)
+
+
+async def _run_group(
+    runner: AuditRunner, group: SourceGroup, earlier_plan: AuditPlan | None, plan: AuditPlan, reporter: _GroupReporter
+) -> GroupAudits:
+    async def audit_earlier() -> tuple[Audit, ...]:
+        if earlier_plan is None:
+            return ()
+        audits = await runner.run(earlier_plan, ignore_event)
+        reporter.report_earlier(audits)
+        return audits
+
+    async with asyncio.TaskGroup() as task_group:
+        earlier = task_group.create_task(audit_earlier())
+        current = task_group.create_task(runner.run(plan, reporter.report))
+
+    audits = index_by_release(current.result())
+    entries = ((entry, context) for lock_file, context in group.files for entry in lock_file.entries)
+    advised = await add_alternatives(entries, audits, runner, group.sources, group.settings)
+    for audit in advised.values():
+        reporter.report(ProviderAudited(audit=audit))
+    return GroupAudits(earlier=earlier.result(), current=tuple({**audits, **advised}.values()), origins=plan.origins)
 
 
 async def _audit_again(
@@ -207,15 +262,10 @@ def index_by_release(audits: Iterable[Audit]) -> dict[LockedRelease, Audit]:
     return {(audit.address, audit.version): audit for audit in audits}
 
 
-async def audit_previous_versions(
-    runner: AuditRunner,
-    pairs: Iterable[tuple[LockFile, ReviewContext]],
-    current: Iterable[ReleasePlan],
-    *,
-    specs: Sequence[SourceSpec],
-    settings: ClientSettings,
-) -> tuple[Audit, ...]:
-    """Audit the previously locked release of each `current` one whose version or registry changed."""
+def _plan_previous_versions(
+    pairs: Iterable[tuple[LockFile, ReviewContext]], current: Iterable[ReleasePlan], *, is_replayable: bool
+) -> list[ReleasePlan]:
+    """Plan the previously locked release of each `current` one whose version or registry changed."""
     releases = {(plan.address, plan.version) for plan in current}
     to_explain: dict[LockedRelease, frozenset[Hash]] = {}
     for lock_file, context in pairs:
@@ -226,13 +276,12 @@ async def audit_previous_versions(
             release = before.address, before.version
             to_explain.setdefault(release, frozenset())
             # An evidence bundle has no packages of earlier versions.
-            if _needs_old_packages(before, entry) and not runner.is_replayable:
+            if _needs_old_packages(before, entry) and not is_replayable:
                 to_explain[release] |= before.hash_set
-    if not to_explain:
-        return ()
-    plans = [ReleasePlan(address=address, version=old, locked=hashes) for (address, old), hashes in to_explain.items()]
-    platforms = PlatformChoice(requested=frozenset(), explain=any(to_explain.values()))
-    return await runner.audit(plans, specs=specs, platforms=platforms, settings=settings, report=ignore_event)
+    return [
+        ReleasePlan(address=address, version=old, locked=hashes, is_changed=True)
+        for (address, old), hashes in to_explain.items()
+    ]
 
 
 def _needs_old_packages(before: LockedProvider, entry: LockedProvider) -> bool:
@@ -269,14 +318,21 @@ def plan_releases(
             if choice is not None:
                 trust = decide_registry_trust(entry.address, choice, context)
             needs_date = context.needs_release_date(entry)
+            is_changed = context.has_changed(entry)
             release = entry.address, entry.version
             installations[release] += (Installation(path, entry.hash_set) for path in context.installed_providers)
             if other := plans.get(release):
                 # The files share one audit, so it must satisfy the strictest policy.
                 locked, trust = locked | other.locked, min(trust, other.registry_trust)
                 needs_date = needs_date or other.needs_date
+                is_changed = is_changed or other.is_changed
             plans[release] = ReleasePlan(
-                address=entry.address, version=entry.version, locked=locked, registry_trust=trust, needs_date=needs_date
+                address=entry.address,
+                version=entry.version,
+                locked=locked,
+                registry_trust=trust,
+                needs_date=needs_date,
+                is_changed=is_changed,
             )
     return tuple(replace(plan, installations=tuple(installations[release])) for release, plan in plans.items())
 

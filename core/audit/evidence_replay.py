@@ -15,7 +15,7 @@ from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.bundles.directories import ReplayedDirectory
 from lockwarden.core.bundles.model import DirectoryRecord, hash_lock_file
 from lockwarden.core.bundles.replay import Replayer
-from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited
+from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Audit, SourceRef
 from lockwarden.core.lockfile.model import LockFile
@@ -126,7 +126,7 @@ async def run_recorded(plan: AuditPlan, report: EventCallback, recorded: Recorde
     """Call `run_audit` and attach the evidence bundle's details to each audit."""
 
     def report_recorded(event: AuditEvent) -> None:
-        if isinstance(event, ProviderAudited):
+        if isinstance(event, ProviderAudited | ProviderPartlyAudited):
             event = replace(event, audit=mark_as_recorded(event.audit, recorded))
         report(event)
 

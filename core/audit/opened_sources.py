@@ -1,7 +1,8 @@
 """The sources of one release's audit, and the packages that they have been asked for."""
 
 import asyncio
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
@@ -20,7 +21,7 @@ class OpenedSources:
     """All sources of the release, in the order in which they are configured."""
     preferred_ids: frozenset[str]
     """The mirrors whose copy is checked whenever the origin's package is."""
-    download_slots: asyncio.Semaphore
+    hold_download_slot: Callable[[], AbstractAsyncContextManager[object]]
     releases: dict[str, OpenRelease] = field(default_factory=dict)
     """By source ID. A source is missing until its metadata has been read."""
     _queried: set[PackageKey] = field(default_factory=set)
@@ -63,7 +64,7 @@ class OpenedSources:
 
         async def check_one(source: str, platform: Platform) -> None:
             self._queried.add((source, platform))
-            async with track_download(self.download_slots):
+            async with track_download(self.hold_download_slot()):
                 await self.releases[source].check(platform)
 
         async with asyncio.TaskGroup() as group:

@@ -21,6 +21,7 @@ from lockwarden.core.audit.configured_sources import (
 )
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_history import CachedReleaseHistory
+from lockwarden.core.audit.release_queue import ReleaseQueue
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.scheduler import (
     AuditPlan,
@@ -37,7 +38,7 @@ from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.size_limit import read_cache_size
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
-from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited
+from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.evidence.source_answers import Audit, RegistryDate, SourceKind, SourceRef
 from lockwarden.core.sources.interface import VersionedSource
 from lockwarden.core.system.budget import AuditLimits
@@ -72,6 +73,7 @@ class AuditRunner:
         """
         self._live = live
         self._history = history
+        self._history_lock = asyncio.Lock()
         self._options = options
         self._runtime = runtime
         self._report = report
@@ -82,6 +84,11 @@ class AuditRunner:
             from lockwarden.core.audit.evidence_recording import RecordedPlan
 
             self._recorded = RecordedPlan(runtime.recorder)
+
+    @property
+    def jobs(self) -> int:
+        """The number of packages that are downloaded and hashed concurrently."""
+        return self._options.jobs
 
     @property
     def is_replayable(self) -> bool:
@@ -103,6 +110,20 @@ class AuditRunner:
         `report` overrides the runner's event callback. Audits that share `origins` read a registry's checksums and
         signatures only once. Raises ToolError if a source needs gpg and it is missing.
         """
+        plan = await self.prepare(releases, specs=specs, platforms=platforms, settings=settings, origins=origins)
+        return await self.run(plan, report or self._report)
+
+    async def prepare(
+        self,
+        releases: Sequence[ReleasePlan],
+        *,
+        specs: Sequence[SourceSpec],
+        platforms: PlatformChoice,
+        settings: ClientSettings,
+        origins: OpenedOrigins | None = None,
+        queue: ReleaseQueue | None = None,
+    ) -> AuditPlan:
+        """Do the first half of `audit`, which sends no request. Plans that share a `queue` must be run together."""
         refs = name_sources(specs)
         log_sources(settings.client, refs)
         specs_by_id = {ref.id: spec for ref, spec in zip(refs, specs, strict=True)}
@@ -119,7 +140,7 @@ class AuditRunner:
             dates = await self._select_network(spec).fetch_release_dates(ref, spec, settings, release.address)
             return dates.get(release.version)
 
-        plan = AuditPlan(
+        return AuditPlan(
             releases=planned,
             sources=tuple(self._create_source(ref, specs_by_id[ref.id], settings) for ref in refs),
             platforms=platforms,
@@ -134,18 +155,23 @@ class AuditRunner:
             fetch_date=fetch_date,
             is_cached=self._store.has_hashes,
             find_cached=self._store.find,
+            queue=queue,
         )
+
+    async def run(self, plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]:
+        """Do the second half of `audit`."""
         evidence = self._runtime.evidence
         if evidence is not None:
             from lockwarden.core.audit.evidence_replay import run_recorded
 
-            return await run_recorded(plan, report or self._report, evidence.recorded)
+            return await run_recorded(plan, report, evidence.recorded)
         run = _run_offline if self._options.offline else run_audit
-        audits = await run(plan, report or self._report)
+        audits = await run(plan, report)
         log_audits(audits)
         if self._history is not None:
-            await asyncio.to_thread(self._history.record, audits, now=self._runtime.now().timestamp())
-        return await self._check_plugin_cache(planned, audits)
+            async with self._history_lock:  # Two plans can have the same release.
+                await asyncio.to_thread(self._history.record, audits, now=self._runtime.now().timestamp())
+        return await self._check_plugin_cache(plan.releases, audits)
 
     async def _check_plugin_cache(
         self, releases: Sequence[ReleasePlan], audits: tuple[Audit, ...]
@@ -275,7 +301,7 @@ async def _run_offline(plan: AuditPlan, report: EventCallback) -> tuple[Audit, .
     """Run the audit and mark its results, so that hints do not suggest a query that cannot be made."""
 
     def report_marked(event: AuditEvent) -> None:
-        if isinstance(event, ProviderAudited):
+        if isinstance(event, ProviderAudited | ProviderPartlyAudited):
             event = replace(event, audit=replace(event.audit, is_offline=True))
         report(event)
 

@@ -1,10 +1,10 @@
 """Audit releases concurrently, and emit progress events through a `report` callback.
 
-`run_audit` starts one `_ReleaseAudit` per release, and `_ReleaseAudit._run_steps` lists what each one does. An audit
-only collects observations. `core/review` turns them into verdicts.
+`run_audit` starts one `_ReleaseAudit` per release. `_read_metadata` and `_check_packages` list what each one does, and
+`release_queue.py` decides when. An audit only collects observations. `core/review` turns them into verdicts.
 
-Source failures are returned as results, not raised. After a timeout or a cancellation, an audit is still reported, with
-its remaining checks marked as skipped.
+Source failures are returned as results, not raised. After a timeout or a cancellation, a running audit is still
+reported, with its remaining checks marked as skipped.
 """
 
 from __future__ import annotations
@@ -20,8 +20,10 @@ from msgspec import Struct
 
 from lockwarden.core.audit.installed_copies import Installation, find_modified_copies
 from lockwarden.core.audit.opened_sources import OpenedSources, PackageKey
-from lockwarden.core.audit.platform_hints import PlatformHint
+from lockwarden.core.audit.platform_hints import PlatformHint, PlatformHints
 from lockwarden.core.audit.platform_search import PlatformSearch, find_matching_platforms
+from lockwarden.core.audit.release_queue import Priority, Rank, ReleaseQueue
+from lockwarden.core.audit.suspicion import is_suspicious
 from lockwarden.core.audit.unfinished_audits import CANCELLATION, Interruption, report_timeout
 from lockwarden.core.evidence.events import (
     AuditFinished,
@@ -29,6 +31,7 @@ from lockwarden.core.evidence.events import (
     DownloadsPlanned,
     EventCallback,
     ProviderAudited,
+    ProviderPartlyAudited,
 )
 from lockwarden.core.evidence.source_answers import (
     Audit,
@@ -43,7 +46,6 @@ from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.sources.interface import OpenRelease, Source
 from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.system.budget import AuditLimits, TotalUsage, start_budget
-from lockwarden.core.system.release_timeouts import ReleaseTimeouts
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.platforms import by_popularity, current_platform
@@ -54,8 +56,6 @@ if TYPE_CHECKING:
 
 DEFAULT_JOBS: Final = 8
 """Number of packages downloaded and hashed concurrently."""
-_MAX_CONCURRENT_RELEASES: Final = 16
-"""Higher than the download limit because metadata requests mostly wait on the network."""
 _MAX_HINT_WAIT_SECONDS: Final = 60.0
 
 
@@ -113,8 +113,8 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     registry_trust: RegistryTrust = RegistryTrust.UNAVAILABLE
     needs_date: bool = False
     """Whether to ask the origin registry when it added the release."""
-    is_urgent: bool = False
-    """Whether a user is waiting for this result, so that it must not wait for another release's."""
+    is_changed: bool = False
+    """Whether the change under review edits the release's entry. A reviewer waits for these results."""
     hiding_mirrors: tuple[str, ...] = ()
     """See `Audit.hiding_mirrors`."""
     installations: tuple[Installation, ...] = ()
@@ -156,6 +156,8 @@ class AuditPlan(Struct, frozen=True, kw_only=True):
     """Returns whether the hashes of the archive with this `zh` are known. Affects only order and progress."""
     find_cached: Callable[[Hash], Awaitable[InspectedPackage | None]] | None = None
     """Returns the hashes of an archive for which `is_cached` is true."""
+    queue: ReleaseQueue | None = None
+    """Set if other plans run at the same time."""
 
 
 async def run_audit(plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]:
@@ -163,36 +165,22 @@ async def run_audit(plan: AuditPlan, report: EventCallback) -> tuple[Audit, ...]
 
     Each audit is also reported when it finishes. On cancellation, partial results are reported.
     """
+    queue = plan.queue or ReleaseQueue(plan.jobs)
+    positions = queue.add_releases(len(plan.releases))
+    release_audits = [
+        _ReleaseAudit(plan, release, report, queue, position)
+        for release, position in zip(plan.releases, positions, strict=True)
+    ]
     report(
         AuditPlanned(
             releases=tuple((release.address, release.version) for release in plan.releases),
-            package_counts=tuple(len(release.h1_hashes) for release in plan.releases),
+            package_counts=tuple(release_audit.estimate_packages() for release_audit in release_audits),
         )
     )
-    release_slots = asyncio.Semaphore(_MAX_CONCURRENT_RELEASES)
-    download_slots = asyncio.Semaphore(plan.jobs)
     total_usage = TotalUsage()
-    timeouts = ReleaseTimeouts()
-    hints: dict[tuple[str, int], PlatformHint] = {}
-
-    async def audit_release(release: ReleasePlan) -> Audit:
-        # Releases from one registry with equally many `h1` hashes were probably locked for the same platforms.
-        # The first of them searches on its own, and tells the others what it found.
-        similar_releases = release.address.hostname.ascii, len(release.h1_hashes)
-        is_first = similar_releases not in hints
-        hint = hints.setdefault(similar_releases, PlatformHint())
-        follows_hint = not is_first and not plan.replayable and not release.is_urgent
-
-        async with release_slots:
-            start_budget(plan.limits, total_usage)
-            release_audit = _ReleaseAudit(plan, release, report, download_slots, hint if follows_hint else None)
-            audit = await release_audit.run(timeouts)
-        if is_first:
-            hint.publish(find_matching_platforms(audit, release.h1_hashes))
-        return audit
-
+    hints = PlatformHints()
     async with asyncio.TaskGroup() as group:
-        tasks = [group.create_task(audit_release(release)) for release in plan.releases]
+        tasks = [group.create_task(release_audit.run(total_usage, hints)) for release_audit in release_audits]
     report(AuditFinished())
     return tuple(task.result() for task in tasks)
 
@@ -201,42 +189,87 @@ class _ReleaseAudit:
     """The audit of one release against all its sources."""
 
     def __init__(
-        self,
-        plan: AuditPlan,
-        release: ReleasePlan,
-        report: EventCallback,
-        download_slots: asyncio.Semaphore,
-        hint: PlatformHint | None,
+        self, plan: AuditPlan, release: ReleasePlan, report: EventCallback, queue: ReleaseQueue, position: int
     ) -> None:
         self._plan = plan
         self._release = release
         self._report = report
-        self._hint = hint
+        self._queue = queue
+        self._rank = Rank(Priority.ORDINARY, position)
         self._choice = release.platforms or plan.platforms
         # An evidence bundle must be able to verify every hash, whatever options its reader uses.
         self._trust = RegistryTrust.UNAVAILABLE if plan.replayable else release.registry_trust
         self._sources = [
             source for source in plan.sources if release.sources is None or source.ref.id in release.sources
         ]
-        self._opened = OpenedSources([source.ref for source in self._sources], plan.preferred_mirrors, download_slots)
+        self._opened = OpenedSources(
+            [source.ref for source in self._sources],
+            plan.preferred_mirrors,
+            lambda: queue.hold_download_slot(self._rank),
+        )
         self._origin_id = self._opened.origin_id
         self._registry_date: RegistryDate | None = None
         self._installed_copies: tuple[InstalledCopy, ...] = ()
+        self._seconds_left = plan.limits.seconds
         self._timed_out = False
 
-    async def run(self, timeouts: ReleaseTimeouts) -> Audit:
+    def estimate_packages(self) -> int:
+        """Return how many platforms the audit will probably hash, before anything is known about the release."""
+        if self._trust is RegistryTrust.ON:
+            return max(len(self._choice.required), 1)
+        if self._choice.explain and not self._choice.cached_only:
+            return max(len(self._choice.requested), len(self._release.h1_hashes))
+        return len(self._choice.requested)
+
+    async def run(self, total_usage: TotalUsage, hints: PlatformHints) -> Audit:
+        start_budget(self._plan.limits, total_usage)
+        async with self._queue.read_metadata():
+            await self._run_with_timeout(self._read_metadata)
+        if not self._timed_out:
+            await self._wait_and_check_packages(hints)
+        audit = self.build_audit()
+        self._report(ProviderAudited(audit=audit))
+        return audit
+
+    async def _wait_and_check_packages(self, hints: PlatformHints) -> None:
+        slow_run_timer = asyncio.get_running_loop().call_at(self._queue.slow_at, self._report_partial_audit)
+        has_started = False
         try:
-            async with timeouts.limit(self._plan.limits.seconds):
-                await self._run_steps()
+            async with self._queue.take_turn(self._rank):
+                # Releases from one registry with equally many `h1` hashes were probably locked for the same platforms.
+                similar_releases = self._release.address.hostname.ascii, len(self._release.h1_hashes)
+                role = hints.assign_role(similar_releases, self._rank.priority)
+                async with self._queue.lock_release(self._release.address, self._release.version):
+                    has_started = True
+                    await self._run_with_timeout(partial(self._check_packages, role.follows))
+                if role.publishes is not None:
+                    role.publishes.publish(find_matching_platforms(self.build_audit(), self._release.h1_hashes))
+        except asyncio.CancelledError:
+            if not has_started:
+                self._report_partial_audit()
+            raise
+        finally:
+            slow_run_timer.cancel()
+
+    async def _run_with_timeout(self, steps: Callable[[], Awaitable[None]]) -> None:
+        """Run one half of the audit. The halves share the release's time limit, and the wait between them is free."""
+        loop = asyncio.get_running_loop()
+        started_at = loop.time()
+        try:
+            async with self._queue.timeouts.limit(self._seconds_left):
+                await steps()
         except TimeoutError:
             # This is the release timeout. A source's own TimeoutError would arrive in an ExceptionGroup.
             self._timed_out = True
-        finally:
-            audit = self.build_audit()
-            self._report(ProviderAudited(audit=audit))
-        return audit
+        except asyncio.CancelledError:
+            self._report(ProviderAudited(audit=self.build_audit(), is_cancelled=True))
+            raise
+        self._seconds_left -= loop.time() - started_at
 
-    async def _run_steps(self) -> None:
+    def _report_partial_audit(self) -> None:
+        self._report(ProviderPartlyAudited(audit=self.build_audit()))
+
+    async def _read_metadata(self) -> None:
         # 1. Read each source's metadata. For the origin registry, this verifies the checksums and their signature.
         await self._open_sources()
 
@@ -244,6 +277,9 @@ class _ReleaseAudit:
         if self._release.needs_date:
             await self._fetch_date()
 
+        self._rank = self._rank._replace(priority=await self._choose_priority())
+
+    async def _check_packages(self, hint: PlatformHint | None) -> None:
         # 3. Hash the packages of the requested platforms, from every source.
         await self.check(
             (source, platform) for source in self._opened.releases for platform in self._get_requested_platforms(source)
@@ -255,7 +291,7 @@ class _ReleaseAudit:
 
         # 5. Hash more packages until every locked `h1` is explained.
         if self._choice.explain:
-            await self._create_search().run()
+            await self._create_search(hint).run()
 
         # 6. Compare this machine's package with the copies that `init` has installed.
         if self._release.installations:
@@ -290,6 +326,27 @@ class _ReleaseAudit:
         else:
             self._registry_date = RegistryDate(error=origin.detail or origin.outcome.label)
 
+    async def _choose_priority(self) -> Priority:
+        if not await self._expects_downloads():
+            return Priority.CACHED
+        if self._release.is_changed:
+            return Priority.CHANGED
+        for opened in self._opened.releases.values():
+            if is_suspicious(self._release.locked, opened.build_result(), opened.claimed):
+                return Priority.SUSPICIOUS
+        return Priority.ORDINARY
+
+    async def _expects_downloads(self) -> bool:
+        """Guess from one cached package that an earlier run has hashed the others too."""
+        if not self.estimate_packages() and not self._choice.all_platforms:
+            return False
+        for source, opened in self._opened.releases.items():
+            available = self._opened.get_platforms(source)
+            is_answered = opened.build_result().outcome is Outcome.ANSWERED
+            if is_answered and not await self.find_cached(source, (self._choice.requested & available) or available):
+                return True
+        return False
+
     # Step 3: the requested packages.
 
     def _get_requested_platforms(self, source: str) -> frozenset[Platform]:
@@ -323,6 +380,10 @@ class _ReleaseAudit:
         others = [package for package in pending if package not in copies]
         await self._announce_downloads({platform for source, platform in others if source == self._origin_id})
         await self._opened.check(others)
+
+        # A package that contradicts the checksums is an error, however many downloads follow.
+        if asyncio.get_running_loop().time() >= self._queue.slow_at:
+            self._report_partial_audit()
 
     async def _announce_downloads(self, platforms: set[Platform]) -> None:
         """Report the sizes of the origin's packages that are not cached. Only registries report sizes."""
@@ -400,7 +461,7 @@ class _ReleaseAudit:
 
     # Step 5: the search for the other locked platforms.
 
-    def _create_search(self) -> PlatformSearch:
+    def _create_search(self, hint: PlatformHint | None) -> PlatformSearch:
         return PlatformSearch(
             audit=self,
             sources=self._opened,
@@ -410,7 +471,7 @@ class _ReleaseAudit:
             this_machine=current_platform(),
             cached_only=self._choice.cached_only,
             is_replayable=self._plan.replayable,
-            hint=self._hint,
+            hint=hint,
             max_hint_wait=min(_MAX_HINT_WAIT_SECONDS, self._plan.limits.seconds / 10),
         )
 

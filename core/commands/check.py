@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine, Sequence
-from functools import partial
+from contextlib import suppress
+from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit import release_queue
 from lockwarden.core.audit.audit_log import log_run_problems
 from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.options import AuditOptions
@@ -24,9 +26,11 @@ from lockwarden.core.commands.loading import (
     mark_other_registries,
     open_change,
 )
+from lockwarden.core.commands.partial_check import PartialCheck, ProblemGroup
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, RequestSent
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.system.blocking import run_stoppable
+from lockwarden.core.system.blocking import run_in_thread, run_stoppable
+from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.lock_files import LoadedFiles, LoadedLockFile
 
 if TYPE_CHECKING:
@@ -43,6 +47,16 @@ class StepRunner(Protocol):
         """Block until the step has finished, and return its result."""
 
 
+class CheckObserver(Protocol):
+    """Shows findings before the check has finished."""
+
+    def start(self, check: PartialCheck) -> None:
+        """Called before the audit. `check` can list the findings so far at any later time."""
+
+    def show_errors(self, errors: Sequence[ProblemGroup]) -> None:
+        """Called during a slow audit, with the new errors that no download can change."""
+
+
 def _run_silently(step: Callable[[Runtime], Coroutine[Any, Any, _Result]], runtime: Runtime) -> _Result:
     return asyncio.run(step(runtime))
 
@@ -56,6 +70,7 @@ def run_check(
     with_modules: bool = False,
     on_loaded: Callable[[LoadedFiles], None] = lambda _: None,
     run_step: StepRunner = _run_silently,
+    observer: CheckObserver | None = None,
 ) -> RunResult:
     """Verify the lock files at `paths`. They are read first, so that invalid input fails before any request.
 
@@ -93,10 +108,12 @@ def run_check(
     # 3. Query the sources once per provider release, and give each hash a verdict.
     if options.changed_only:
         state = mark_other_registries(state, finder)
-    result = run_step(lambda watched: _audit(state.files, finder, options, runtime, watched.report), runtime)
+    compare_configurations = cache(partial(add_configurations, state, finder))  # A slow run does step 4 early.
+    audit = _WatchedAudit(state, finder, options, runtime, compare_configurations, observer)
+    result = run_step(lambda watched: audit.run(watched.report), runtime)
 
     # 4. Compare each lock file with its configuration, and look for roots that have none.
-    state = add_configurations(state, finder)
+    state = compare_configurations()
     files = tuple(map(partial(_apply_context, state), result.files, state.files))
     result = replace(result, files=files, unlocked_roots=state.unlocked_roots, left_out=state.skipped)
     if state.affected is not None:
@@ -141,35 +158,65 @@ def _load_input(
     return replace(state, selection=selection, files=loaded.files, skipped=loaded.skipped), modules
 
 
-async def _audit(
-    files: Sequence[LoadedLockFile],
-    finder: ContextFinder,
-    options: AuditOptions,
-    runtime: Runtime,
-    report: EventCallback,
-) -> RunResult:
-    """Audit the files, and use the time that the sources take to respond to parse the configurations."""
-    if finder.model is None:
-        return await audit_files(files, options, runtime, report)
-    directories = [Path(file.path).parent for file in files if file.lock_file is not None]
-    model = finder.model
-    has_started = asyncio.Event()
+class _WatchedAudit:
+    """Audits the files. While the sources respond, it parses the configurations and passes on the final errors."""
 
-    def report_and_start(event: AuditEvent) -> None:
-        if isinstance(event, RequestSent):
-            has_started.set()
-        report(event)
+    def __init__(
+        self,
+        state: LoadedState,
+        finder: ContextFinder,
+        options: AuditOptions,
+        runtime: Runtime,
+        compare_configurations: Callable[[], LoadedState],
+        observer: CheckObserver | None,
+    ) -> None:
+        self._files = state.files
+        self._model = finder.model
+        self._options = options
+        self._runtime = runtime
+        self._compare_configurations = compare_configurations
+        self._observer = observer
+        self._partial = PartialCheck(state, options, runtime)
+        self._may_parse = asyncio.Event()
+        self._is_slow = asyncio.Event()
 
-    async def parse() -> None:
-        await has_started.wait()  # Before that, parsing would compete with the preparation of the first requests.
-        await run_stoppable(partial(model.preload, directories))
+    async def run(self, report: EventCallback) -> RunResult:
+        def record_and_report(event: AuditEvent) -> None:
+            if isinstance(event, RequestSent):
+                self._may_parse.set()
+            self._partial.record(event)
+            report(event)
 
-    parsing = asyncio.create_task(parse())
-    try:
-        return await audit_files(files, options, runtime, report_and_start)
-    finally:
-        parsing.cancel()  # What is left is parsed on demand.
-        await asyncio.wait([parsing])
+        tasks = [asyncio.create_task(self._read_configurations())]
+        if self._observer is not None:
+            self._observer.start(self._partial)
+            tasks.append(asyncio.create_task(self._show_errors(self._observer)))
+        try:
+            result = await audit_files(self._files, self._options, self._runtime, record_and_report)
+        finally:
+            for task in tasks:
+                task.cancel()  # What is left is parsed on demand, and the report has every error.
+            await asyncio.wait(tasks)
+        for task in tasks:
+            if not task.cancelled():
+                task.result()  # Raises if the task has failed.
+        return result
+
+    async def _read_configurations(self) -> None:
+        if self._model is not None:
+            # Before the first request, parsing would delay it.
+            await self._may_parse.wait()
+            directories = [Path(file.path).parent for file in self._files if file.lock_file is not None]
+            await run_stoppable(partial(self._model.preload, directories))
+        await self._is_slow.wait()
+        with suppress(LockwardenError):  # Step 4 raises it again.
+            self._partial.add_configurations(await run_in_thread(self._compare_configurations))
+
+    async def _show_errors(self, observer: CheckObserver) -> None:
+        await asyncio.sleep(release_queue.SLOW_RUN_SECONDS)
+        self._may_parse.set()  # Directory sources send no request.
+        self._is_slow.set()
+        await self._partial.report_errors(observer.show_errors)
 
 
 def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile) -> FileResult:

@@ -23,7 +23,7 @@ class AuditPlanned(Struct, frozen=True, kw_only=True):
 
     releases: tuple[tuple[ProviderAddress, Version], ...]
     package_counts: tuple[int, ...] = ()
-    """For each release, the number of packages that it takes to explain the locked `h1` hashes."""
+    """For each release, the number of packages that it is expected to need. An `h1` can take a few more."""
 
 
 class LookupStarted(Struct, frozen=True, kw_only=True):
@@ -102,12 +102,25 @@ class RetryScheduled(Struct, frozen=True, kw_only=True):
     """As in `RequestSent`."""
 
 
+class ProviderPartlyAudited(Struct, frozen=True, kw_only=True):
+    """The results so far for a release whose metadata has been read. Sent only once a run is slow or is cancelled.
+
+    The audit lacks packages, so it cannot show that anything passes. See `core/review/final_errors.py`.
+    """
+
+    audit: Audit
+    paths: frozenset[str] | None = None
+    """As in `ProviderAudited`."""
+
+
 class ProviderAudited(Struct, frozen=True, kw_only=True):
     """The audit of one release is complete."""
 
     audit: Audit
     paths: frozenset[str] | None = None
     """The lock files that the audit applies to, or None for all. Policies can give files different sources."""
+    is_cancelled: bool = False
+    """Whether the run was cancelled first. The audit then marks its remaining checks as skipped."""
 
 
 class EarlierAudited(Struct, frozen=True, kw_only=True):
@@ -137,6 +150,7 @@ AuditEvent = (
     | BytesArrived
     | RequestEnded
     | RetryScheduled
+    | ProviderPartlyAudited
     | ProviderAudited
     | EarlierAudited
     | ModuleProgress

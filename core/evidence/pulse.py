@@ -13,6 +13,7 @@ from lockwarden.core.evidence.events import (
     AuditPlanned,
     BytesArrived,
     DownloadsPlanned,
+    LookupStarted,
     ModuleProgress,
     PackageChecked,
     PackageProgress,
@@ -22,7 +23,7 @@ from lockwarden.core.evidence.events import (
     RetryScheduled,
 )
 from lockwarden.core.values import Platform, ProviderAddress, Version
-from lockwarden.core.values.amounts import format_size
+from lockwarden.core.values.amounts import format_count, format_size
 from lockwarden.core.values.errors import Stage
 
 STALL_SECONDS: Final = 1.0
@@ -69,17 +70,35 @@ class ProgressSnapshot(Struct, frozen=True, kw_only=True):
     """Pending retries, soonest first."""
     modules: ModuleProgress | None = None
     """None unless modules are being downloaded."""
-    is_size_final: bool = True
-    """False if more downloads are expected than `size` includes."""
+    queried: int = 0
+    """Number of releases whose metadata has been requested."""
+    packages_done: int = 0
+    packages_total: int = 0
+    """An estimate, because an `h1` does not say which packages it takes to explain it."""
+    unknown_size: int | None = 0
+    """The estimated size of the expected downloads that `size` does not include, or None if there is no estimate."""
 
     @property
     def left(self) -> float | None:
         """Estimated seconds until the downloads finish, or None if unknown."""
-        if self.size is None or not self.is_size_final:
+        if self.size is None or self.unknown_size is None:
             return None
-        if self.rate <= 0 or self.size <= self.received:
+        remaining = self.size + self.unknown_size - self.received
+        if self.rate <= 0 or remaining <= 0:
             return None
-        return (self.size - self.received) / self.rate
+        return remaining / self.rate
+
+
+class _ReleasePackages(Struct):
+    """The platforms of one release. A mirror's copy of a package does not count again."""
+
+    expected: int
+    started: set[Platform] = msgspec.field(default_factory=set)
+    done: set[Platform] = msgspec.field(default_factory=set)
+
+    @property
+    def not_started(self) -> int:
+        return max(self.expected - len(self.started), 0)
 
 
 class _Request(Struct):
@@ -105,64 +124,70 @@ class ProgressTracker(Struct):
     _modules: ModuleProgress | None = None
     _queued: dict[tuple[ProviderAddress, Version, str, Platform], int] = msgspec.field(default_factory=dict)
     """The sizes of the planned downloads that have not started."""
-    expected_releases: int = 0
-    """The number of releases in the run, if it plans them in several steps."""
-    _unannounced: dict[tuple[ProviderAddress, Version], int] = msgspec.field(default_factory=dict)
-    """For each unfinished release, the number of packages that it is expected to need and has not asked for."""
-    _announced: set[tuple[ProviderAddress, Version, Platform]] = msgspec.field(default_factory=set)
-    _estimated_size: int = 0
-    _is_open_ended: bool = False
-    """Whether a release has needed more packages than expected, so that any estimate could jump."""
+    _queried: set[tuple[ProviderAddress, Version]] = msgspec.field(default_factory=set)
+    _unfinished: dict[tuple[ProviderAddress, Version], _ReleasePackages] = msgspec.field(default_factory=dict)
+    _finished_packages: int = 0
+    """The packages of the releases that have finished."""
+    _completed_downloads: int = 0
+    _first_download_at: float | None = None
 
     def record_event(self, event: AuditEvent, now: float) -> None:
         match event:
             case AuditPlanned():
                 self._planned += len(event.releases)
-                self._unannounced.update(zip(event.releases, event.package_counts, strict=False))
+                for release, count in zip(event.releases, event.package_counts, strict=False):
+                    self._unfinished[release] = _ReleasePackages(expected=count)
+            case LookupStarted():
+                self._queried.add((event.address, event.version))
             case ProviderAudited():
                 self._done += 1
-                self._unannounced.pop((event.audit.address, event.audit.version), None)
+                if packages := self._unfinished.pop((event.audit.address, event.audit.version), None):
+                    self._finished_packages += len(packages.done)
             case DownloadsPlanned():
                 for platform, size in event.sizes:
                     self._queued[event.address, event.version, event.source, platform] = size
-                    self._announce(event.address, event.version, platform)
+                    self._record_package(event.address, event.version, platform, is_done=False)
             case PackageProgress() | PackageChecked():
                 self._queued.pop((event.address, event.version, event.source, event.platform), None)
-                self._announce(event.address, event.version, event.platform)
+                is_done = isinstance(event, PackageChecked)
+                self._record_package(event.address, event.version, event.platform, is_done=is_done)
             case ModuleProgress():
                 self._modules = event if event.done < event.total else None
             case RequestSent():
                 self._requests[event.number] = _Request(event.host, event.stage, now)
+                if event.stage is Stage.PACKAGE and self._first_download_at is None:
+                    self._first_download_at = now
             case BytesArrived() if (request := self._requests.get(event.number)) is not None:
                 self._sample(event.received - request.received, now)
                 request.received, request.total = event.received, event.total
                 request.last_activity, request.is_package = now, True
             case RequestEnded() if (request := self._requests.pop(event.number, None)) is not None:
                 self._completed_bytes += request.received
+                self._completed_downloads += request.is_package
             case RetryScheduled():
                 self._retries[event.url] = (now + event.delay, event)
             case _:
                 pass
 
-    def _announce(self, address: ProviderAddress, version: Version, platform: Platform) -> None:
-        release = (address, version)
-        if (*release, platform) in self._announced or release not in self._unannounced:
+    def _record_package(self, address: ProviderAddress, version: Version, platform: Platform, *, is_done: bool) -> None:
+        packages = self._unfinished.get((address, version))
+        if packages is None:
             return
-        self._announced.add((*release, platform))
-        self._unannounced[release] -= 1
+        packages.started.add(platform)
+        if is_done:
+            packages.done.add(platform)
 
-    def _is_size_final(self, size: int) -> bool:
-        """Packages are found one by one. An estimate for the first few would jump when the next one starts."""
-        is_announced = self._planned >= self.expected_releases and all(
-            count <= 0 for count in self._unannounced.values()
-        )
-        # A hash that matches no package makes the audit try them all. Stop estimating instead of correcting upwards.
-        if self._estimated_size and size > self._estimated_size:
-            self._is_open_ended = True
-        if not is_announced or self._is_open_ended:
-            return False
-        self._estimated_size = size
-        return True
+    def _estimate_unknown_size(self, known_size: int, known_downloads: int) -> int | None:
+        """Assume that the packages that have not started are of average size."""
+        releases = self._unfinished.values()
+        not_started = sum(release.not_started for release in releases)
+        if not_started and known_downloads:
+            return not_started * known_size // known_downloads
+        # A hash that matches no package makes the audit try them all, one by one. Each would seem to be the last.
+        is_open_ended = any(len(release.started) > release.expected for release in releases)
+        if not_started or is_open_ended:
+            return None
+        return 0
 
     def _sample(self, size: int, now: float) -> None:
         self._samples.append((now, size))
@@ -175,17 +200,24 @@ class ProgressTracker(Struct):
         received = self._completed_bytes + sum(package.received for package in packages)
         total_size = self._completed_bytes + sum(package.total or 0 for package in packages)
         total_size += sum(self._queued.values())
-        window = min(_RATE_WINDOW_SECONDS, now - self.begun)
+        downloads = self._completed_downloads + len(packages) + len(self._queued)
+        unfinished = self._unfinished.values()
+        # The time before the first download says nothing about the link's speed.
+        window = min(_RATE_WINDOW_SECONDS, now - (self._first_download_at or self.begun))
         recent_bytes = sum(size for at, size in self._samples if at > now - _RATE_WINDOW_SECONDS)
         due = sorted(((at, retry) for at, retry in self._retries.values() if at > now), key=itemgetter(0))
         return ProgressSnapshot(
             elapsed=max(0.0, now - self.begun),
-            done=self._done,
+            done=min(self._done, self._planned),  # A broken release is reported again, with its alternatives.
             total=self._planned,
             modules=self._modules,
             received=received,
             size=None if unknown else total_size,
-            is_size_final=self._is_size_final(total_size),
+            unknown_size=self._estimate_unknown_size(total_size, downloads),
+            queried=len(self._queried),
+            packages_done=self._finished_packages + sum(len(release.done) for release in unfinished),
+            packages_total=self._finished_packages
+            + sum(len(release.started) + release.not_started for release in unfinished),
             rate=recent_bytes / window if window > 0 else 0.0,
             silent=tuple(self._find_stalled(now)),
             retries=tuple(
@@ -235,8 +267,26 @@ def describe_progress(pulse: ProgressSnapshot) -> Iterator[str]:
         yield f"downloading modules ({pulse.modules.done} of {pulse.modules.total})"
     yield from map(describe_stall, pulse.silent)
     yield from map(describe_retry, pulse.retries)
-    if pulse.received or pulse.size:
+    yield from describe_work(pulse)
+
+
+def describe_work(pulse: ProgressSnapshot) -> Iterator[str]:
+    """Yield how far the audit is, most useful first."""
+    has_downloads = bool(pulse.received or pulse.size)
+    is_reading_metadata = not has_downloads and not pulse.packages_done
+    if is_reading_metadata and 0 < pulse.queried < pulse.total:
+        yield f"querying release {pulse.queried:,} of {pulse.total:,}"
+    if pulse.packages_total:
+        yield describe_packages(pulse)
+        if has_downloads:
+            yield _describe_transfer(pulse)
+    elif has_downloads:
         yield describe_download(pulse)
+
+
+def describe_packages(pulse: ProgressSnapshot) -> str:
+    """Return text such as "31 of about 198 packages, 12:40 left"."""
+    return _add_time_left(f"{pulse.packages_done:,} of about {format_count(pulse.packages_total, 'package')}", pulse)
 
 
 def describe_stall(silent: StalledRequest) -> str:
@@ -249,13 +299,23 @@ def describe_retry(retry: ScheduledRetry) -> str:
 
 def describe_download(pulse: ProgressSnapshot) -> str:
     """Format the downloaded size, rate and remaining time."""
-    if pulse.size is None or pulse.size <= pulse.received:
-        text = format_size(pulse.received)
-    else:
-        text = f"{format_size(pulse.received)} of {format_size(pulse.size)}"
+    return _add_time_left(_describe_transfer(pulse), pulse)
+
+
+def _describe_transfer(pulse: ProgressSnapshot) -> str:
+    text = format_size(pulse.received)
+    # A total that lacks some packages would grow while the user watches.
+    if pulse.size is not None and pulse.size > pulse.received and pulse.unknown_size == 0:
+        text += f" of {format_size(pulse.size)}"
     if pulse.rate >= 1:
         text += f", {format_size(int(pulse.rate))}/s"
-    return text if pulse.left is None else f"{text}, {format_duration(pulse.left)} left"
+    return text
+
+
+def _add_time_left(text: str, pulse: ProgressSnapshot) -> str:
+    if pulse.left is None:
+        return text
+    return f"{text}, {format_duration(pulse.left)} left"
 
 
 def format_duration(seconds: float) -> str:

@@ -61,11 +61,11 @@ class LiveRepository:
         self.project.write({POLICY: "".join(blocks)})
 
     def open(
-        self, scenario: Scenario, *, base: str = "", directory: str = ".", size: tuple[int, int] = (120, 30)
+        self, scenario: Scenario, *, base: str = "", directory: str = ".", size: tuple[int, int] = (120, 30), **flags
     ) -> int:
         """Run the TUI in a directory of the repository, and return its exit code."""
         with chdir(self.project.directory / directory):
-            setup = self.project.build_setup(self.world, paths=(".",), base=base or None)
+            setup = self.project.build_setup(self.world, paths=(".",), base=base or None, **flags)
             return drive(LockwardenApp(replace(setup, reaction_seconds=0)), scenario, size=size)
 
     async def run_check(self, base: str) -> tuple[int, str, str]:

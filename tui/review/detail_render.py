@@ -73,8 +73,9 @@ def _render_hash_lines(
     review_context: ReviewContext,
     rereleases: Sequence[Rerelease],
 ) -> Iterator[Content]:
-    indicator, label = describe_row_verdict(row, waiting=provider.is_pending)
-    label = label if provider.is_pending or label == row.verdict else f"{row.verdict}, {label}"
+    is_waiting = provider.is_pending and not row.is_blocking
+    indicator, label = describe_row_verdict(row, waiting=is_waiting)
+    label = label if is_waiting or label == row.verdict else f"{row.verdict}, {label}"
     yield from render_field("hash", render_plain(row.hash.text, "bold"), width)
     yield from render_field("verdict", render_plain(f"{indicator.glyph} {label}", indicator.style), width)
     yield from render_field("decision", str(decision), width)

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
-from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited
+from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.review.checks.drift import BothRegistries, Drift
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
@@ -181,7 +181,7 @@ def apply_events(files: Files, settings: ClientSettings, events: Iterable[AuditE
     """Apply one group's audit events to every file that locks the audited release."""
     batch, sessions = tuple(events), dict(files.sessions)
     for event in batch:
-        if isinstance(event, ProviderAudited):
+        if isinstance(event, ProviderAudited | ProviderPartlyAudited):
             sessions |= with_audit(sessions, settings, event)
         elif isinstance(event, EarlierAudited):
             sessions |= with_earlier_audits(sessions, settings, event)

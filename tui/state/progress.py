@@ -21,6 +21,7 @@ from lockwarden.core.evidence.events import (
     PackageChecked,
     PackageProgress,
     ProviderAudited,
+    ProviderPartlyAudited,
     RequestEnded,
     RequestSent,
     RetryScheduled,
@@ -62,7 +63,7 @@ WAITING = ProviderProgress()
 _States = Mapping[Any, ProviderProgress]
 """Keyed by provider address, or by client settings and release for a whole run."""
 _NONE: _States = MappingProxyType({})
-ReleaseEvent = LookupStarted | PackageProgress | PackageChecked | ProviderAudited
+ReleaseEvent = LookupStarted | PackageProgress | PackageChecked | ProviderPartlyAudited | ProviderAudited
 
 
 class Progress(Struct, frozen=True, kw_only=True):
@@ -94,7 +95,7 @@ class Progress(Struct, frozen=True, kw_only=True):
 
 
 def get_event_release(event: ReleaseEvent) -> tuple[ProviderAddress, Version]:
-    subject = event.audit if isinstance(event, ProviderAudited) else event
+    subject = event.audit if isinstance(event, ProviderPartlyAudited | ProviderAudited) else event
     return subject.address, subject.version
 
 
@@ -107,6 +108,10 @@ def advance_provider(before: ProviderProgress, event: ReleaseEvent) -> ProviderP
         case PackageChecked():
             activity = f"{format_count(before.packages + 1, 'package')} inspected"
             return ProviderProgress(activity=activity, packages=before.packages + 1)
+        case ProviderPartlyAudited() if before.packages or before.received:
+            return before
+        case ProviderPartlyAudited():
+            return replace(before, activity="waiting to download its packages")
         case ProviderAudited():
             return ProviderProgress(activity="", packages=before.packages, done=True)
         case _:
@@ -122,7 +127,7 @@ def fold_events(progress: Progress, events: Iterable[AuditEvent], key: Callable[
     retries = progress.retries
     for event in events:
         match event:
-            case LookupStarted() | PackageProgress() | PackageChecked() | ProviderAudited():
+            case LookupStarted() | PackageProgress() | PackageChecked() | ProviderPartlyAudited() | ProviderAudited():
                 states[key(event)] = advance_provider(states.get(key(event), WAITING), event)
             case RetryScheduled():
                 retries += 1

@@ -113,7 +113,7 @@ def restart_audit(session: Session) -> Session:
     if review is None:
         return session
     platforms = add_policy_platforms(session.platforms, [review.context]).requested
-    is_unaudited = all(provider.is_pending for provider in review.providers)
+    is_unaudited = all(provider.is_pending and not provider.has_failed for provider in review.providers)
     if not is_unaudited or platforms != review.platforms:
         fresh = Review.start(review.lock_file, settings=review.settings, platforms=platforms, context=review.context)
         review = fresh.with_decisions(review.decisions)

@@ -5,8 +5,9 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.events import EarlierAudited, ProviderAudited
+from lockwarden.core.evidence.events import EarlierAudited, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.final_errors import add_final_errors, keep_final_errors
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings
 from lockwarden.tui.state.session import Session, get_release_platforms
@@ -38,7 +39,7 @@ def with_earlier_audits(
 
 
 def with_audit(
-    sessions: Mapping[Path, Session], settings: ClientSettings, event: ProviderAudited
+    sessions: Mapping[Path, Session], settings: ClientSettings, event: ProviderAudited | ProviderPartlyAudited
 ) -> dict[Path, Session]:
     """Return updated sessions for the files that lock the release. Identical entries are evaluated once."""
     audit = event.audit
@@ -51,10 +52,16 @@ def with_audit(
         if entry is None or entry.version != audit.version:
             continue
         # An audit after a write covers only the hashes of the pending entries. It must not replace a fuller one.
-        if not review.get_provider(audit.address).is_pending:
+        current = review.get_provider(audit.address)
+        if not current.is_pending:
             continue
         platforms = get_release_platforms(session, review, audit)
         evaluated = evaluator.review(entry, audit, platforms=platforms, context=review.context)
+        if isinstance(event, ProviderPartlyAudited):
+            final = keep_final_errors(evaluated, audit)
+            if not final.has_failed:
+                continue
+            evaluated = add_final_errors(current, final)
         providers = tuple(evaluated if provider.entry is entry else provider for provider in review.providers)
         updated[path] = replace(session, review=replace(review, providers=providers))
     return updated

@@ -9,9 +9,9 @@ from textual.widgets import Static
 from lockwarden.core.evidence.pulse import (
     STALL_SECONDS,
     ProgressSnapshot,
-    describe_download,
     describe_retry,
     describe_stall,
+    describe_work,
     format_duration,
 )
 from lockwarden.tui.render.styles import STYLES, ColorRole
@@ -53,8 +53,7 @@ def render_activity(snapshot: ProgressSnapshot, width: int) -> Content:
         return Content("")
     parts = [(f"? {describe_stall(stalled)}", ColorRole.WARNING) for stalled in snapshot.silent]
     parts += [(f"? {describe_retry(retry)}", ColorRole.WARNING) for retry in snapshot.retries]
-    if snapshot.received:
-        parts.append((describe_download(snapshot), ColorRole.PLAIN))
+    parts += [(text, ColorRole.PLAIN) for text in describe_work(snapshot)]
     rendered = [render_plain(format_duration(snapshot.elapsed), STYLES[ColorRole.MUTED])]
     remaining = width - rendered[0].cell_length
     for index, (message, color) in enumerate(parts):

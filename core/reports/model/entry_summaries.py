@@ -3,16 +3,16 @@
 from collections.abc import Hashable, Iterable, Iterator
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
 from lockwarden.core.reports.model.entry_concerns import list_entry_concerns
-from lockwarden.core.reports.model.findings import Finding, convert_to_finding
+from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.problems import (
     EntryFindings,
-    KeyedFinding,
     ProblemKey,
     identify_entry_findings,
-    identify_entry_problem,
+    identify_known_findings,
 )
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.provider_review import ProviderReview
@@ -127,9 +127,9 @@ def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:
 def _list_findings(review: Review, provider: ProviderReview) -> EntryFindings:
     if not provider.is_pending:
         return identify_entry_findings(review, provider)
-    # Every hash is still unchecked, which is no problem yet.
-    findings = (convert_to_finding(problem, address=provider.address) for problem in provider.problems)
-    return EntryFindings([KeyedFinding(identify_entry_problem(provider, finding), finding) for finding in findings])
+    # The hashes that are still unchecked are no problem yet.
+    bad_rows = tuple(row for row in provider.rows if row.is_blocking)
+    return EntryFindings(identify_known_findings(replace(provider, rows=bad_rows)))
 
 
 def _is_counted(finding: Finding, review: Review) -> bool:
@@ -175,9 +175,10 @@ class EntrySummarizer:
         # `BatchEvaluator` gives identical entries the same `counts` object. The cache keeps it alive.
         evaluation: Hashable = id(provider.counts)
         if provider.is_pending:
-            # Without an audit, the summary depends only on the entry and on how it has changed.
+            # Without an audit, the summary depends only on the entry, its change and its final errors.
             entry, old_versions = provider.entry, tuple(_iter_old_versions(review, provider))
-            evaluation = (entry.address, entry.version, entry.hash_set, provider.problems, old_versions)
+            bad_hashes = frozenset((row.hash, row.verdict) for row in provider.rows if row.is_blocking)
+            evaluation = (entry.address, entry.version, entry.hash_set, provider.problems, old_versions, bad_hashes)
         key = (
             evaluation,
             review.settings,

@@ -114,6 +114,9 @@ def _get_responding_origin(provider: ProviderReview) -> SourceResult | None:
 
 def _choose_hint(provider: ProviderReview, result: HashResult, row: HashRow) -> str:
     """Return the most useful hint. It is empty if the only advice is to remove the hash."""
+    if provider.is_pending:
+        return "you can act on this when the release's packages have been checked"
+
     # 1. If a package with this hash differs from the registry's, the mismatch says what to investigate.
     if result in {HashResult.MIRROR_ONLY, HashResult.UNTRUSTED_PACKAGE}:
         for problem in provider.problems:

@@ -35,7 +35,7 @@ class HashResult(Enum):
 
 
 def get_hash_result(provider: ProviderReview, row: HashRow) -> HashResult:
-    if provider.is_pending:
+    if provider.is_pending and not row.is_blocking:
         return HashResult.PENDING
     if not row.locked:
         return _classify_unlocked(row)

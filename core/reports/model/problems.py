@@ -135,6 +135,15 @@ def identify_entry_findings(review: Review, provider: ProviderReview) -> EntryFi
     return EntryFindings(own=own, coverage=coverage)
 
 
+def identify_known_findings(pending: ProviderReview) -> list[KeyedFinding]:
+    """Return the findings of an entry whose audit is still running, except that it is incomplete."""
+    if not pending.problems and not pending.rows:
+        return []
+    identifier = _EntryIdentifier(pending)
+    findings = (finding for finding in collect_provider_findings(pending) if finding.code is not ProblemCode.INCOMPLETE)
+    return [keyed for finding in findings for keyed in identifier.identify(finding)]
+
+
 def identify_entry_problem(provider: ProviderReview, finding: Finding) -> ProblemKey:
     """Return the key of a finding that is not about a hash or an unfinished request."""
     return _EntryIdentifier(provider).identify_problem(finding)

@@ -49,7 +49,9 @@ def test_signal_during_audit_cleans_up(
         out, err = process.communicate(timeout=COMMAND_TIMEOUT)
     finally:
         process.kill()
-    assert (process.returncode, out, err) == (SIGNALS[signum], "", "")
+    assert (process.returncode, out) == (SIGNALS[signum], "")
+    assert len(err.splitlines()) == (2 if command == "check" else 0)
+    assert ("kept in the cache" in err) is (command == "check" and not extra)
     assert workspace.lock_file.read_bytes() == before
     assert sorted(path.name for path in workspace.folder.iterdir()) == names
     assert lockwarden.leftovers() == []

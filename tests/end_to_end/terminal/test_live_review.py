@@ -174,7 +174,7 @@ def test_changed_release_is_audited_before_any_other(repository: LiveRepository,
         await d.settle()
 
     monkeypatch.setattr(WorldTransport, "handle_async_request", record)
-    repository.open(scenario, base="HEAD")
+    repository.open(scenario, base="HEAD", jobs=1)  # With more jobs, one other release keeps the link full.
 
     changed = [index for index, path in enumerate(paths) if "2.0.0" in path]
     unchanged_packages = [index for index, path in enumerate(paths) if "1.0.0" in path and path.endswith(".zip")]

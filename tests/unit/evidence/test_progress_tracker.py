@@ -10,6 +10,7 @@ from lockwarden.core.evidence.events import (
     AuditPlanned,
     BytesArrived,
     DownloadsPlanned,
+    LookupStarted,
     PackageChecked,
     PackageProgress,
     ProviderAudited,
@@ -150,20 +151,47 @@ def test_total_includes_planned_downloads_that_have_not_started() -> None:
     assert tracker.take_snapshot(2).size == 100
 
 
-def test_time_left_is_only_estimated_for_all_expected_packages() -> None:
-    address, version = ProviderAddress.parse("acme/widget"), Version.parse("1.0.0")
+def download(tracker: ProgressTracker, number: int, platform: str, size: int, *, received: int) -> None:
+    """Start a download of the first release at second `number`. It ends at once if it has received everything."""
+    package = {"address": ACME, "version": VERSION, "source": "direct", "platform": Platform.parse(platform)}
+    events = [sent(number, stage=Stage.PACKAGE), arrived(received, size, number)]
+    events.append(PackageProgress(**package, received=received, total=None))
+    if received == size:
+        events += [RequestEnded(number=number), PackageChecked(**package, outcome="hashed")]
+    for event in events:
+        tracker.record_event(event, number)
+
+
+def test_packages_are_counted_from_the_start_and_estimated_at_their_average_size() -> None:
     tracker = ProgressTracker(begun=0.0)
-    tracker.record_event(AuditPlanned(releases=((address, version),), package_counts=(2,)), 0.0)
+    tracker.record_event(AuditPlanned(releases=PLANNED.releases, package_counts=(3, 7)), 0.0)
+    tracker.record_event(LookupStarted(address=ACME, version=VERSION, source="direct"), 0.0)
+    assert list(describe_progress(tracker.take_snapshot(1))) == [
+        "1 s",
+        "querying release 1 of 2",
+        "0 of about 10 packages",
+    ]
 
-    def download(number: int, platform: str) -> float | None:
-        planned = DownloadsPlanned(
-            address=address, version=version, source="direct", sizes=((Platform.parse(platform), 1000),), avoidable=0
-        )
-        tracker.record_event(planned, number)
-        tracker.record_event(RequestSent(number=number, host="example.test", stage=Stage.PACKAGE), number)
-        tracker.record_event(BytesArrived(number=number, received=10, total=1000), number)
-        return tracker.take_snapshot(number + 0.5).left
+    download(tracker, 10, "linux_amd64", 1000, received=1000)
+    download(tracker, 12, "darwin_arm64", 3000, received=1000)
+    # 2,000 bytes in 2 seconds. 2,000 bytes remain of the second package, and 8 packages of 2,000 bytes after it.
+    assert list(describe_progress(tracker.take_snapshot(12))) == [
+        "12 s",
+        "1 of about 10 packages, 18 s left",
+        "2.0 kB, 1.0 kB/s",
+    ]
 
-    assert download(1, "linux_amd64") is None
-    assert download(2, "darwin_arm64") is not None
-    assert download(3, "windows_amd64") is None, "an unexpected package would make the estimate jump"
+    tracker.record_event(AUDITED, 13)  # The first release has needed fewer packages than expected.
+    snapshot = tracker.take_snapshot(13)
+    assert (snapshot.packages_done, snapshot.packages_total) == (1, 8)
+
+
+def test_search_for_a_hash_that_matches_no_package_has_no_time_estimate() -> None:
+    tracker = ProgressTracker(begun=0.0)
+    tracker.record_event(AuditPlanned(releases=((ACME, VERSION),), package_counts=(1,)), 0.0)
+    download(tracker, 1, "linux_amd64", 1000, received=500)
+    assert tracker.take_snapshot(2).left == 1
+
+    download(tracker, 2, "darwin_arm64", 1000, received=500)
+    snapshot = tracker.take_snapshot(3)
+    assert (snapshot.packages_total, snapshot.left) == (2, None)

@@ -58,9 +58,9 @@ def test_retry_reason_is_escaped() -> None:
 def test_log_line_shows_progress() -> None:
     progress, times = make_progress(PLANNED, SENT)
     times[0] = 40.0
-    assert format_log_line(progress) == "0 of 1 provider; 40 s; waiting for mirror.example.test (package, 40 s)"
+    assert format_log_line(progress) == "0 of 1 release; 40 s; waiting for mirror.example.test (package, 40 s)"
 
     audit = next(result for result in every_verdict().audits if result.address == EDGE.address)
     progress.report(ProviderAudited(audit=audit))
     progress.report(RequestEnded(number=1))
-    assert format_log_line(progress) == "1 of 1 provider; 40 s"
+    assert format_log_line(progress) == "1 of 1 release; 40 s"

@@ -5,7 +5,10 @@ from __future__ import annotations
 from datetime import date
 from pathlib import Path
 
+from builders.audits import audit as make_audit
+from builders.audits import h1, origin_with, zh
 from builders.reading import SECOND_READER, parse
+from builders.reviews import entry_text, lock_file
 from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import EDGE, MADE_UP, NULL, PLANTED, RELAY, TIME, block
 from fakes.many_files import (
@@ -38,8 +41,11 @@ from lockwarden.core.evidence.events import (
     EarlierAudited,
     LookupStarted,
     ProviderAudited,
+    ProviderPartlyAudited,
     RetryScheduled,
 )
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision, HashKey
@@ -52,6 +58,7 @@ from lockwarden.tui.state import files
 from lockwarden.tui.state.file_comparison import compare_files
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.history import Write
+from lockwarden.tui.state.overview import OverviewBuilder
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session
 
@@ -424,3 +431,26 @@ def test_hash_owner_survives_context_change_and_write() -> None:
     assert reasons(again) == [owner]
     lock_file, settings, context = load(get_review(state, PROD).lock_file.data, PROD)
     assert reasons(load_files(state, {PROD: (lock_file, settings, context)})) == [owner]
+
+
+def test_partial_audit_shows_final_errors_and_no_pass() -> None:
+    lock_data = lock_file(entry_text(h1("linux_amd64"), zh("linux_amd64"), zh("planted"))).data
+    healthy_data = lock_file(entry_text(h1("linux_amd64"), zh("linux_amd64"))).data
+    state = load_files(
+        create_files((PROD, STAGE), START), {PROD: load(lock_data, PROD), STAGE: load(healthy_data, STAGE)}
+    )
+    builder, state = OverviewBuilder(), files.restart_audit(state)
+    assert builder.build(state).summary.attention is Attention.PENDING
+
+    partial = ProviderPartlyAudited(audit=make_audit(origin_with(LINUX)))
+    state = files.apply_events(state, SETTINGS, [partial])
+    overview = builder.build(state)
+    [failed], [healthy] = overview.roots[PROD].entries, overview.roots[STAGE].entries
+    assert (failed.summary.attention, healthy.summary.attention) == (Attention.FAILED, Attention.PENDING)
+    assert [key.code for key in overview.summary.counted] == ["disowned"]
+    results = [get_hash_result(failed.provider, row) for row in failed.provider.rows]
+    assert results == [HashResult.NOT_SIGNED, HashResult.PENDING, HashResult.PENDING]
+    assert state.progress.done == 0
+
+    # Other sources may confirm the hash, so a new audit starts without the error.
+    assert not get_review(files.restart_audit(state), PROD).providers[0].has_failed
