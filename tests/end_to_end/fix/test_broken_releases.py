@@ -243,3 +243,14 @@ def test_platform_can_be_dropped_by_deleting_the_lock_file(project: Project) -> 
     project.lock_file.unlink()
     project.run("fix", "--drop-platform", DARWIN)
     assert project.lock_file.read_text() == project.render("old", platforms=[LINUX])
+
+
+def test_release_that_lost_its_signature_gets_no_advice_to_pin(project: Project) -> None:
+    project.lock_file.write_text(project.render("old for tofu").replace(render_header(), render_header("tofu")))
+    project.publish("old for tofu")
+    project.check()
+    project.releases["unsigned"] = replace(project.releases["old for tofu"], offered=())
+    project.publish("unsigned")
+    output = project.assert_unchanged()
+    assert "fix-refused" in list_codes(output)
+    assert "signing_key" not in output
