@@ -18,7 +18,7 @@ from lockwarden.core.evidence.source_answers import (
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.checks.denials import check_denied_signers
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
-from lockwarden.core.values.signing_keys import Conclusion
+from lockwarden.core.values.signing_keys import Conclusion, ConclusionKind
 
 DENY = f'deny {{\n signing_key = "{"A" * 40}"\n reason = "leaked"\n}}\n'
 PIN = f'signing_key "{"B" * 40}" {{\n providers = ["*/*/*"]\n}}\n'
@@ -30,7 +30,7 @@ def is_unchecked(host: str = "registry.terraform.io", *, issuers=(), rules: str 
         document=Document(name="SHA256SUMS", url="", sha256=""),
         judgements=(),
         issuers=issuers,
-        conclusion=next(iter(Conclusion)),
+        conclusion=Conclusion(kind=next(iter(ConclusionKind))),
     )
     source = SourceRef(id=DIRECT, kind=SourceKind.DIRECT, location="")
     origin = SourceResult(source=source, outcome=Outcome.ANSWERED, signatures=(signature,), **fields)
