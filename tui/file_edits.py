@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec import Struct
 
@@ -29,6 +30,13 @@ class FileEdit(Struct, frozen=True):
 
     def describe_write(self) -> WrittenFile:
         return WrittenFile(path=self.path, before=self.before, after=self.after, is_lock_file=self.is_lock_file)
+
+
+class Proposal(NamedTuple):
+    """Edits to preview, with the notes above their diff."""
+
+    edits: Sequence[FileEdit]
+    notes: tuple[str, ...]
 
 
 def get_content(file: Policy | Approvals) -> bytes | None:

@@ -55,6 +55,11 @@ _YIELDING_DEFAULTS: Final = (
     "review.tab_diff",
     "review.tab_key",
     "review.tab_platforms",
+    "review.versions",
+    "review.deny",
+    "review.restore",
+    "keys.unpin",
+    "keys.deny",
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [

@@ -11,7 +11,7 @@ from textual.app import App
 
 from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
-from lockwarden.core.policy.edit import with_mirror, with_signing_key
+from lockwarden.core.policy.edit import with_denial, with_mirror, with_signing_key
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.propagation import is_same_entry
@@ -21,23 +21,34 @@ from lockwarden.core.review.mirrors.comparison import find_mismatching_providers
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.signers.key_use import KeyUse
+from lockwarden.core.review.signers.key_use import KeyUse, collect_key_uses
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
 from lockwarden.core.review.verdicts.reasons import Tone, format_fingerprint
+from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.tui.file_edits import FileEdit, diff_edits, edit_policies, get_content, group_by_path, name_edits
+from lockwarden.tui.file_edits import (
+    FileEdit,
+    Proposal,
+    diff_edits,
+    edit_policies,
+    get_content,
+    group_by_path,
+    name_edits,
+)
+from lockwarden.tui.policy_edits import propose_denial, propose_unpinning
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import format_sentence, render_message
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import TONES
-from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen, render_hashes
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
+from lockwarden.tui.screens.reason import ReasonScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.files import iter_reviews
@@ -83,6 +94,60 @@ class PolicyController:
 
         title = f"Pin key {format_fingerprint(use.key.fingerprint)} for which providers?"
         self._host.push_screen(PatternsScreen(title, tuple(signed or offered), warning=warning), on_dismiss)
+
+    def unpin_key(self, fingerprint: str) -> None:
+        """Preview and remove the key's pins from every open policy."""
+        reviews = [review for review in iter_reviews(self._app.files) if _pins(review, fingerprint)]
+        if reviews:
+            self.preview("the removal of the pin", partial(propose_unpinning, self._store, reviews, fingerprint))
+        else:
+            self._app.show_message("this key is not pinned")
+
+    def deny_key(self, fingerprint: str) -> None:
+        """Prompt for a reason, preview the change and deny the key for all providers."""
+        reviews = [review for review in iter_reviews(self._app.files) if _uses_key(review, fingerprint)]
+        is_denied = partial(_denies_key, fingerprint=fingerprint)
+        text = "Every release that this key or its subkeys signed will fail, even if the key is pinned."
+        self._deny(f"key {fingerprint}", text, reviews, is_denied, partial(with_denial, signing_key=fingerprint))
+
+    def deny_version(self, address: ProviderAddress, version: Version) -> None:
+        """Prompt for a reason, preview the change and deny one version in each policy that governs the provider."""
+        name = str(address)
+        if address.hostname.ascii in DEFAULT_REGISTRIES:
+            name = f"{address.namespace}/{address.type}"  # Without a host, the rule covers both registries.
+        self._deny(
+            f"{name} {version}",
+            "This version will fail in every root, and `fix` will not lock it again.",
+            self._select_reviews(lambda provider: provider.address == address),
+            lambda policy: policy.find_denial(address, version) is not None,
+            partial(with_denial, providers=[name], versions=f"= {version}"),
+        )
+
+    def _deny(
+        self,
+        subject: str,
+        text: str,
+        reviews: Sequence[Review],
+        is_denied: Callable[[Policy], bool],
+        add_rule: Callable[[Policy, str], bytes],
+    ) -> None:
+        # Every root of an edited policy is affected, not only those that led to it.
+        paths = {
+            review.context.editable_policy.path for review in reviews if not is_denied(review.context.editable_policy)
+        }
+        governed = [review for review in iter_reviews(self._app.files) if review.context.editable_policy.path in paths]
+        if not governed:
+            self._app.show_message(f"{subject} is already denied")
+            return
+
+        def on_dismiss(reason: str | None) -> None:
+            if reason:
+                propose = partial(
+                    propose_denial, self._store, governed, subject, lambda policy: add_rule(policy, reason)
+                )
+                self.preview("the denial", propose)
+
+        self._host.push_screen(ReasonScreen(f"Deny {subject}?", text), on_dismiss)
 
     def _select_reviews(self, is_affected: Callable[[ProviderReview], bool]) -> list[Review]:
         return [review for review in iter_reviews(self._app.files) if any(map(is_affected, review.providers))]
@@ -131,7 +196,8 @@ class PolicyController:
         self, name: str, reviews: Sequence[Review], edit: Callable[[Policy], bytes], *notes: str
     ) -> None:
         build = partial(edit_policies, self._store, reviews, lambda policy, *_: edit(policy))
-        self._start_preview(name, build, ("Adds one rule to the policy", *map(format_sentence, filter(None, notes))))
+        sentences = ("Adds one rule to the policy", *map(format_sentence, filter(None, notes)))
+        self.preview(name, lambda: Proposal(build(), sentences))
 
     def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None:
         """Prompt for a reason, preview the change and record an approval of the hashes."""
@@ -165,7 +231,7 @@ class PolicyController:
                 notes = ("Adds one approval", "The approval applies only to these hashes and this provider version")
                 is_signed = any(item.context.editable_approvals.serial for item in (review, *matching))
                 follow_up = "; re-sign the file with `approve-sign`" if is_signed else ""
-                self._start_preview("the approval", partial(build_edits, draft), notes, follow_up)
+                self.preview("the approval", lambda: Proposal(build_edits(draft), notes), follow_up)
 
         get_identity = partial(self._store.get_identity, review.lock_file)
         self._host.push_screen(
@@ -184,22 +250,22 @@ class PolicyController:
                 hint="review the hashes again before approving them",
             )
 
-    def _start_preview(
-        self, name: str, build: Callable[[], list[FileEdit]], notes: tuple[str, ...], follow_up: str = ""
-    ) -> None:
-        """`build` blocks and may raise LockwardenError. `follow_up` is appended to the success message."""
-        run_in_worker(self._host, partial(self._preview_and_write, name, build, notes, follow_up), group="look")
+    def preview(self, name: str, propose: Callable[[], Proposal], follow_up: str = "") -> None:
+        """Preview edits, and write them as `name` once the user confirms.
 
-    async def _preview_and_write(
-        self, name: str, build: Callable[[], list[FileEdit]], notes: tuple[str, ...], follow_up: str
-    ) -> None:
+        `propose` blocks and may raise LockwardenError. `follow_up` is appended to the success message.
+        """
+        run_in_worker(self._host, partial(self._preview_and_write, name, propose, follow_up), group="look")
+
+    async def _preview_and_write(self, name: str, propose: Callable[[], Proposal], follow_up: str) -> None:
         try:
-            edits = await asyncio.to_thread(build)
+            edits, notes = await asyncio.to_thread(propose)
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Nothing was written", error))
             return
-        title = format_relative_path(edits[0].path) if len(edits) == 1 else name_edits(edits)
-        if not await self._host.push_screen_wait(FileDiffScreen(diff_edits(edits), title=title, notes=notes)):
+        if not await self._host.push_screen_wait(
+            FileDiffScreen(diff_edits(edits), title=name_edits(edits), notes=notes)
+        ):
             return
         try:
             await self._app.writer.save(name, edits)
@@ -235,3 +301,18 @@ class PolicyController:
 
 def _locks_any(review: Review, patterns: Sequence[ProviderPattern]) -> bool:
     return any(pattern.matches(provider.address) for pattern in patterns for provider in review.providers)
+
+
+def _pins(review: Review, fingerprint: str) -> bool:
+    return any(key.fingerprint == fingerprint for key in review.context.editable_policy.keys)
+
+
+def _uses_key(review: Review, fingerprint: str) -> bool:
+    uses = collect_key_uses(provider.audit for provider in review.providers if provider.audit is not None)
+    return _pins(review, fingerprint) or any(use.key.fingerprint == fingerprint for use in uses)
+
+
+def _denies_key(policy: Policy, fingerprint: str) -> bool:
+    """Return whether a rule denies the key for every provider and version."""
+    rules = (rule for rule in policy.denials if rule.signing_key == fingerprint)
+    return any(not rule.providers and not rule.exceptions and rule.versions is None for rule in rules)

@@ -1,5 +1,7 @@
 """Run `fix` for the TUI."""
 
+from collections.abc import Sequence
+
 from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
@@ -9,6 +11,8 @@ from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.model import FixedFile, FixResult
+from lockwarden.core.fix.version_choices import VersionChoice
+from lockwarden.core.values import ProviderAddress
 
 
 class FixesOnDisk:
@@ -16,15 +20,27 @@ class FixesOnDisk:
         self._options, self._runtime = options, runtime
 
     async def preview(
-        self, selection: Selection, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
+        self,
+        selection: Selection,
+        sources: tuple[SourceSpec, ...],
+        platforms: PlatformChoice,
+        upgrade: Sequence[str] = (),
     ) -> FixResult:
         from lockwarden.core.commands.fix import fix_lock_files
 
         options = apply_session_choice(self._options, self._runtime, sources, platforms)
         options = replace(options, fetch_modules=True)
         return await fix_lock_files(
-            selection.paths, options, self._runtime, recursive=selection.recursive, dry_run=True
+            selection.paths, options, self._runtime, recursive=selection.recursive, upgrade=upgrade, dry_run=True
         )
+
+    async def list_versions(
+        self, lock_files: Sequence[str], address: ProviderAddress, sources: tuple[SourceSpec, ...]
+    ) -> Sequence[VersionChoice]:
+        from lockwarden.core.commands.version_choices import list_version_choices
+
+        options = apply_session_choice(self._options, self._runtime, sources, self._options.platforms)
+        return await list_version_choices(lock_files, address, options, self._runtime)
 
     def save(self, file: FixedFile) -> None:
         from lockwarden.core.commands.fix import save_fixed_file

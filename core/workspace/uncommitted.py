@@ -44,7 +44,8 @@ def load_uncommitted_deletions(
     from lockwarden.core.workspace.removed_lock_files import BaseFiles  # Not needed for the first screen.
 
     at_head = [replace(file, context=file.context.committed) for file in files if file.context.committed is not None]
-    listed = {file.path for file in files}
+    # A named lock file that is missing is listed with an error, which does not say that HEAD has it.
+    listed = {file.path for file in files if file.lock_file is not None}
     try:
         base_files = BaseFiles(finder.with_base(HEAD))
         found = search_lock_files(paths, finder, base_files, recursive=recursive).removed

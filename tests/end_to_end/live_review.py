@@ -77,9 +77,9 @@ class LiveRepository:
         return result.code, last_line.partition(":")[0], find_counts(last_line)
 
     async def list_rejected(self, base: str) -> set[str]:
-        """Return the lock files for which `check --base` does not exit with 0."""
+        """Return the lock files for which `check` does not exit with 0."""
         run = self.project.lockwarden.run_subprocess
-        arguments = ("check", "--base", base, "--format", "json")
+        arguments = ("check", *(("--base", base) if base else ()), "--format", "json")
         result = await asyncio.to_thread(run, *arguments, folder=self.project.directory)
         if not result.out:
             return set()  # There is no lock file, or the policy is invalid.

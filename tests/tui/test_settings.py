@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import Decision
 from lockwarden.tui.app import LockwardenApp
+from lockwarden.tui.keymap import validate_keymap
 from lockwarden.tui.state.ports import Appearance
 
 DARK = Appearance(theme="lockwarden-dark")
@@ -67,3 +68,17 @@ def test_theme_is_saved_only_when_changed() -> None:
 
     drive(app, scenario)
     assert isinstance(app, LockwardenApp)
+
+
+def test_key_of_a_new_action_stays_with_the_user_and_a_message_gives_way_to_the_key_hints() -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("u")
+        assert d.decision is Decision.DROP
+        assert "q Quit" not in d.lines[-1]
+
+        d.app.message_seconds = 0.01
+        await d.press("z")
+        await d.until(lambda: "q Quit" in d.lines[-1])
+
+    appearance = replace(DARK, keymap=validate_keymap({"review.decide": "u", "review.edit": "X", "keys.trust": "T"}))
+    copy_context().run(lambda: drive(app_of(every_verdict(), look=appearance), scenario))

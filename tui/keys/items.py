@@ -22,6 +22,7 @@ from lockwarden.core.review.signers.trusted_keys import is_distrusted
 from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.tui.keys.other_signatures import is_severe_signature
 from lockwarden.tui.keys.render import KeylessRelease, PolicyScope
+from lockwarden.tui.keys.unused_pins import UnusedPin, list_unused_pins
 from lockwarden.tui.render.reasons import format_provider_name
 
 _UNRELATED: Final = 4
@@ -34,11 +35,17 @@ class ListedKey(Struct, frozen=True, kw_only=True):
     scopes: tuple[PolicyScope, ...]
 
     @property
+    def is_denied(self) -> bool:
+        """Whether the key is denied wherever it is used."""
+        uses = ((scope.policy, signing.address) for scope in self.scopes for signing in scope.use.signings)
+        return all(policy.find_key_denial(address, self.use.key.fingerprint) for policy, address in uses)
+
+    @property
     def is_distrusted(self) -> bool:
         return any(is_distrusted(scope.policy, scope.use) for scope in self.scopes)
 
 
-KeyItem = ListedKey | UnknownIssuer | OtherSigning | KeylessRelease
+KeyItem = ListedKey | UnknownIssuer | OtherSigning | KeylessRelease | UnusedPin
 
 
 def collect_key_items(reviews: Sequence[Review]) -> dict[str, KeyItem]:
@@ -62,7 +69,7 @@ def collect_key_items(reviews: Sequence[Review]) -> dict[str, KeyItem]:
             if result.source.is_origin and not result.keys:
                 reason = explain_missing_key(result)
                 items[name] = KeylessRelease(name=name, reason=reason, outcome=result.outcome, hint=result.hint)
-    return items
+    return items | {pin.fingerprint: pin for pin in list_unused_pins(reviews, items)}
 
 
 def _name_release(audit: Audit) -> str:

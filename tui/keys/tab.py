@@ -1,4 +1,4 @@
-"""The Key tab, for inspecting, pinning and exporting signing keys."""
+"""The Key tab, for inspecting, pinning, denying and exporting signing keys."""
 
 from collections.abc import Iterator, Mapping
 from pathlib import Path
@@ -23,8 +23,10 @@ from lockwarden.tui.keys.items import KeyItem, ListedKey, collect_key_items, ran
 from lockwarden.tui.keys.other_signatures import render_signature_detail, render_signature_row
 from lockwarden.tui.keys.render import KeylessRelease
 from lockwarden.tui.keys.rotation import render_rotation
+from lockwarden.tui.keys.unused_pins import UnusedPin, render_pin_detail, render_pin_row
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
+from lockwarden.tui.render.text import join_lines
 from lockwarden.tui.screens.bindings import SIGNING_KEY_BINDINGS
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
@@ -70,6 +72,8 @@ class KeyList(LineList[str]):
                 row = render_signature_row(item, width)
             case KeylessRelease():
                 row = render.render_keyless_row(item, width)
+            case UnusedPin():
+                row = render_pin_row(item, width)
         return Content("▸" if key == self.cursor else " ") + row
 
     def post_selection(self, key: str, *, opened: bool) -> None:  # noqa: ARG002
@@ -149,6 +153,8 @@ class KeyTab(Vertical):
                 details = render_signature_detail(item, width)
             case KeylessRelease():
                 details = render.render_keyless_detail(item, width)
+            case UnusedPin():
+                details = join_lines(*render_pin_detail(item, width))
         yield from details.split("\n", allow_blank=True)
 
     def _describe_empty_list(self) -> str:
@@ -167,17 +173,38 @@ class KeyTab(Vertical):
         item = self._items.get(self._list.cursor or "")
         if isinstance(item, ListedKey):
             return item.use
-        self._app.show_message("select a signing key first")
+        if isinstance(item, UnusedPin):
+            self._app.show_message("this key is pinned, but no registry has served it in this audit")
+        else:
+            self._app.show_message("select a signing key first")
         return None
 
-    def action_copy(self) -> None:
+    def _require_fingerprint(self) -> str:
+        item = self._items.get(self._list.cursor or "")
+        if isinstance(item, UnusedPin):
+            return item.fingerprint
         if (use := self._require_key()) is not None:
-            self._app.launcher.copy(use.key.fingerprint)
+            return use.key.fingerprint
+        return ""
+
+    def action_copy(self) -> None:
+        if fingerprint := self._require_fingerprint():
+            self._app.launcher.copy(fingerprint)
+
+    def action_unpin(self) -> None:
+        if fingerprint := self._require_fingerprint():
+            self._app.policy_controller.unpin_key(fingerprint)
+
+    def action_deny_key(self) -> None:
+        if fingerprint := self._require_fingerprint():
+            self._app.policy_controller.deny_key(fingerprint)
 
     def action_trust(self) -> None:
         """Pin the selected key in the policy."""
         item = self._items.get(self._list.cursor or "")
-        if isinstance(item, ListedKey) and all(scope.awaits_merge for scope in item.scopes):
+        if isinstance(item, ListedKey) and item.is_denied:
+            self._app.show_message("this key is denied, and a pin does not override that")
+        elif isinstance(item, ListedKey) and all(scope.awaits_merge for scope in item.scopes):
             self._app.show_message(f"this key is already {AWAITS_MERGE}")
         elif (use := self._require_key()) is not None:
             self._app.policy_controller.trust_key(use)

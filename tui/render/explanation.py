@@ -29,7 +29,10 @@ class Situation(Struct, frozen=True, kw_only=True):
     refusal: str = ""
     """Why an earlier preview of `fix` left this entry alone."""
     is_in_key_tab: bool = False
+    is_denied: bool = False
     has_unsaved: bool = False
+    can_restore: bool = False
+    """Whether the selected lock file is deleted, and the base has it."""
     activity: str = ""
     """Work other than the audit that the user is waiting for."""
 
@@ -67,11 +70,15 @@ def choose_step(concern: Concern, situation: Situation, *, is_dropped: bool = Fa
     """Return what the user can do about a problem. Fixing is offered only where it is expected to work."""
     if is_dropped:
         return expand_keys("you chose to drop it. Press ⟨write⟩ to write the lock file")
+    if situation.can_restore and concern.attention.is_problem:
+        return expand_keys("press ⟨restore⟩ to restore the lock file")
     if concern.awaits_merge:
         return render_hint_text(concern.hint)
-    if concern.code in KEY_CODES and not situation.is_in_key_tab:
+    # A pin does not make a denied release pass.
+    is_solved_by_pin = concern.code in KEY_CODES and not situation.is_denied
+    if is_solved_by_pin and not situation.is_in_key_tab:
         return expand_keys("press ⟨keys⟩ to inspect the key")
-    if concern.code in KEY_CODES:
+    if is_solved_by_pin:
         return expand_keys("confirm the fingerprint with the publisher, then press ⟨trust key⟩ to pin it")
 
     suggests_fix = suggests(concern.hint, Action.FIX, Action.RESTORE_PLATFORMS)

@@ -1,5 +1,6 @@
 """The labelled rows that describe the selected root's entry, above its hashes."""
 
+import sys
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, NamedTuple
 
@@ -55,7 +56,7 @@ class Fact(NamedTuple):
     value: Content
 
 
-def render_facts(facts: Iterable[Fact], width: int, max_lines: int) -> list[Content]:
+def render_facts(facts: Iterable[Fact], width: int, max_lines: int = sys.maxsize) -> list[Content]:
     """Render each fact that still fits in full."""
     lines: list[Content] = []
     for label, value in facts:

@@ -106,5 +106,5 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "Alternatively, pin the providers' keys in the policy"
     ),
     Action.UNSET_VARIABLE: "restart with {name} unset, or press ⟨base⟩ to choose another base revision",
-    Action.UPGRADE: "quit and run `lockwarden fix --upgrade {name}` to lock an available version",
+    Action.UPGRADE: "select {name} and press ⟨versions⟩ to lock another version",
 }

@@ -7,6 +7,8 @@ from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import ProblemCode
+from lockwarden.tui.review.restoring import list_restorable
 from lockwarden.tui.screens.links import collect_selection_links
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
 from lockwarden.tui.state.history import WrittenFile
@@ -61,6 +63,16 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
             return _explain_builds_disabled(view, setup)
         case "compare_branch":
             return "" if view.unreviewed_branch else "press ⟨base⟩ to choose a revision to compare with"
+        case "versions" if setup.fixes is None:
+            return "an evidence bundle has no other versions"
+        case "versions" if view.overview.unsaved:
+            return "write or undo your unsaved changes before choosing another version"
+        case "deny" if any(concern.code is ProblemCode.VERSION_DENIED for concern in view.concerns):
+            return "this version is already denied"
+        case "versions" | "deny":
+            return "" if view.provider is not None else "select a locked provider"
+        case "restore":
+            return "" if list_restorable(view) else "select a deleted lock file"
         case "accept":
             return _explain_accept_disabled(view)
         case "accept_all":
@@ -92,7 +104,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
     state = view.state
     is_in_tab = state.pane is Pane.DETAIL and state.tab is not Tab.HASHES
     if is_in_tab and state.tab is Tab.KEY:
-        return ["trust", "copy", "export", "finding(1)", "app.help", "close", "leave"]
+        return ["trust", "unpin", "deny_key", "copy", "export", "finding(1)", "app.help", "close", "leave"]
 
     def is_enabled(action: str) -> bool:
         return not explain_disabled(action, view, setup)
@@ -100,6 +112,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
     offered = {
         "resolve": is_enabled("resolve"),
         "write": is_enabled("write"),
+        "restore": is_enabled("restore"),
         "fix": can_fix,
         "decide": is_enabled("decide"),
         "finding(1)": is_enabled("finding"),
@@ -112,6 +125,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
         "screen.detail": is_in_tab and state.tab is Tab.DIFF,
     }
     actions = [action for action, is_offered in offered.items() if is_offered]
+    actions += filter(is_enabled, ("versions", "deny"))
     actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "ask_again", "modules"]
     return [*actions, "help", "back", "leave"] if is_in_tab else [*actions, *shown[-2:]]
 

@@ -17,6 +17,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.drift import render_file_drift
 from lockwarden.tui.render.explanation import Situation, choose_step, render_concern
+from lockwarden.tui.render.facts import list_facts, render_facts
 from lockwarden.tui.render.reasons import collect_configuration_notes, collect_file_notes, format_provider_name
 from lockwarden.tui.render.root_names import name_root
 from lockwarden.tui.render.text import join_lines, render_plain
@@ -168,7 +169,7 @@ class DetailScreen(BaseScreen):
             setup = self.lockwarden.setup
             notes = (*collect_file_notes(screen.review), *collect_configuration_notes(setup.configuration, setup.notes))
             details = render_provider_detail(provider, progress, notes, width, review_context=screen.review.context)
-            return join_lines(*self._render_concerns(width), details)
+            return join_lines(*self._render_concerns(width), *self._render_facts(width), details)
         decision = screen.review.get_decision(provider, row)
         _, rereleases = self._rereleases.get(HashKey.from_hash(provider.address, row.hash), (None, ()))
         return render_hash_detail(
@@ -179,6 +180,13 @@ class DetailScreen(BaseScreen):
         """Render every problem in full, since the review screen may have had room for only the first."""
         for concern in self._review_screen.view.concerns:
             yield from render_concern(concern, choose_step(concern, Situation()), width)
+            yield Content("")
+
+    def _render_facts(self, width: int) -> Iterator[Content]:
+        """The review screen leaves out the facts that would push the hash table off a small terminal."""
+        view = self._review_screen.view
+        if view.review is not None and view.entry is not None:
+            yield from render_facts(list_facts(view.review, view.entry, view.upgrade), width)
             yield Content("")
 
     @property

@@ -10,13 +10,16 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
+from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.editing import write_entries
-from lockwarden.core.fix.model import FixedFile, FixResult
+from lockwarden.core.fix.model import FixedFile, FixResult, Upgrade
 from lockwarden.core.fix.summary import describe_skipped_versions
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.findings import iter_file_level_findings
 from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.model.release_groups import RootEntry, summarize_roots
 from lockwarden.core.reports.model.summary import Summary, summarize_run
+from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.values import Action, ProblemCode, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
@@ -24,6 +27,7 @@ from lockwarden.core.values.hints import suggests
 from lockwarden.tui.file_edits import FileEdit
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.review.fix_preview import FixPlan, FixScreen
+from lockwarden.tui.review.restoring import list_restorable
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.workers import run_in_worker
@@ -90,13 +94,47 @@ class Fixer:
             can_fix=self._can_write_fixes(view) and may_be_fixable,
             refusal=self._find_refusal(entry),
             is_in_key_tab=state.tab is Tab.KEY and state.pane is Pane.DETAIL,
+            is_denied=any(concern.code in DENIAL_CODES for concern in view.concerns),
             has_unsaved=bool(view.overview.unsaved),
+            can_restore=bool(list_restorable(view)) and not self._screen.lockwarden.setup.is_read_only,
             activity=self._activity,
         )
 
     def preview(self, view: View) -> None:
         """Compute the fixes in the background, then show them for confirmation."""
-        run_in_worker(self._screen.app, partial(self._preview, view), group="fix")
+        run_in_worker(self._screen.app, partial(self._preview, view, view.files.selection), group="fix")
+
+    def choose_version(self, view: View) -> None:
+        """List the versions of the selected provider, and preview `fix --upgrade` for the roots of its release."""
+        if view.provider is not None:
+            run_in_worker(self._screen.app, partial(self._choose_version, view, view.provider.entry), group="fix")
+
+    async def _choose_version(self, view: View, locked: LockedProvider) -> None:
+        from lockwarden.tui.screens.version_picker import VersionPickerScreen
+
+        screen, fixes = self._screen, self._screen.lockwarden.setup.fixes
+        assert fixes is not None  # noqa: S101 - the action is disabled otherwise
+        name, paths = view.overview.name_provider(locked.address), _list_lock_files(view, locked)
+        try:
+            with self._showing(f"Listing the versions of {name}"):
+                choices = await fixes.list_versions(paths, locked.address, view.session.sources)
+        except LockwardenError as error:
+            screen.app.push_screen(build_error_dialog("Cannot list the versions", error))
+            return
+
+        def on_dismiss(upgrade: Upgrade | None) -> None:
+            if upgrade is None:
+                return
+            argument = str(locked.address)
+            if upgrade.version is not None:
+                argument += f"={upgrade.version}"
+            selection = replace(view.files.selection, paths=paths, recursive=False)
+            run_in_worker(screen.app, partial(self._preview, view, selection, (argument,)), group="fix")
+
+        if not choices:
+            screen.show_message(f"no source has a version of {name}")
+        elif screen.is_on_top:
+            screen.app.push_screen(VersionPickerScreen(name, locked.version, len(paths), choices), on_dismiss)
 
     @contextmanager
     def _showing(self, activity: str) -> Iterator[None]:
@@ -109,18 +147,20 @@ class Fixer:
             self._activity = ""
             self._redraw()
 
-    async def _preview(self, view: View) -> None:
+    async def _preview(self, view: View, selection: Selection, upgrade: Sequence[str] = ()) -> None:
         screen, app = self._screen, self._screen.lockwarden
         fixes = app.setup.fixes
         assert fixes is not None  # noqa: S101 - the action is disabled otherwise
         try:
             with self._showing("Looking for fixes. This may download packages"):
-                result = await fixes.preview(view.files.selection, view.session.sources, view.session.platforms)
+                result = await fixes.preview(selection, view.session.sources, view.session.platforms, upgrade)
                 plan = await asyncio.to_thread(self._build_plan, view, result)
         except LockwardenError as error:
             screen.app.push_screen(build_error_dialog("Cannot fix the lock file", error))
             return
-        self._remember_refusals(view, result)
+        # That one version is refused says nothing about a plain fix.
+        if not upgrade:
+            self._remember_refusals(view, result)
 
         if not screen.is_on_top or app.files.unwritten:
             app.show_message("the fix was cancelled because you switched screens or have unsaved changes")
@@ -137,6 +177,8 @@ class Fixer:
             screen.hide_message()
             dialog = Confirmation(title="Cannot fix the lock file", rows=plan.refusals, safe="Back")
             screen.app.push_screen(ConfirmScreen(dialog))
+        elif upgrade:
+            app.show_message("this version is already locked")
         else:
             app.show_message("nothing to fix automatically")
 
@@ -214,6 +256,13 @@ class Fixer:
             self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", error))
         else:
             app.show_message(f"fixed {format_count(len(files), 'lock file')}")
+
+
+def _list_lock_files(view: View, locked: LockedProvider) -> tuple[str, ...]:
+    """Return the lock files that have this release, whether or not the change has edited their entries."""
+    release = (locked.address, locked.version)
+    groups = (group for group in view.overview.groups if (group.key.address, group.key.version) == release)
+    return tuple(entry.path for group in groups for entry in group.entries if entry.provider is not None)
 
 
 def _convert_to_edit(fixes: Fixes, file: FixedFile) -> FileEdit:

@@ -25,6 +25,7 @@ from lockwarden.tui.review.drawing import ReviewRenderer
 from lockwarden.tui.review.fixing import Fixer
 from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.header import Header
+from lockwarden.tui.review.restoring import restore_lock_files
 from lockwarden.tui.review.review_list import ReviewList
 from lockwarden.tui.review.stale_input_guard import StaleInputGuard
 from lockwarden.tui.review.writing import open_revert_preview, open_write_preview
@@ -386,6 +387,16 @@ class ReviewScreen(BaseScreen):
 
     def action_fix(self) -> None:
         self.fixer.preview(self.view)
+
+    def action_versions(self) -> None:
+        self.fixer.choose_version(self.view)
+
+    def action_deny(self) -> None:
+        if (provider := self.view.provider) is not None:
+            self.lockwarden.policy_controller.deny_version(provider.address, provider.entry.version)
+
+    def action_restore(self) -> None:
+        restore_lock_files(self.lockwarden, self.view)
 
     # Other screens and programs
 

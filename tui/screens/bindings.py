@@ -84,6 +84,9 @@ REVIEW_BINDINGS: Final = [
     _bind_review("o", "browse", "Browse", INSPECTION, "Open the release notes, or a package or signature URL"),
     _bind_review("p", "builds", "Package", INSPECTION, "Compare the Go modules in the old and the new package"),
     _bind_review("f", "fix", "Fix", WRITING, "Preview and apply automatic fixes"),
+    _bind_review("u", "versions", "Version", WRITING, "Choose another version for this release"),
+    _bind_review("X", "deny", "Deny", WRITING, "Deny this version in the policy, with a reason"),
+    _bind_review("U", "restore", "Restore", WRITING, "Restore the deleted lock file from the base revision"),
     _bind_review("e", "edit", "Edit", WRITING, "Open the lock file in your editor at this line"),
     _bind_review("E", "export", "Export", WRITING, "Export the review and decisions as Markdown, JSON or HTML"),
     _bind_review("L", "files", "By root", NAVIGATION, "Switch between the list of releases and the list of roots"),
@@ -122,6 +125,8 @@ _bind_modules = partial(_bind, "modules", MODULES)
 _bind_conflict = partial(_bind, "resolving", RESOLVING)
 SIGNING_KEY_BINDINGS: Final = [
     _bind_keys("t", "trust", "Pin key", "Pin this key in the policy"),
+    _bind_keys("T", "unpin", "Unpin", "Remove this key's pins from the policy"),
+    _bind_keys("X", "deny_key", "Deny", "Deny this key in the policy, with a reason", name="deny"),
     _bind_keys("y", "copy", "Copy fingerprint", "Copy the full fingerprint to the clipboard"),
     _bind_keys("e", "export", "Export", "Save the ASCII-armored key next to the lock file"),
     _bind_keys("question_mark,f1", "app.help", "Help", "Show keyboard shortcuts and the glossary", name="help"),

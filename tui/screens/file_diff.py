@@ -11,9 +11,11 @@ from textual.content import Content
 from textual.widgets import Button
 
 from lockwarden.core.reports.model.diffs import DiffLine, Sign
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.hints import render_hint_text
-from lockwarden.tui.render.prose import QUIET, wrap_hanging
+from lockwarden.tui.render.prose import QUIET, render_message, wrap_hanging
+from lockwarden.tui.render.styles import SEVERITIES
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedScreen
@@ -87,9 +89,12 @@ class FileDiffScreen(GuardedScreen[bool]):
 
     def render_header(self, width: int) -> Iterator[Content]:
         for number, note in enumerate(self._notes):
-            yield from wrap_hanging(
-                Content(""), render_plain(render_hint_text(note), "bold" if number == 0 else ""), width
-            )
+            warning = SEVERITIES[Severity.WARNING]
+            if note.startswith(f"{warning.glyph} "):
+                yield from render_message(warning, note.removeprefix(f"{warning.glyph} "), width, warning.style)
+            else:
+                text = render_plain(render_hint_text(note), "bold" if number == 0 else "")
+                yield from wrap_hanging(Content(""), text, width)
 
     def render_footer(self, width: int) -> Iterator[Content]:  # noqa: ARG002 - used by subclasses
         return iter(())

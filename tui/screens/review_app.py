@@ -16,8 +16,9 @@ from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
+from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.tui.file_edits import FileEdit
+from lockwarden.tui.file_edits import FileEdit, Proposal
 from lockwarden.tui.state.file_changes import PendingChange
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.history import Write
@@ -86,6 +87,15 @@ class PolicyActions(Protocol):
 
     def trust_key(self, use: KeyUse) -> None:
         """Pin a key in the policy."""
+
+    def unpin_key(self, fingerprint: str) -> None: ...
+
+    def deny_key(self, fingerprint: str) -> None: ...
+
+    def deny_version(self, address: ProviderAddress, version: Version) -> None: ...
+
+    def preview(self, name: str, propose: Callable[[], Proposal]) -> None:
+        """Preview edits, and write them as `name` once the user confirms. `propose` may block."""
 
     def trust_mirror(self, spec: SourceSpec) -> None:
         """Add a policy rule that trusts a mirror in place of the origin registry."""

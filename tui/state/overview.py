@@ -236,6 +236,8 @@ def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> R
 
 def _describe_deletion(note: Concern, concerns: Sequence[Concern]) -> str:
     still_needed = {ProblemCode.ENTRY_REMOVED, ProblemCode.LOCK_FILE_MISSING}
+    if any(concern.code is ProblemCode.LOCK_FILE_UNREADABLE for concern in concerns):
+        return note.phrase
     if any(concern.code in still_needed for concern in concerns):
         return f"{note.phrase}, but still needed"
     return f"{note.phrase}: {concerns[0].phrase}"

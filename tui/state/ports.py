@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from lockwarden.core.commands.compare_builds import UpgradeBuilds
     from lockwarden.core.conflicts.merge import MergeChoices
     from lockwarden.core.conflicts.resolution import ResolvedFile
+    from lockwarden.core.fix.version_choices import VersionChoice
     from lockwarden.core.git.model import PastRevision, Suggestion
     from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
     from lockwarden.core.lockfile.model import LockedProvider
@@ -243,9 +244,18 @@ class FixReader(Protocol):
     """Computes the changes of `lockwarden fix` without writing them."""
 
     async def preview(
-        self, selection: Selection, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
+        self,
+        selection: Selection,
+        sources: tuple[SourceSpec, ...],
+        platforms: PlatformChoice,
+        upgrade: Sequence[str] = (),
     ) -> FixResult:
-        """Return the result of a dry run. Raises LockwardenError."""
+        """Return the result of a dry run. `upgrade` has the values of `--upgrade`. Raises LockwardenError."""
+
+    async def list_versions(
+        self, lock_files: Sequence[str], address: ProviderAddress, sources: tuple[SourceSpec, ...]
+    ) -> Sequence[VersionChoice]:
+        """Return the provider's versions, newest first. Raises LockwardenError."""
 
 
 class Fixes(FixReader, Protocol):

@@ -129,7 +129,11 @@ class _SessionBuilder:
         for name in state.unread:
             sessions[Path(name)] = replace(self._blank, placeholder=build_loading_placeholder(name))
         for file in state.uncommitted_deletions:
-            sessions[Path(file.path)] = replace(self._load_lock_file(file), is_only_shown=True)
+            path = Path(file.path)
+            if path in sessions:  # The user named the file, so its absence is an error.
+                sessions[path] = replace(sessions[path], edit=_describe_deletion(file))
+            else:
+                sessions[path] = replace(self._load_lock_file(file), is_only_shown=True)
         # A root has the same key with and without its lock file, so that the cursor stays on it.
         for root in state.unlocked_roots:
             path = Path(root.path).with_name(LOCK_FILE_NAME)

@@ -53,10 +53,14 @@ def with_audit(
             continue
         # An audit after a write covers only the hashes of the pending entries. It must not replace a fuller one.
         current = review.get_provider(audit.address)
-        if not current.is_pending:
-            continue
-        platforms = get_release_platforms(session, review, audit)
-        evaluated = evaluator.review(entry, audit, platforms=platforms, context=review.context)
+        own_audit = audit
+        if current.audit is not None:
+            # A broken release is reported a second time, once a version that works has been found.
+            if audit.alternatives is None or current.audit.alternatives == audit.alternatives:
+                continue
+            own_audit = replace(current.audit, alternatives=audit.alternatives)
+        platforms = get_release_platforms(session, review, own_audit)
+        evaluated = evaluator.review(entry, own_audit, platforms=platforms, context=review.context)
         if isinstance(event, ProviderPartlyAudited):
             final = keep_final_errors(evaluated, audit)
             if not final.has_failed:

@@ -160,6 +160,9 @@ def _is_fixable(review: Review, provider: ProviderReview) -> bool:
     problems = (*provider.problems, *review.get_configuration_problems(provider))
     if not can_fix(provider, (problem for problem in problems if problem.severity is not Severity.NOTE)):
         return False
+    # `fix` leaves a denied release whatever else is wrong with it.
+    if any(problem.code in {ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED} for problem in problems):
+        return True
     # `fix` leaves an entry alone if another error needs a review, or if it could not be checked.
     return find_unfixable_error(provider, FIXED_BY_VERSION) is None and not provider.incomplete
 

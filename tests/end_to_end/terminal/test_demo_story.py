@@ -29,7 +29,7 @@ async def fix_upgrade(driver: Driver) -> None:
     await expect(driver, "Failed: 3 errors", ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, "Press f")
     await driver.press("f")
     await write_preview(driver)
-    await expect(driver, "Failed: 2 errors", "Press n")
+    await expect(driver, "Failed: 2 errors")
 
 
 async def pin_key(driver: Driver) -> None:
@@ -43,7 +43,7 @@ async def pin_key(driver: Driver) -> None:
     await write_preview(driver)
     await expect(driver, "Failed: 1 error")
     await driver.press("escape")
-    await expect(driver, "Press n")
+    await expect(driver, "n Next problem")
 
 
 async def approve_package(driver: Driver) -> None:
@@ -72,6 +72,7 @@ def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
             await step(driver)
             await driver.settle()
         assert "warning" not in driver.prose
+        await expect(driver, "2 changes to review", "commit the policy and approvals first")
         await driver.press("q")
 
     assert drive(app, scenario, size=(80, 24)) == 0

@@ -24,8 +24,11 @@ def render(root, key, width=76):
 
 def test_key_is_listed_once_with_its_worst_standing_under_any_policy():
     policies = {"pins": pin(NEW_KEY.fingerprint), "silent": b"", "rejects": pin(OLD_KEY.fingerprint)}
-    (item,) = list_items(**{name: Root(entry(ROTATED), policy=policy) for name, policy in policies.items()}).values()
+    item, unused = list_items(
+        **{name: Root(entry(ROTATED), policy=policy) for name, policy in policies.items()}
+    ).values()
 
+    assert unused.fingerprint == OLD_KEY.fingerprint
     assert (len(item.scopes), len(item.use.signings), item.is_distrusted) == (3, 1, True)
     marks = [render_key_row(item.use, item.scopes[:count], 76).plain[0] for count in (1, 2, 3)]
     assert marks == ["✓", "·", "✗"]

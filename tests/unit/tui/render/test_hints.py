@@ -72,10 +72,13 @@ CLI_ONLY_PATHS: Final = (
     "core/workspace/files/approvals_signing.py",  # `approve-sign` only
     "core/module_audit/fetch/git_packages.py",  # Git options
     "core/module_audit/fetch/git_scratch.py",
+    "core/fix/listed_releases.py",  # `list` only
+    "core/review/listing/",
     "core/modules/rules/review.py",  # `check --modules` only
 )
 CLI_ONLY_TERMS: Final = {
     "core/review/checks/configuration_rules.py": "lockwarden fix, --prune",  # no key in the TUI prunes
+    "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
     "core/fix/gate.py": "--drop-platform",  # interpolated into a `Hint`

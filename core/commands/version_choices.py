@@ -1,0 +1,120 @@
+"""List the versions that `fix --upgrade` could lock for a provider, with what speaks against each."""
+
+import asyncio
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.plan import open_runners, plan_audit
+from lockwarden.core.audit.process_runtime import create_checking_loader
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.evidence.events import ignore_event
+from lockwarden.core.fix.model import FixRefusedError, FixTarget, Upgrade
+from lockwarden.core.fix.releases import AuditRequest, Releases
+from lockwarden.core.fix.targets import load_targets
+from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
+from lockwarden.core.fix.versions import select_version
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.checks.denials import check_denied_signers
+from lockwarden.core.review.checks.release_age import check_release_age
+from lockwarden.core.review.repair_rules import may_allow
+from lockwarden.core.values import ProviderAddress, Severity, Version
+
+_INSPECTED_PER_LANDMARK: Final = 6
+"""The signer and the age cost requests, so they are checked only near the latest, allowed and locked versions."""
+
+
+async def list_version_choices(
+    lock_files: Sequence[str], address: ProviderAddress, options: AuditOptions, runtime: Runtime
+) -> tuple[VersionChoice, ...]:
+    """Return the versions that the sources have, newest first. Downloads no package. Raises LockwardenError."""
+    finder = create_checking_loader(replace(options, read_configuration=True), runtime)
+    targets, _, _ = await asyncio.to_thread(
+        load_targets, lock_files, finder, recursive=False, is_selected=lambda _: True
+    )
+    by_path = {target.lock_file.path: target for target in targets}
+    groups = plan_audit(((target.lock_file, target.context) for target in targets), options, runtime)
+    newest_allowed: dict[Version, list[str]] = {}
+    obstacles: dict[Version, dict[Obstacle, list[str]]] = {}
+    async with open_runners(groups, options, ignore_event) as runners:
+        for group, runner in runners:
+            releases = Releases(runner, group.sources, group.settings)
+            available = await releases.list_versions(address)
+            for lock_file, _ in group.files:
+                target = by_path[lock_file.path]
+                allowed = await _select_newest(address, target, releases)
+                if allowed is not None:
+                    newest_allowed.setdefault(allowed, []).append(lock_file.path)
+                await _inspect_releases(address, target, releases, available, allowed)
+                for version in available:
+                    found = obstacles.setdefault(version, {})
+                    for obstacle in _iter_obstacles(address, version, target, releases):
+                        found.setdefault(obstacle, []).append(lock_file.path)
+
+    versions = sorted(obstacles, reverse=True)
+    latest = next((version for version in versions if not version.prerelease), None)
+    return tuple(
+        VersionChoice(
+            version=version,
+            is_latest=version == latest,
+            newest_allowed_in=tuple(newest_allowed.get(version, ())),
+            obstacles=obstacles[version],
+        )
+        for version in versions
+    )
+
+
+async def _select_newest(address: ProviderAddress, target: FixTarget, releases: Releases) -> Version | None:
+    # The marks of the other versions show why none is allowed.
+    with suppress(FixRefusedError):
+        return (await select_version(address, target, releases, Upgrade())).version
+    return None
+
+
+async def _inspect_releases(
+    address: ProviderAddress,
+    target: FixTarget,
+    releases: Releases,
+    available: Sequence[Version],
+    allowed: Version | None,
+) -> None:
+    """Fetch the signatures and dates that the policy's rules depend on."""
+    landmarks = [*available[:1], allowed]
+    if (locked := target.lock_file.entry(address)) is not None:
+        landmarks.append(locked.version)
+    requests = []
+    for landmark in filter(None, landmarks):
+        for version in [other for other in available if other <= landmark][:_INSPECTED_PER_LANDMARK]:
+            needs_date = target.context.policy.find_age_rule(address, version) is not None
+            if needs_date or target.context.policy.denies_signers_of(address, version):
+                entry = LockedProvider(address=address, version=version, constraints="", hashes=(), line=0)
+                requests.append(AuditRequest(entry, needs_date=needs_date))
+    await releases.audit(requests)
+
+
+def _iter_obstacles(
+    address: ProviderAddress, version: Version, target: FixTarget, releases: Releases
+) -> Iterator[Obstacle]:
+    context, policy = target.context, target.context.policy
+    if policy.find_denial(address, version) is not None:
+        yield Obstacle.DENIED
+    if not may_allow(target.requirements, target.client, address, version):
+        yield Obstacle.EXCLUDED
+
+    audit = releases.audits.get((address, version))
+    if audit is None:
+        if policy.denies_signers_of(address, version) or policy.find_age_rule(address, version) is not None:
+            yield Obstacle.UNCHECKED
+        return
+    found = {
+        Obstacle.KEY_DENIED: list(check_denied_signers(audit, policy)),
+        Obstacle.TOO_NEW: list(check_release_age(context.apply_policy_to(audit).audit, policy, context.now)),
+    }
+    for obstacle, problems in found.items():
+        if any(problem.severity is Severity.ERROR for problem in problems):
+            yield obstacle
+    if any(problem.severity is Severity.WARNING for problems in found.values() for problem in problems):
+        yield Obstacle.UNCHECKED

@@ -1,0 +1,28 @@
+"""A version that the user may choose for an upgrade."""
+
+from collections.abc import Mapping, Sequence
+from enum import StrEnum
+
+from msgspec import Struct
+
+from lockwarden.core.values import Version
+
+
+class Obstacle(StrEnum):
+    """Why `fix` would or might refuse a version, most important first."""
+
+    DENIED = "denied"
+    KEY_DENIED = "signed by a denied key"
+    TOO_NEW = "too new"
+    EXCLUDED = "excluded by a constraint"
+    UNCHECKED = "signer or age not checked"
+
+
+class VersionChoice(Struct, frozen=True, kw_only=True):
+    version: Version
+    is_latest: bool
+    """Whether this is the newest version that is not a pre-release."""
+    newest_allowed_in: tuple[str, ...]
+    """The lock files for which `fix --upgrade` would choose this version."""
+    obstacles: Mapping[Obstacle, Sequence[str]]
+    """Each with the lock files that have it."""

@@ -1,0 +1,56 @@
+"""Review audited entries under an edited policy, to preview what the edit does."""
+
+from collections.abc import Iterable, Iterator
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Severity
+
+
+class AffectedEntry(NamedTuple):
+    path: str
+    provider: ProviderReview
+    """The entry's review under the edited policy."""
+
+
+def find_new_failures(reviews: Iterable[Review], edited: Policy) -> Iterator[AffectedEntry]:
+    """Yield the entries that have an error under `edited` that the working tree's policy does not give them."""
+    evaluators: dict[ClientSettings, BatchEvaluator] = {}
+    for review in reviews:
+        evaluator = evaluators.setdefault(review.settings, BatchEvaluator(review.settings))
+        # An edit to the policy has no effect until it is merged, so no base takes part.
+        context = replace(review.context.without_view(), sides=(), proposed=None)
+        contexts = [replace(context, policy=policy) for policy in (context.editable_policy, edited)]
+        for provider in review.providers:
+            before, after = (
+                evaluator.review(provider.entry, provider.audit, platforms=review.platforms, context=each)
+                for each in contexts
+            )
+            starts_failing = after.has_failed and not before.has_failed
+            if starts_failing or _list_errors(after) - _list_errors(before):
+                yield AffectedEntry(review.lock_file.path, after)
+
+
+def _list_errors(provider: ProviderReview) -> set[ProblemCode]:
+    return {problem.code for problem in provider.problems if problem.severity is Severity.ERROR}
+
+
+def list_unpinned(reviews: Iterable[Review], policy: Policy, fingerprint: str) -> list[str]:
+    """Name the providers for which this key is the last pin, so that any key is accepted without it."""
+    own = [key for key in policy.keys if key.fingerprint == fingerprint]
+    remaining = replace(policy, keys=tuple(key for key in policy.keys if key not in own))
+    locked: set[ProviderAddress] = {provider.address for review in reviews for provider in review.providers}
+    other_patterns = {pattern for key in remaining.keys for pattern in key.providers}
+    names = []
+    for pattern in (pattern for key in own for pattern in key.providers):
+        matching = [address for address in locked if pattern.matches(address)]
+        names += sorted(str(address) for address in matching if not remaining.keys_for(address))
+        # The policy may also govern lock files that are not open.
+        if not matching and pattern not in other_patterns:
+            names.append(pattern.text)
+    return list(dict.fromkeys(names))

@@ -1,0 +1,238 @@
+"""Choose a version, deny, unpin and restore in the TUI. `check` judges what was written."""
+
+import shutil
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.fix_project import ADDRESS, Project, render_rule
+from end_to_end.live_review import POLICY, LiveRepository, follow_disk
+from fakes.driver import Driver
+
+from lockwarden.core.fix.version_choices import Obstacle
+from lockwarden.core.values import ProblemCode, ProviderAddress
+from lockwarden.demo.world import Response
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.reason import ReasonScreen
+from lockwarden.tui.screens.version_picker import VersionPickerScreen
+
+BILLING = Path("billing", LOCK_FILE)
+NETWORK = Path("network", LOCK_FILE)
+WIDGET = ProviderAddress.parse(ADDRESS)
+
+
+@pytest.fixture
+def repository(project: Project) -> LiveRepository:
+    return LiveRepository.create(project, "old", "new, other key", "newest")
+
+
+async def open_preview(d: Driver, *keys: str) -> None:
+    await d.press(*keys)
+    await d.reach(FileDiffScreen)
+    await d.handled()
+
+
+async def confirm(d: Driver) -> None:
+    await d.press("y")
+    await d.settle()
+
+
+async def enter_reason(d: Driver, reason: str) -> None:
+    await d.press("X", "enter")
+    assert d.shows(ReasonScreen)
+    await d.fill(reason)
+    await open_preview(d, "enter")
+
+
+async def list_choices(d: Driver) -> dict[str, tuple[set[Obstacle], int, bool]]:
+    choices = await d.app.setup.fixes.list_versions((str(BILLING), str(NETWORK)), WIDGET, d.app.session.sources)
+    return {str(item.version): (set(item.obstacles), len(item.newest_allowed_in), item.is_latest) for item in choices}
+
+
+def test_version_is_chosen_for_every_root_of_the_release(repository: LiveRepository) -> None:
+    repository.add_root("storage")
+    repository.lock("storage", "new, other key")
+    repository.project.commit()
+    project = repository.project
+    before = {root: project.read_lock(root) for root in ("billing", "network", "storage")}
+
+    async def scenario(d: Driver) -> None:
+        await d.select(WIDGET, BILLING)
+        await d.press("u")
+        await d.reach(VersionPickerScreen)
+        await d.until(lambda: "2.0.0 newest allowed, latest, major 1.1.0 1.0.0 locked now" in d.prose)
+        await open_preview(d, "enter")
+        await confirm(d)
+        assert project.read_lock("billing") == project.read_lock("network") == project.render("newest")
+        assert project.read_lock("storage") == before["storage"]
+
+        await open_preview(d, "z")
+        await confirm(d)
+        assert {root: project.read_lock(root) for root in before} == before
+
+    repository.open(scenario)
+
+
+def test_version_list_marks_what_fix_would_refuse(repository: LiveRepository) -> None:
+    project = repository.project
+    dates = {
+        "2.0.0": datetime.now(UTC),
+        "1.1.0": datetime(2024, 2, 1, tzinfo=UTC),
+        "1.0.0": datetime(2024, 1, 1, tzinfo=UTC),
+    }
+    included = [
+        {"type": "provider-versions", "attributes": {"version": version, "published-at": f"{date:%Y-%m-%dT%H:%M:%SZ}"}}
+        for version, date in dates.items()
+    ]
+    site = {"/v2/providers/acme/widget": Response.from_json({"data": {"attributes": {}}, "included": included})}
+    repository.world = repository.world.with_responses("registry.terraform.io", site)
+    denied_version = 'deny {\n  providers = ["acme/widget"]\n  versions = "2.0.0"\n  reason = "broken"\n}\n'
+    denied_key = f'deny {{\n  signing_key = "{repository.fingerprint("new, other key")}"\n  reason = "leaked"\n}}\n'
+
+    async def scenario(d: Driver) -> None:
+        repository.require("billing", "< 2.0")
+        assert await list_choices(d) == {
+            "2.0.0": ({Obstacle.EXCLUDED}, 1, True),
+            "1.1.0": (set(), 1, False),
+            "1.0.0": (set(), 0, False),
+        }
+        repository.require("billing", "")
+        project.write({POLICY: denied_version + denied_key})
+        assert await list_choices(d) == {
+            "2.0.0": ({Obstacle.DENIED}, 0, True),
+            "1.1.0": ({Obstacle.KEY_DENIED}, 0, False),
+            "1.0.0": (set(), 2, False),
+        }
+
+        project.write({POLICY: render_rule("require", "min_age_days = 7")})
+        assert await list_choices(d) == {
+            "2.0.0": ({Obstacle.TOO_NEW}, 0, True),
+            "1.1.0": (set(), 2, False),
+            "1.0.0": (set(), 0, False),
+        }
+
+        project.write({POLICY: denied_version})
+        await follow_disk(d)
+        await d.select(WIDGET, BILLING)
+        await d.press("u")
+        await d.reach(VersionPickerScreen)
+        await d.press("home", "y")
+        await d.until_shown("Cannot fix", "broken")
+        assert project.read_lock("billing") == project.render("old")
+
+    repository.open(scenario)
+
+
+def test_denied_version_names_its_roots_and_fix_moves_them(repository: LiveRepository) -> None:
+    repository.add_root("storage")
+    repository.lock("storage", "newest")
+    repository.project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.select(WIDGET, BILLING)
+        await enter_reason(d, 'crashes on "apply"')
+        assert "acme/widget 1.0.0 will fail in 2 roots: billing, network" in d.prose
+        await confirm(d)
+        assert await repository.list_rejected("") == {str(BILLING), str(NETWORK)}
+        assert d.view.concerns[0].code is ProblemCode.VERSION_DENIED
+        assert "Press f" in d.detail
+
+        await d.press("X")
+        assert "already denied" in d.prose
+        await open_preview(d, "f")
+        await confirm(d)
+        assert await repository.list_rejected("") == set()
+
+    repository.open(scenario)
+
+
+def test_denied_key_fails_its_releases_and_is_not_offered_for_pinning(repository: LiveRepository) -> None:
+    repository.pin("old")
+    repository.project.commit()
+    repository.lock("billing", "new, other key")
+
+    async def scenario(d: Driver) -> None:
+        await d.press("K")
+        await enter_reason(d, "leaked")
+        assert "acme/widget 1.1.0 will fail in 1 root: billing" in d.prose
+        await confirm(d)
+        assert repository.fingerprint("new, other key") in Path(POLICY).read_text()
+        assert ProblemCode.KEY_DENIED in d.codes
+        await d.press("escape")
+        assert "inspect the key" not in d.detail
+        await d.press("K", "t")
+        assert "is denied" in d.lines[-1]
+
+    repository.open(scenario, size=(140, 40))
+
+
+def test_unpinning_warns_about_a_needed_key_and_about_the_last_pin(repository: LiveRepository) -> None:
+    repository.pin("old", "new, other key")
+    repository.project.commit()
+    pinned = Path(repository.project.directory, POLICY).read_text()
+
+    async def scenario(d: Driver) -> None:
+        await open_preview(d, "K", "T")
+        assert "will fail in 2 roots: billing, network" in d.prose
+        assert "last pin" not in d.prose
+        await d.press("escape")
+
+        # No locked release has the second key, so only the policy names it.
+        await open_preview(d, "j", "T")
+        assert "▲" not in d.prose
+        await confirm(d)
+        assert repository.fingerprint("new, other key") not in Path(POLICY).read_text()
+
+        await open_preview(d, "T")
+        assert f"last pin of {ADDRESS}" in d.prose
+        await confirm(d)
+        assert (Path(POLICY).read_text(), await repository.list_rejected("")) == ("", set())
+
+        for _ in range(2):
+            await open_preview(d, "escape", "z")
+            await confirm(d)
+        assert Path(POLICY).read_text() == pinned
+
+    repository.open(scenario)
+
+
+@pytest.mark.parametrize(("base", "directory"), [("", "."), ("", "billing"), ("main", ".")])
+def test_deleted_lock_file_is_restored_from_the_base(repository: LiveRepository, base: str, directory: str) -> None:
+    committed = repository.project.read_lock("billing")
+
+    async def scenario(d: Driver) -> None:
+        repository.delete(str(BILLING))
+        await follow_disk(d)
+        assert "U Restore" in d.lines[-1]
+        await open_preview(d, "U")
+        await confirm(d)
+        assert (repository.project.read_lock("billing"), d.codes) == (committed, set())
+
+    repository.open(scenario, base=base, directory=directory)
+
+
+def test_lock_file_of_a_deleted_root_is_not_restored(repository: LiveRepository) -> None:
+    shutil.rmtree(repository.project.directory / "billing")
+
+    async def scenario(d: Driver) -> None:
+        assert d.state.root == BILLING
+        await d.press("U")
+        await d.until_shown("Nothing was written", "git restore")
+        assert not BILLING.parent.exists()
+
+    repository.open(scenario)
+
+
+def test_broken_release_names_the_key_that_leaves_it(repository: LiveRepository) -> None:
+    releases = repository.project.releases
+    releases["old"] = replace(releases["old"], signature=releases["newest"].signature)
+    repository.world = repository.project.publish("old", "newest")
+
+    async def scenario(d: Driver) -> None:
+        assert d.provider.audit.alternatives
+        await d.press("i")
+        assert "press u" in d.prose.lower()
+
+    repository.open(scenario)

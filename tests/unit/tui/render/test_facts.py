@@ -1,0 +1,86 @@
+"""The list and the facts describe each root by its own upgrade."""
+
+from fakes.lock_files import PLANTED
+from fakes.repositories import (
+    NEW_KEY,
+    OLD,
+    OLDEST,
+    OTHERS,
+    ROTATED,
+    WIDGET,
+    Root,
+    audit_roots,
+    build_view,
+    entry,
+    lock_path,
+    pin,
+)
+from msgspec.structs import replace
+
+from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
+from lockwarden.core.values import Version
+from lockwarden.tui.render.facts import list_facts
+from lockwarden.tui.render.listing import RowLayout
+from lockwarden.tui.screens.version_picker import render_choice
+
+POLICY = pin(OLD.key.fingerprint) + pin(NEW_KEY.fingerprint)
+
+
+def read_facts(view):
+    return {label: value.plain for label, value in list_facts(view.review, view.entry, view.upgrade)}
+
+
+def read_list(view, width=78):
+    rows = RowLayout(view.overview, width, {}).lay_out(view.listing.rows)
+    return ["".join(text for text, _ in line) for _, lines in rows for line in lines]
+
+
+def test_only_the_root_that_crosses_a_major_version_is_called_major():
+    roots = {"down": Root(entry(WIDGET), entry(ROTATED), POLICY), "up": Root(entry(WIDGET), entry(OLD), POLICY)}
+    view = build_view(audit_roots(roots))
+    facts = {
+        name: read_facts(build_view(view.files, replace(view.state, root=lock_path(name), touched=True)))
+        for name in roots
+    }
+
+    assert "major in 1 of 2" in read_list(view)[0]
+    assert facts["down"]["Downgrade"] == "2.0.0 → 1.2.0  major"
+    assert facts["up"]["Upgrade"] == "1.1.0 → 1.2.0"
+    assert facts["down"]["Signer"].endswith("pinned, did not sign 2.0.0")
+    assert facts["up"]["Signer"].endswith("pinned, same as 1.1.0")
+
+
+def test_hashes_get_a_tick_only_if_the_entry_has_no_problem():
+    assert read_facts(build_view(audit_roots({"a": Root(entry(WIDGET))})))["Hashes"].startswith("✓")
+    assert "✓" not in read_facts(build_view(audit_roots({"a": Root(entry(WIDGET, PLANTED))})))["Hashes"]
+    assert "✓" not in read_facts(build_view(audit_roots({"a": Root(entry(ROTATED), entry(OLD))})))["Hashes"]
+
+
+def test_versions_are_aligned_and_long_roots_stay_distinct():
+    roots = {
+        "environments/production/europe/network/shared-services": Root(entry(WIDGET), entry(OLDEST)),
+        "environments/production/africa/network/shared-services": Root(entry(OTHERS[0]), entry(OTHERS[0])),
+    }
+    widget, gauge = read_list(build_view(audit_roots(roots)))
+
+    assert widget.index("1.0.0") == gauge.index("3.0.0")
+    assert "europe" in widget
+    assert "africa" in gauge
+
+
+def test_no_line_is_wider_than_the_list():
+    roots = {"a" * 40: Root(entry(WIDGET, PLANTED), entry(ROTATED)), "b": Root(entry(WIDGET), entry(OLD))}
+    view = build_view(audit_roots(roots))
+
+    for width in range(20, 100):
+        assert max(map(len, read_list(view, width))) <= width
+
+
+def test_only_a_version_that_the_policy_forbids_is_crossed_out():
+    locked = Version.parse("1.0.0")
+    choices = (
+        VersionChoice(version=locked, is_latest=False, newest_allowed_in=(), obstacles={item: "a"}) for item in Obstacle
+    )
+    crossed = {next(iter(choice.obstacles)) for choice in choices if "✗" in render_choice(choice, locked, 1).plain}
+
+    assert crossed == {Obstacle.DENIED, Obstacle.KEY_DENIED, Obstacle.TOO_NEW}

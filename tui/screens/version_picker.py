@@ -1,0 +1,109 @@
+"""The dialog for choosing another version of a provider."""
+
+from collections.abc import Iterator, Sequence
+from typing import ClassVar, Final
+
+from textual import on
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Horizontal, Vertical
+from textual.content import Content
+from textual.widgets import Button, OptionList, Static
+from textual.widgets.option_list import Option
+
+from lockwarden.core.fix.model import Upgrade
+from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
+from lockwarden.core.values import Severity, Version
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.prose import QUIET
+from lockwarden.tui.render.styles import MAJOR_STYLE, SEVERITIES
+from lockwarden.tui.render.text import join_spaced, render_plain
+from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedDialog
+from lockwarden.tui.widgets.picker import VimList
+
+_VERSION_WIDTH: Final = 10
+_SEVERITIES: Final = {Obstacle.EXCLUDED: Severity.NOTE, Obstacle.UNCHECKED: Severity.NOTE}
+"""The policy forbids a version with any other obstacle."""
+
+
+class VersionPickerScreen(GuardedDialog[Upgrade]):
+    """Returns the choice, or None if cancelled."""
+
+    CSS_PATH = "base_picker.tcss"
+    AUTO_FOCUS = "#revisions"
+    BINDINGS: ClassVar[list[BindingType]] = [
+        bind_help("versions", show=False),
+        Binding("escape", "cancel", "Back", id="versions.back", tooltip="Keep the locked version"),
+        Binding("y", "preview", "Preview", show=False, id="versions.preview"),
+    ]
+
+    def __init__(self, name: str, locked: Version, root_count: int, choices: Sequence[VersionChoice]) -> None:
+        super().__init__()
+        self._title = f"Choose another version of {name} {locked}"
+        if root_count > 1:
+            self._title += f" for {format_count(root_count, 'root')}"
+        self._rows = [(Upgrade(choice.version), render_choice(choice, locked, root_count)) for choice in choices]
+
+        allowed = [index for index, choice in enumerate(choices) if choice.newest_allowed_in]
+        self._start = next(iter(allowed), 0)
+        if len(allowed) > 1:
+            self._rows.insert(0, (Upgrade(), Content("  The newest version that each root allows")))
+            self._start = 0
+
+    def compose(self) -> ComposeResult:
+        with Vertical(id="question"):
+            yield Static(render_plain(self._title, "bold"), markup=False)
+            yield VimList(*(Option(row) for _, row in self._rows), id="revisions", markup=False, compact=True)
+            with Horizontal(id="answers"):
+                yield Button("Cancel (esc)", id="cancel")
+                yield Button("Preview (y)", id="look")
+
+    def on_mount(self) -> None:
+        versions = self.query_one(VimList)
+        versions.highlighted = self._start
+        self.call_after_refresh(versions.scroll_to_highlight)
+
+    @on(OptionList.OptionSelected)
+    def action_preview(self) -> None:
+        self.dismiss(self._rows[self.query_one(VimList).highlighted or 0][0])
+
+    @on(Button.Pressed)
+    def _handle_button(self, event: Button.Pressed) -> None:
+        if event.button.id == "look":
+            self.action_preview()
+        else:
+            self.action_cancel()
+
+    def action_cancel(self) -> None:
+        self.dismiss(None)
+
+
+def render_choice(choice: VersionChoice, locked: Version, root_count: int) -> Content:
+    mark = Content(" ")
+    if choice.obstacles.keys() - _SEVERITIES.keys():
+        error = SEVERITIES[Severity.ERROR]
+        mark = Content.styled(error.glyph, error.style)
+    version = render_plain(f" {choice.version!s:<{_VERSION_WIDTH}}", QUIET if choice.obstacles else "bold")
+    return join_spaced(mark + version, Content(", ").join(_iter_labels(choice, locked, root_count)))
+
+
+def _iter_labels(choice: VersionChoice, locked: Version, root_count: int) -> Iterator[Content]:
+    for obstacle in Obstacle:
+        if paths := choice.obstacles.get(obstacle):
+            style = SEVERITIES[_SEVERITIES.get(obstacle, Severity.ERROR)].style
+            yield Content.styled(obstacle + _name_share(paths, root_count), style)
+    if choice.newest_allowed_in:
+        yield Content.styled(f"newest allowed{_name_share(choice.newest_allowed_in, root_count)}", "$text-accent")
+    if choice.is_latest:
+        yield Content("latest")
+    if choice.version == locked:
+        yield Content("locked now")
+    elif choice.version.major != locked.major:
+        yield Content.styled("major", MAJOR_STYLE)
+
+
+def _name_share(paths: Sequence[str], root_count: int) -> str:
+    if len(paths) == root_count:
+        return ""
+    return f" in {format_count(len(paths), 'root')}"
