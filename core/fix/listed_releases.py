@@ -6,6 +6,7 @@ from contextlib import suppress
 
 from msgspec.structs import replace
 
+from lockwarden.core.fix.candidates import DeniedVersions
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.versions import select_version
@@ -67,8 +68,8 @@ async def _add_latest(row: ListedRelease, target: FixTarget, releases: Releases)
     if not available:
         return row
     latest = next((version for version in available if not version.prerelease), available[0])
-    is_denied = target.context.policy.find_denial(row.provider, latest) is not None
-    return replace(row, latest=latest, is_latest_denied=is_denied)
+    denial = await DeniedVersions(row.provider, target, releases).find(latest)
+    return replace(row, latest=latest, is_latest_denied=denial is not None)
 
 
 async def _add_allowed(row: ListedRelease, target: FixTarget, releases: Releases) -> ListedRelease:

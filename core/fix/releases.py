@@ -78,7 +78,7 @@ class Releases:
         self.audits: dict[LockedRelease, Audit] = {}
         self._scopes: dict[LockedRelease, _Scope] = {}
         self._origins: OpenedOrigins = {}
-        self._versions: dict[ProviderAddress, frozenset[Version] | SourceError] = {}
+        self._versions: dict[ProviderAddress, list[Version] | SourceError] = {}
 
     async def audit(self, requests: Iterable[AuditRequest]) -> None:
         """Extend `audits` to cover the requests. The releases are audited concurrently."""
@@ -123,7 +123,8 @@ class Releases:
         """Return the available versions, newest first. Raises FixIncompleteError if any source fails."""
         if address not in self._versions:
             try:
-                self._versions[address] = await self._runner.list_versions(address, self._specs, self.settings)
+                listed = await self._runner.list_versions(address, self._specs, self.settings)
+                self._versions[address] = _sort_newest_first(listed)
             except SourceError as error:
                 self._versions[address] = error
         versions = self._versions[address]
@@ -131,7 +132,7 @@ class Releases:
             raise FixIncompleteError(
                 f"the provider's versions could not be listed ({versions.message})", hint=versions.hint
             )
-        return _sort_newest_first(versions)
+        return list(versions)
 
     def list_installation_sources(self, address: ProviderAddress) -> list[SourceSpec]:
         """Return the sources that `init` would install the provider from."""

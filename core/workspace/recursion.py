@@ -15,7 +15,7 @@ from lockwarden.core.workspace.roots import LIBRARY_DIRECTORIES
 
 
 class WithoutLockFile(Enum):
-    """What a command does with a root that has no lock file."""
+    """How a command treats a root that has no lock file."""
 
     FAIL = auto()
     READ_CONFIGURATION = auto()
@@ -43,6 +43,10 @@ def add_own_lock_files(paths: Iterable[str]) -> tuple[str, ...]:
 def _stands_for_subdirectories(path: str, without_lock_file: WithoutLockFile) -> bool:
     directory = Path(path)
     if not is_directory(path) or os.path.lexists(directory / LOCK_FILE_NAME):
+        return False
+
+    # A change can replace a lock file with a directory. That is an error, whatever the directory contains.
+    if directory.name == LOCK_FILE_NAME:
         return False
 
     # Outside a repository, such as in a home directory, a search could reach unrelated projects.

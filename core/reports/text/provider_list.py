@@ -1,6 +1,6 @@
 """The text report of `lockwarden list`."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator, Sequence
 from typing import Final
 
@@ -65,10 +65,10 @@ class _Report:
             yield [Table((_HEADINGS, *map(self._format_row, rows)))]
         if not shows_roots:
             return
+        row_counts = Counter(map(self._name, rows))
         for row in rows:
             title = self._name(row)
-            has_other_row = sum(self._name(other) == title for other in rows) > 1
-            if has_other_row:
+            if row_counts[title] > 1:
                 title += f" (allowed: {_format_allowed(row)})"
             cells = tuple(line for use in row.uses for line in _format_use(use))
             yield [Line(label=title, styles=(Style.BOLD,)), Table(cells, indent=2)]

@@ -94,7 +94,7 @@ class UnreadableLockFile(Struct, frozen=True, kw_only=True):
 
 
 class ProviderList(Struct, frozen=True, kw_only=True):
-    """What the lock files say, and what the sources say about those releases. No locked hash was checked."""
+    """The locked releases with their signers and newer versions. No locked hash was checked."""
 
     exit_code: ExitCode
     """0 complete, 1 `init` would reject a signature, 2 unreadable lock file, 3 incomplete. A denial gives 0."""

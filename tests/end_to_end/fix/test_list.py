@@ -240,7 +240,7 @@ class TestPolicy:
         assert "advisory 17" in output
         assert output.splitlines()[1].endswith("denied")
         assert list_commands(output) == [["fix", "web"]]
-        assert all(row["latest_denied"] for row in list_rows(repository))
+        assert {(row["allowed"], row["latest_denied"]) for row in list_rows(repository)} == {("1.1.0", True)}
 
     def test_denied_key_is_marked_or_the_result_is_incomplete(self, repository: Project) -> None:
         deny(repository, f'signing_key = "{get_key(repository, "new, other key")}"')
@@ -250,6 +250,12 @@ class TestPolicy:
             "denied",
         )
         assert list_rows(repository, "search", "--source", MIRROR_URL, expected=3)[0]["denials"] == []
+
+    def test_release_of_a_denied_key_is_not_offered(self, repository: Project) -> None:
+        repository.publish("old", "new, other key")
+        deny(repository, f'signing_key = "{get_key(repository, "new, other key")}"')
+        (row,) = list_rows(repository, "billing")
+        assert (row["allowed"], row["latest"], row["latest_denied"]) == ("1.0.0", "1.1.0", True)
 
     def test_pin_is_shown(self, repository: Project) -> None:
         repository.write({".lockwarden.hcl": render_rule(f'signing_key "{get_key(repository, "old")}"')})
@@ -267,6 +273,8 @@ class TestFilesWithoutRows:
         (repository.directory / "web" / LOCK_FILE).unlink()
         repository.write({f"search/{LOCK_FILE}": render_header()})
         assert read_report(repository, "widget@2")["unlocked_roots"] == ["search", "web"]
+        assert read_report(repository, "gadget", "widget")["unlocked_roots"] == ["search", "web"]
+        assert run(repository, "gadget", "search").err == ""
         assert read_report(repository, "gadget")["unlocked_roots"] == []
         run(repository, "web", expected=2)
 
