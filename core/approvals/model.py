@@ -96,6 +96,11 @@ class Approval(Struct, frozen=True, kw_only=True):
     def __str__(self) -> str:
         return f"{self.path} line {self.line}"
 
+    @property
+    def may_be_own_build(self) -> bool:
+        """False if the approver compared a mirror's package with the publisher's, and it had the same files."""
+        return self.verdict not in {"identical", "repackaged"}
+
     def is_valid_on(self, today: date) -> bool:
         return today <= self.expires_on and not self.is_future_dated(today)
 

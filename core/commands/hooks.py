@@ -25,6 +25,7 @@ from lockwarden.core.commands.rule_edits import find_rule_edits
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.values.errors import ApprovalsError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.governing_files import GoverningFiles
@@ -81,7 +82,10 @@ def _find_rule_edits(
     if result is not None:
         lock_files += (file.path for file in result.files)
     files = GoverningFiles(changed, changed.repository.root, finder)
-    return find_rule_edits(filter_in_scope(lock_files, names), scope.searched_paths, finder, lambda _: files)
+    try:
+        return find_rule_edits(filter_in_scope(lock_files, names), scope.searched_paths, finder, lambda _: files)
+    except (PolicyError, ApprovalsError):
+        return None  # The edited files are valid. One that was already invalid must not block unrelated commits.
 
 
 def _check_affected(

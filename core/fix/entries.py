@@ -48,7 +48,7 @@ from lockwarden.core.review.repair_rules import find_h1_platforms
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Client, Hash, Platform, ProviderAddress
+from lockwarden.core.values import Hash, Platform, ProviderAddress
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.platforms import current_platform
 
@@ -88,6 +88,8 @@ async def plan_entry(
         removed = {row.hash: _explain_removal(row, current.entry, previous.entry) for row in blocking}
     if entry is not None and selection.version == entry.version:
         draft = replace(draft, hashes=tuple(locked for locked in entry.hashes if locked.hash not in removed))
+    elif old is not None and old.address != address:
+        draft = _keep_approved_hashes(draft, old, target)
 
     is_same_release = previous is not None and (previous.address, previous.entry.version) == (address, draft.version)
     keeps_hashes = is_same_release and draft.protects  # It still has an `h1` or a `zh`.
@@ -108,6 +110,12 @@ async def plan_entry(
         await _check_committed_release(plan, target, releases, guard)
         plan = _keep_previous_platforms(plan, target)
     return _restore_committed_platforms(plan, target, releases)
+
+
+def _keep_approved_hashes(draft: LockedProvider, old: LockedProvider, target: FixTarget) -> LockedProvider:
+    """An own build moves to the other default registry if it is also approved for the new address."""
+    approved = (locked for locked in old.hashes if target.context.find_approval(draft, locked.hash, _NO_PLATFORMS))
+    return replace(draft, hashes=tuple(approved))
 
 
 def find_deleted_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
@@ -299,18 +307,21 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
     # If an edited version is changed back, its hashes return and are not reported as removed.
     removed = {hash_: reason for hash_, reason in plan.removed.items() if hash_ not in after.hash_set}
     replaces = _find_superseded_entry(plan, target)
+    if replaces is not None and not target.requirements.is_complete:
+        kept = (
+            f"kept the entry for {replaces}, because an unread part of the root may require it. If none does, run "
+            f"`{target.client.command} init` to remove the entry, which `init -lockfile=readonly` rejects"
+        )
+        warnings = (*warnings, kept)
+        replaces = None
     return EntryFix(before=before, after=after, removed=removed, notes=warnings, replaces=replaces)
 
 
 def _find_superseded_entry(plan: EntryPlan, target: FixTarget) -> ProviderAddress | None:
-    """Return the provider's entry for the other default registry, if it is removed in favour of the planned one."""
+    """Return the provider's entry for the other default registry, if the planned one can replace it."""
     old = plan.previous
     if old is None or old.address == plan.draft.address or target.lock_file.provider(old.address) is None:
         return None
-    if target.client is not Client.OPENTOFU and not target.prunes:
-        return None  # Only `tofu init` migrates entries.
-    if not target.requirements.is_complete:
-        return None  # An unread module may name the old registry explicitly.
     # Removing an entry with an unconfirmed hash would hide that finding.
-    is_confirmed = all(row.verdict is Verdict.CONFIRMED for row in old.rows if row.locked)
-    return old.address if is_confirmed else None
+    is_accepted = all(row.verdict is Verdict.CONFIRMED or row.approval is not None for row in old.rows if row.locked)
+    return old.address if is_accepted else None

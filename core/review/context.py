@@ -197,12 +197,22 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
                     evidence=evidence,
                     pinned=self.list_pins(entry.address),
                     pinned_before=self.list_pins(*iter_equivalent_addresses(entry.address)),
+                    approved_before=self._find_approved_builds(side_change.side.find_counterpart(entry.address)),
                     previously_locked=self._find_previously_locked(entry),
                     other_versions=self._find_removed_foreign_hashes(side_change.change, entry),
                 ),
             )
         ]
         return tuple(dict.fromkeys(sorted(classified, key=lambda change: change.sort_key)))
+
+    def _find_approved_builds(self, entry: LockedProvider | None) -> frozenset[Hash]:
+        """Return the approved hashes that may not be the publisher's. An expired approval still shows that."""
+        if entry is None:
+            return frozenset()
+        release = (entry.address, entry.version)
+        records = (record for record in self.approvals.records if (record.address, record.version) == release)
+        approved = (hash_ for record in records if record.may_be_own_build for hash_ in record.hashes)
+        return entry.hash_set.intersection(approved)
 
     def list_pins(self, *addresses: ProviderAddress) -> frozenset[str]:
         """Return the fingerprints that the policy pins for any of the addresses."""

@@ -42,8 +42,12 @@ def find_new_problems(current: ProviderReview | None, proposed: ProviderReview) 
     if current is not None and current.entry.version == proposed.entry.version:
         may_remain |= FIXED_BY_WAITING
     existing = {(problem.code, problem.subject) for problem in known if problem.code in may_remain}
+    blocking_warnings = _BLOCKING_WARNINGS
+    if current is None:
+        # Only a move to the other default registry swaps the hashes of a new entry, by dropping an own build.
+        blocking_warnings |= {ProblemCode.CHANGE_HASHES_SWAPPED}
     for problem in proposed.problems:
-        needs_decision = problem.code in _BLOCKING_WARNINGS and problem.severity is Severity.WARNING
+        needs_decision = problem.code in blocking_warnings and problem.severity is Severity.WARNING
         is_new_error = problem.severity is Severity.ERROR and (problem.code, problem.subject) not in existing
         if needs_decision or is_new_error:
             yield problem

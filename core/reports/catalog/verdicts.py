@@ -55,7 +55,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Before merging, find out who changed the hashes and why.",
         severity=Severity.ERROR,
         severity_note="This error becomes a warning if the change restores hashes that the base branch once had for "
-        "this version. It is also a warning if the removed hashes belonged to another version.",
+        "this version. It is also a warning if the removed hashes belonged to another version, or if a move between "
+        "the registries drops your own build.",
     ),
     ProblemCode.CHANGE_PROTECTION_REMOVED: ProblemDescription(
         "protection removed",

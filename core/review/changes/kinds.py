@@ -97,6 +97,8 @@ class ChangeContext(Struct, frozen=True, kw_only=True):
     """Fingerprints that the policy trusts for the provider."""
     pinned_before: frozenset[str] = frozenset()
     """Fingerprints that the policy trusts for the provider's address at the other default registry."""
+    approved_before: frozenset[Hash] = frozenset()
+    """Hashes of the base's entry for the other default registry that were approved as an own build."""
     previously_locked: frozenset[Hash] = frozenset()
     """Hashes that the base's history locked for the current version."""
     other_versions: Mapping[Hash, VersionHashes] = msgspec.field(default_factory=dict)

@@ -6,6 +6,7 @@ exception is a provider that OpenTofu or HashiCorp builds itself, and signs with
 
 from collections.abc import Iterator
 
+from lockwarden.core.approvals.model import APPROVALS_FILE
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
@@ -32,9 +33,12 @@ def compare_across_registries(
     """Report other packages, another signer and lost key pins. The entries are for different default registries."""
     yield from check_lapsed_pins(before, after, old_pins=context.pinned_before, new_pins=context.pinned)
     evidence = context.evidence
-    if evidence is None or _is_official_build(evidence.before_policy):
+    if evidence is None:
         return
     earlier = context.side.find_audit(before)
+    yield from _check_own_builds(before, after, earlier, evidence, context.approved_before)
+    if _is_official_build(evidence.before_policy):
+        return
     yield from _check_packages(before, after, earlier, evidence)
     yield from _check_signers(before, after, earlier, evidence.before_policy, context)
 
@@ -55,6 +59,41 @@ def check_lapsed_pins(
             message=f"the policy pins a signing key for {before.address}, but none for {after.address}",
             hint=f'add a `signing_key` block with `providers = ["{after.address}"]` to the policy',
         )
+
+
+def _check_own_builds(
+    before: LockedProvider, after: LockedProvider, earlier: Audit | None, evidence: Evidence, approved: frozenset[Hash]
+) -> Iterator[Change]:
+    """Approvals and trusted mirrors apply to one address, so a move falls back to the publisher's package."""
+    dropped = {hash_ for hash_ in before.hash_set - after.hash_set if not evidence.confirms(hash_)}
+    own_builds = dropped & approved
+    if earlier is not None:
+        old_evidence = Evidence(earlier)
+        # A trusted mirror needs no approval. Its build is known only if the package was downloaded.
+        own_builds.update(hash_ for hash_ in dropped if _may_be_mirror_build(hash_, old_evidence))
+        own_builds = {hash_ for hash_ in own_builds if not old_evidence.confirms(hash_)}
+    if not own_builds:
+        return
+
+    keep = f"trust that mirror for {after.address} in the policy"
+    if own_builds & approved:
+        keep = f"copy its block in {APPROVALS_FILE} for {after.address}"
+    yield Change(
+        kind=ChangeKind.HASHES_SWAPPED,
+        severity=Severity.WARNING,
+        message=f"your own build of {before.address} {before.version} is not locked for {after.address.hostname}, "
+        f"so `init` will no longer install it ({min(own_builds)})",
+        hint=f"to keep the build, serve it from your mirror under the new address, and {keep}",
+    )
+
+
+def _may_be_mirror_build(hash_: Hash, evidence: Evidence) -> bool:
+    # A repackaged copy has only another `zh`. Without the origin registry's response, any package may be a copy.
+    if hash_.scheme == ZH or not _get_published_platforms(evidence.audit):
+        return False
+    mirrors = {result.source.id for result in evidence.audit.source_answers if result.source.kind.traits.is_mirror}
+    observations = evidence.get_observations(hash_)
+    return any(isinstance(item, ComputedLocally) and item.source in mirrors for item in observations)
 
 
 def _is_official_build(audit: Audit) -> bool:

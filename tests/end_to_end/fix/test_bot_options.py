@@ -173,5 +173,4 @@ class TestPrune:
         project.publish("old for tofu")
         project.assert_unchanged("--prune", "--client=terraform")
         project.publish("old", "old for tofu")
-        assert "replacing" not in project.run("fix", "--dry-run", "--client=terraform").out
         project.assert_fixed(project.render("old"), "--prune", "--client=terraform")

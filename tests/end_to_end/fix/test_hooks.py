@@ -190,6 +190,11 @@ class TestFixWithoutNetwork:
         run_at_commit(repository, FIX, 0)
         assert not repository.server.journal.requests
 
+    def test_policy_file_that_the_base_lacks(self, repository: Project) -> None:
+        stage(repository, BUMP | {"policy.hcl": ""})
+        run_at_commit(repository, FIX, 0, "--policy=policy.hcl")
+        assert repository.read_lock("app") == repository.render("new", constraints="1.1.0")
+
     def test_all_files_still_creates_lock_files(self, repository: Project) -> None:
         commit(repository, NEW_ROOT)
         run_hook(repository, FIX, list(NEW_ROOT), 0)

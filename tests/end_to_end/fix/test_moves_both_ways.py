@@ -1,0 +1,117 @@
+"""A move between the default registries follows the same rules in both directions, and keeps an own build."""
+
+from dataclasses import replace
+from datetime import UTC, datetime
+
+import pytest
+from builders.versioned_releases import LINUX, render_configuration
+from end_to_end.fix_project import MIRROR_URL, REMOTE_MODULE, Project, list_codes, render_rule
+from servers.terraform import Workspace, require_terraform
+
+from lockwarden.core.values import official_keys
+from lockwarden.core.values.official_keys import OfficialKey
+
+REGISTRIES = {"terraform": "registry.terraform.io", "tofu": "registry.opentofu.org"}
+SWAPPED = "change-hashes-swapped"
+SOURCES = ("--source", MIRROR_URL, "--with-origin")
+APPROVALS = ".lockwarden/approvals.hcl"
+
+
+class Move:
+    """A committed root, and the same release on both registries."""
+
+    def __init__(self, project: Project, client: str, provider: str = "acme/widget") -> None:
+        (self.old_client,) = REGISTRIES.keys() - {client}
+        self.project, self.client = project, client
+        self.old, self.new = (f"{REGISTRIES[name]}/{provider}" for name in (self.old_client, client))
+        for side, address in (("before", self.old), ("after", self.new)):
+            project.releases[side] = replace(project.releases["old"], address=address)
+            project.releases[f"own {side}"] = replace(project.releases["linux replaced"], address=address)
+        self.own_h1 = project.releases["own before"].packages[LINUX].h1
+        project.publish("before", "after", mirrored=["own before", "after"])
+        project.write({"main.tf": render_configuration({provider: ""}), ".gitignore": ".terraform/\n"})
+        self.lock("before")
+
+    def lock(self, side: str, *extra: str) -> None:
+        client = self.old_client if side == "before" else self.client
+        self.project.lock_file.write_text(self.project.render(side, *extra).replace("terraform init", f"{client} init"))
+
+    def approve(self, *addresses: str, verdict: str = "different") -> None:
+        settings = f'version = "1.0.0"\nhashes = ["{self.own_h1}"]\nreason = "patched"\nby = "Test"\n'
+        settings += f'verdict = "{verdict}"\nat = "{datetime.now(UTC):%Y-%m-%d}T00:00:00Z"\n'
+        self.project.write({APPROVALS: "".join(f'approval "{address}" {{\n{settings}}}\n' for address in addresses)})
+
+    def run(self, command: str, *arguments: str, expected: int = 0) -> str:
+        arguments = (command, f"--client={self.client}", *arguments)
+        return self.project.lockwarden.run(*arguments, folder=self.project.directory, expected=expected).out
+
+    def list_locked(self) -> list[str]:
+        return [address for address in (self.old, self.new) if address in self.project.lock_file.read_text()]
+
+
+@pytest.fixture(params=REGISTRIES)
+def move(project: Project, request) -> Move:
+    return Move(project, request.param)
+
+
+def test_old_entry_is_removed(move: Move) -> None:
+    move.run("fix")
+    assert move.list_locked() == [move.new]
+
+
+def test_partly_read_root_keeps_the_old_entry_and_says_so(move: Move) -> None:
+    move.project.require("", REMOTE_MODULE)
+    assert f"kept the entry for {move.old}" in move.run("fix", "--no-fetch-modules")
+    assert move.list_locked() == [move.old, move.new]
+
+
+@pytest.mark.parametrize("is_official", [False, True])
+def test_dropping_an_approved_build_needs_a_review(move: Move, is_official: bool, monkeypatch) -> None:
+    if is_official:
+        key = OfficialKey("Acme", move.project.releases["after"].offered[0].fingerprint)
+        monkeypatch.setitem(official_keys.OFFICIAL_KEYS, (REGISTRIES[move.client], "acme"), key)
+    move.lock("before", move.own_h1)
+    move.approve(move.old)
+    move.project.commit()
+    assert APPROVALS in move.run("fix", "--prune", expected=1).partition("fix-refused")[2].partition("\n\n")[0]
+    assert move.list_locked() == [move.old]
+    move.lock("after")
+    assert SWAPPED in list_codes(move.run("check", "--base=HEAD"))
+
+
+def test_approved_copy_of_the_publishers_files_is_no_own_build(move: Move) -> None:
+    move.lock("before", move.own_h1)
+    move.approve(move.old, verdict="repackaged")
+    move.run("fix")
+    assert move.list_locked() == [move.new]
+
+
+def test_dropping_a_trusted_mirrors_build_needs_a_review(move: Move) -> None:
+    move.lock("before", move.own_h1)
+    move.project.write({".lockwarden.hcl": render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")})
+    assert "fix-refused" in list_codes(move.run("fix", *SOURCES, expected=1))
+    assert move.list_locked() == [move.old]
+
+
+def test_build_that_is_approved_for_both_addresses_moves(move: Move) -> None:
+    move.lock("before", move.own_h1)
+    move.approve(move.old, move.new)
+    move.project.commit()
+    move.run("fix")
+    assert move.list_locked() == [move.new]
+    assert move.own_h1 in move.project.lock_file.read_text()
+    assert list_codes(move.run("check", "--base=HEAD")) == []
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("provider", ["acme/widget", "hashicorp/widget"])
+@pytest.mark.parametrize("client", REGISTRIES)
+def test_real_init_accepts_the_move(project: Project, client: str, provider: str) -> None:
+    move = Move(project, client, provider)
+    project.commit()
+    move.run("fix")
+    workspace = Workspace(
+        folder=project.directory, program=require_terraform(client), environment=project.lockwarden.environment
+    )
+    workspace.run("init", "-lockfile=readonly")
+    move.run("check", "--base=HEAD")
