@@ -179,6 +179,10 @@ class AuditController:
         self._app.show(files)
         self._last_flush_at = monotonic()
 
+    async def wait(self) -> None:
+        """Wait for the running audit. Cancelling the caller does not cancel the audit."""
+        await asyncio.shield(wait_for_worker(self._worker))
+
     def cancel(self) -> None:
         if self._worker is not None:
             self._worker.cancel()

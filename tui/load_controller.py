@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Coroutine
+from contextlib import suppress
 from functools import partial
 from time import monotonic, thread_time
 from typing import Any, Final
@@ -9,6 +10,7 @@ from typing import Any, Final
 from msgspec.structs import replace
 from textual.app import App
 
+from lockwarden.core.review.rule_comparison import RuleComparison
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.audit_controller import AuditController
@@ -17,11 +19,13 @@ from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.files import Files, Freshness, with_sessions
-from lockwarden.tui.state.ports import LoadRequest, LoadResult, ReviewSetup
+from lockwarden.tui.state.ports import CheckRules, LoadRequest, LoadResult, ReviewSetup
 from lockwarden.tui.state.reloading import apply_load, needs_new_audit
+from lockwarden.tui.state.rule_review import with_rule_outcomes
 from lockwarden.tui.state.session import count_unsaved_decisions
 
 _BUSY_GROUPS: Final = frozenset({"write", "watch"})
+_RULES_GROUP: Final = "rules"
 _POLL_SECONDS: Final = 0.5
 _MAX_POLL_SHARE: Final = 0.015
 """The share of a core that polling may use. A large repository is polled less often."""
@@ -143,6 +147,20 @@ class LoadController:
     def _adopt(self, loaded: LoadResult) -> None:
         self._has_changed = loaded.has_changed
         self._has_asked = False
+        self._host.workers.cancel_group(self._host, _RULES_GROUP)
+        if loaded.check_rules is not None and loaded.state is not None and loaded.state.rules is not None:
+            run_in_worker(
+                self._host, partial(self._compare_rules, loaded.state.rules, loaded.check_rules), group=_RULES_GROUP
+            )
+
+    async def _compare_rules(self, rules: RuleComparison, check_rules: CheckRules) -> None:
+        # The review comes first. It also downloads most of the packages that the comparison needs.
+        await self._audits.wait()
+        session = self._app.session
+        # The result line then says that no root was checked. The review itself reports such an error.
+        with suppress(LockwardenError):
+            rules = await check_rules(session.sources, session.platforms)
+        self._app.show(with_rule_outcomes(self._app.files, rules))
 
     def _set_freshness(self, freshness: Freshness) -> None:
         self._app.show(replace(self._app.files, freshness=freshness, loading=""))

@@ -13,9 +13,11 @@ from msgspec.structs import replace
 
 from lockwarden.cli.interactive.working_directory import WorkingDirectory, is_removed
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.plan import plan_audit
+from lockwarden.core.audit.plan import apply_session_choice, plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import (
     LoadedState,
     Selection,
@@ -25,6 +27,7 @@ from lockwarden.core.commands.loading import (
 )
 from lockwarden.core.evidence.events import AuditEvent, ModuleProgress
 from lockwarden.core.git.revisions import get_current_branch
+from lockwarden.core.review.rule_comparison import RuleComparison
 from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.system.watching import InputWatch
 from lockwarden.core.tfconfig.downloads import DownloadedModules
@@ -127,7 +130,21 @@ class _Load:
         readable = ((file.lock_file, file.context) for file in state.files if file.lock_file is not None)
         groups = plan_audit(readable, self._options, runtime)
         sources = {lock_file.path: group.sources for group in groups for lock_file, _ in group.files}
-        return LoadResult(state=state, sources=sources, heads=heads, has_changed=self.watch.has_changed)
+        result = LoadResult(state=state, sources=sources, heads=heads, has_changed=self.watch.has_changed)
+        if state.rules is not None and state.rules.has_effect and self._options.base:
+            return replace(result, check_rules=partial(self._check_rules, state.rules, state.selection))
+        return result
+
+    async def _check_rules(
+        self, rules: RuleComparison, selection: Selection, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
+    ) -> RuleComparison:
+        from lockwarden.core.commands.rule_comparison import add_outcomes
+
+        runtime = self._loader.runtime
+        options = apply_session_choice(self._options, runtime, sources, platforms)
+        # The next load may start meanwhile, so this one shares no caches with it.
+        finder = create_checking_loader(options, runtime, downloads=self._loader.downloads)
+        return await add_outcomes(rules, selection, finder, options, runtime)
 
     def _load_state(self, is_cancelled: Callable[[], bool], *, defer_configurations: bool = False) -> LoadedState:
         paths = self._loader.paths

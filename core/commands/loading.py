@@ -17,6 +17,7 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile, LoadProgress, load_lock_files
 
 if TYPE_CHECKING:
+    from lockwarden.core.review.rule_comparison import RuleComparison
     from lockwarden.core.values import Client
     from lockwarden.core.workspace.affected_roots import AffectedRoots
     from lockwarden.core.workspace.edited_files import EditedFile
@@ -63,6 +64,8 @@ class LoadedState(Struct, frozen=True, kw_only=True):
     # The other fields only describe the change. `describe_change` sets them.
     uncommitted_deletions: tuple[LoadedLockFile, ...] = ()
     edited_files: tuple[EditedFile, ...] = ()
+    rules: RuleComparison | None = None
+    """The comparison of the edited rules, without its outcomes."""
     branch_ahead: BranchAhead | None = None
 
     def is_selected(self, root: Path) -> bool:
@@ -273,7 +276,25 @@ def describe_change(state: LoadedState, finder: ContextFinder, *, shows_uncommit
     # Without a base, there may be no repository or no commit. With one, `load_state` has reported any error.
     with suppress(LockwardenError):
         state = replace(state, edited_files=find_edited_files(lock_paths, finder))
+        if selection.base or state.edited_files:
+            state = _add_rule_edits(state, finder.with_base(finder.base or uncommitted.HEAD))
     return state
+
+
+def _add_rule_edits(state: LoadedState, finder: ContextFinder) -> LoadedState:
+    from lockwarden.core.commands.rule_edits import find_rule_edits
+    from lockwarden.core.workspace.affected_roots import AffectedRoots
+    from lockwarden.core.workspace.edited_files import find_edited_files
+
+    affected = state.affected or AffectedRoots(finder, finder.base)
+    searched = state.selection.searched_paths
+    rules = find_rule_edits(state.list_lock_paths(), searched, finder, affected.find_governing_files)
+    if rules is None:
+        return state
+    # An edited policy that governs no root yet is found only now.
+    governed = sorted(Path(path) for edit in rules.edits for path in edit.lock_files)
+    edited_files = dict.fromkeys((*state.edited_files, *find_edited_files(governed, finder)))
+    return replace(state, rules=rules, edited_files=tuple(edited_files))
 
 
 def _list_lock_paths(files: Sequence[LoadedLockFile], unlocked_roots: Sequence[FileResult]) -> list[Path]:

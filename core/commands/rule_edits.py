@@ -93,5 +93,8 @@ def _iter_directories(top: Path, find_files: _FindFiles) -> Iterator[Path]:
 def _is_governed(lock_file: Path, find_files: _FindFiles, finder: ContextFinder) -> bool:
     with suppress(GitError):
         files = find_files(lock_file.parent)
-        return files is not None and files.have_rules_changed(finder.get_model().files.resolve(lock_file.parent))
+        if files is None or not files.have_rules_changed(finder.get_model().files.resolve(lock_file.parent)):
+            return False
+        # A directory that is deleted or moved together with its policy has not become weaker.
+        return is_directory(str(lock_file.parent))
     return False

@@ -74,6 +74,7 @@ class Action(Enum):
     TRACK_LOCK_FILE = auto()
     TRUST_EVIDENCE_SIGNER = auto()
     UNSET_VARIABLE = auto()
+    USE_NEW_RULES = auto()
     UPGRADE = auto()
 
     # Aliases for backward compatibility.

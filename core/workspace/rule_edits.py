@@ -19,10 +19,16 @@ def compare_rule_files(lock_files: Iterable[str], finder: ContextFinder) -> Rule
 
     Raises InputError if a new policy or the new approvals are invalid.
     """
-    finder_of_edits = _EditFinder(finder)
+    comparer = _FileComparer(finder)
     governed: dict[RuleEdit, set[str]] = {}
-    for lock_file in lock_files:
-        for edit in finder_of_edits.iter_edits(Path(lock_file)):
+    in_use = set()
+    for lock_file in sorted(lock_files, key=os.path.lexists, reverse=True):
+        for edit in comparer.iter_edits(Path(lock_file)):
+            # Real roots know best which policy a file replaces, because they can be followed through a move.
+            if os.path.lexists(lock_file):
+                in_use.add(edit.path)
+            elif edit.path in in_use and edit not in governed:
+                continue
             governed.setdefault(edit, set()).add(lock_file)
     if not governed:
         return None
@@ -31,7 +37,7 @@ def compare_rule_files(lock_files: Iterable[str], finder: ContextFinder) -> Rule
     return RuleComparison(base=finder.base, edits=tuple(edits))
 
 
-class _EditFinder:
+class _FileComparer:
     """Compares each pair of files once, however many roots it governs."""
 
     def __init__(self, finder: ContextFinder) -> None:

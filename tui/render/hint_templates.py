@@ -107,4 +107,5 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     ),
     Action.UNSET_VARIABLE: "restart with {name} unset, or press ⟨base⟩ to choose another base revision",
     Action.UPGRADE: "select {name} and press ⟨versions⟩ to lock another version",
+    Action.USE_NEW_RULES: "to review the roots under the new rules, press ⟨base⟩ and choose “no base”",
 }

@@ -24,12 +24,15 @@ def build_run_result(files: Files, setup: ReviewSetup) -> RunResult:
     if setup.title:
         lock_files = [replace(result, path=setup.title) for result in lock_files]
     roots = (session.unlocked_root for session in files.sessions.values() if session.is_loaded)
-    return RunResult(
+    run = RunResult(
         sources=list_sources(files.session.sources, iter_reviews(files)),
         files=tuple(lock_files),
         unlocked_roots=tuple(root for root in roots if root is not None),
         configuration=setup.configuration,
     )
+    if files.rules is None or not files.session.base:
+        return run
+    return run.with_rules(files.rules)
 
 
 def _build_file_result(path: Path, session: Session) -> FileResult | None:

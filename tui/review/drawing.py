@@ -25,6 +25,7 @@ from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.reasons import render_main_reason
 from lockwarden.tui.render.review import render_banner, render_placeholder
 from lockwarden.tui.render.root_names import RootNames, name_root
+from lockwarden.tui.render.rule_review import render_rule_problems
 from lockwarden.tui.render.styles import ATTENTION, REMOVED, UNWRITTEN
 from lockwarden.tui.render.text import join_spaced, render_plain, shorten_middle
 from lockwarden.tui.review.detail_pane import DetailPane
@@ -233,6 +234,7 @@ def _render_text_tab(view: View, width: int) -> Iterator[Content]:
     elif placeholder is not None:
         yield from render_placeholder(placeholder, width).split("\n", allow_blank=True)
     elif view.session.edit is not None:
+        yield from render_rule_problems(view.session.rule_problems, width)
         yield from render_edit(view.session.edit, width)
     elif view.state.tab is Tab.DIFF:
         yield from _render_diff_tab(view, view.row, width)

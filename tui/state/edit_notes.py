@@ -3,8 +3,11 @@
 from collections.abc import Collection
 from typing import Final
 
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.model import TrustedKey
-from lockwarden.core.reports.model.concerns import Attention, Concern
+from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.problems import ProblemKey
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
@@ -59,6 +62,13 @@ def describe_edit(edit: EditedFile, *, has_base: bool, own_pins: Collection[str]
         consequence=consequence,
         hint=hint,
     )
+
+
+def describe_rule_problem(problem: Problem) -> Concern:
+    concern = convert_problem(problem)
+    if problem.code is ProblemCode.POLICY_WEAKENED:
+        return concern
+    return replace(concern, phrase=problem.message)
 
 
 def _get_key_id(pin: TrustedKey) -> str:

@@ -21,6 +21,7 @@ from lockwarden.core.review.editing.writing import clear_written_decisions
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.rule_comparison import RuleComparison
 from lockwarden.core.values import ClientSettings, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.uncommitted import BranchAhead
@@ -65,6 +66,7 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     loading: str = ""
     """The progress of a running load, such as "40 of 900 lock files read"."""
     branch_ahead: BranchAhead | None = None
+    rules: RuleComparison | None = None
     history: tuple[Write, ...] = ()
     """The writes since HEAD last changed, oldest first."""
     heads: Mapping[Path, Hashable] = MappingProxyType({})

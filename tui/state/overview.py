@@ -30,7 +30,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hints import Action, suggests
 from lockwarden.core.workspace.edited_files import FileKind
-from lockwarden.tui.state.edit_notes import describe_edit
+from lockwarden.tui.state.edit_notes import describe_edit, describe_rule_problem
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
@@ -222,15 +222,20 @@ def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> R
     if placeholder is not None and placeholder.kind is PlaceholderKind.UNREADABLE:
         # One row is enough for a file with many syntax errors. The detail pane lists them.
         concerns = [_merge_concerns(concerns, placeholder.phrase)]
+    rule_warnings = sort_concerns(map(describe_rule_problem, session.rule_problems))
     if session.edit is not None:
         note = describe_edit(session.edit, has_base=bool(session.base), own_pins=own_pins)
         if concerns:
             concerns = [_merge_concerns(concerns, _describe_deletion(note, concerns))]
         elif note.attention.is_problem:
             concerns.append(note)
-        else:
+        elif not rule_warnings:
             result = replace(result, edit_note=note)
     counted = frozenset[ProblemKey]().union(*(part.counted for part in parts))
+    concerns[:0] = rule_warnings
+    if session.base:  # Without a base, `check` does not compare the rules, so the warnings are changes to review.
+        counted = counted.union(*(warning.keys for warning in rule_warnings))
+    result = replace(result, is_reading=session.is_comparing_rules)
     return replace(result, problems=RootProblems(str(path), sort_concerns(concerns), counted, session.is_unaffected))
 
 

@@ -48,6 +48,7 @@ if TYPE_CHECKING:
     from lockwarden.core.review.mirrors.comparison import MirrorPackage
     from lockwarden.core.review.package_diff import PackageDiff
     from lockwarden.core.review.rereleases.model import Rerelease
+    from lockwarden.core.review.rule_comparison import RuleComparison
     from lockwarden.core.review.verified_packages import UnavailablePackage
 
 REACTION_SECONDS: Final = 0.3
@@ -61,6 +62,13 @@ class LoadRequest(Struct, frozen=True, kw_only=True):
     retries_downloads: bool = False
 
 
+class CheckRules(Protocol):
+    """Checks the governed roots under the old and the new rules."""
+
+    async def __call__(self, sources: tuple[SourceSpec, ...], platforms: PlatformChoice, /) -> RuleComparison:
+        """Raises LockwardenError."""
+
+
 class LoadResult(Struct, frozen=True, kw_only=True):
     """Either the loaded state, or the error that `check` would exit with."""
 
@@ -70,6 +78,8 @@ class LoadResult(Struct, frozen=True, kw_only=True):
     """The sources that the configuration and the policy select, by lock file path."""
     heads: Mapping[Path, Hashable] = {}
     """Identifies HEAD, by the top directory of each repository."""
+    check_rules: CheckRules | None = None
+    """Adds the outcomes to `state.rules`. None without a base, because the review then shows the new rules' result."""
     has_changed: Callable[[], bool] = lambda: False
     """Returns whether anything that the load read has changed on disk since. Blocks."""
 

@@ -16,6 +16,7 @@ from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.rule_comparison import RuleComparison
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.workspace.edited_files import EditedFile, FileKind
 from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -29,6 +30,7 @@ from lockwarden.tui.state.placeholders import (
     build_unreadable_placeholder,
 )
 from lockwarden.tui.state.ports import LoadResult, ReviewSetup
+from lockwarden.tui.state.rule_review import index_rule_problems
 from lockwarden.tui.state.session import Session, get_release_platforms
 
 SettingsFor = Callable[[LockFile], ClientSettings]
@@ -53,7 +55,9 @@ def apply_load(files: Files, loaded: LoadResult, settings_for: SettingsFor) -> F
         return with_failure(files, build_error_placeholder(loaded.error))
 
     sessions = _SessionBuilder(files, loaded, settings_for).build(loaded.state)
-    files = replace(files, selection=loaded.state.selection, branch_ahead=loaded.state.branch_ahead)
+    files = replace(
+        files, selection=loaded.state.selection, branch_ahead=loaded.state.branch_ahead, rules=loaded.state.rules
+    )
     files = _follow_heads(files, loaded.heads)
     is_same = sessions.keys() == files.sessions.keys() and all(
         session is files.sessions[path] for path, session in sessions.items()
@@ -145,7 +149,21 @@ class _SessionBuilder:
             sessions[path] = replace(sessions[path], is_unaffected=True)
         for edit in state.edited_files:
             sessions[Path(edit.path)] = replace(self._blank, edit=edit)
+        if state.rules is not None:
+            self._add_rule_problems(sessions, state.rules)
         return {path: self._keep_if_equal(path, session) for path, session in sessions.items()}
+
+    def _add_rule_problems(self, sessions: dict[Path, Session], rules: RuleComparison) -> None:
+        problems = index_rule_problems(rules, {})
+        for edit in rules.edits:
+            # The file has no diff if the change edits a key file that it names, or deletes a nearer policy.
+            unedited = EditedFile(kind=FileKind.POLICY, path=edit.path, base=rules.base, before=b"", after=b"")
+            path = Path(edit.path)
+            sessions[path] = replace(
+                sessions.get(path, replace(self._blank, edit=unedited)),
+                rule_problems=tuple(problems[path]),
+                is_comparing_rules=self._loaded.check_rules is not None,
+            )
 
     def _keep_if_equal(self, path: Path, session: Session) -> Session:
         old = self._old.get(path)

@@ -47,6 +47,10 @@ class Session(Struct, frozen=True, kw_only=True):
     """Set if this is a root without a lock file."""
     edit: EditedFile | None = None
     """Set if this is a deleted lock file, or an edited policy, approvals file or module lock."""
+    rule_problems: tuple[Problem, ...] = ()
+    """What the edit to this policy or approvals file does."""
+    is_comparing_rules: bool = False
+    """Whether `rule_problems` still lacks the results of the roots under the new rules."""
     is_only_shown: bool = False
     """Whether `review` describes an uncommitted deletion, which `check` does not look at without a base."""
     is_unaffected: bool = False

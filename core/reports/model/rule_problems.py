@@ -11,12 +11,14 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.comparison.changes import RuleChange
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.rule_comparison import Effect, RootOutcome, RuleComparison, RuleEdit
-from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hints import join_hints
 
 _MAX_ROOTS: Final = 20
-_SEE_DETAILS: Final = "for the details, run the check without `--base` and `--affected-only`"
+_SEE_DETAILS: Final = Hint(
+    "for the details, run the check without `--base` and `--affected-only`", Action.USE_NEW_RULES
+)
 
 
 class _Wording(Struct, frozen=True):
@@ -47,7 +49,10 @@ _WORDINGS: Final = {
         Severity.WARNING,
         "could not check 1 root under the new rules",
         "could not check {} roots under the new rules",
-        "before you merge, run the check on your own machine, without `--base` and `--affected-only`",
+        Hint(
+            "before you merge, run the check on your own machine, without `--base` and `--affected-only`",
+            Action.USE_NEW_RULES,
+        ),
     ),
     Effect.WILL_PASS: _Wording(
         ProblemCode.PROPOSED_STANDARDS,

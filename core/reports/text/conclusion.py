@@ -133,7 +133,7 @@ def _describe_comparison(rules: "RuleComparison") -> str:
     if not checked:
         return "No root was checked under the new rules"
     passing = sum(outcome.after is ExitCode.OK for outcome in checked)
-    return f"Under the new rules, {passing:,} of {format_count(len(checked), 'checked root')} will pass"
+    return f"Checked roots that will pass under the new rules: {passing:,} of {len(checked):,}"
 
 
 def _describe_failing_platforms(result: RunResult) -> str:

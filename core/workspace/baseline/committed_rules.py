@@ -4,7 +4,9 @@ A check with a base also applies the rules at the base's tip. Those are left out
 gained since then would look as if the change had removed it.
 """
 
+import os
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -12,6 +14,7 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS
 from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.policy.model import NO_POLICY
+from lockwarden.core.values.errors import GitError, LockFileError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.policies import (
     BaseFile,
@@ -20,6 +23,7 @@ from lockwarden.core.workspace.baseline.policies import (
     read_committed_signature,
     read_explicit_base_policy,
 )
+from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_bytes
 from lockwarden.core.workspace.files.policy_files import FoundPolicy
 from lockwarden.core.workspace.files.working_tree_context import WorkingTreeContext
 
@@ -46,10 +50,17 @@ def _find_policy(lock_file: Path, baselines: Sequence[Baseline], explicit_policy
         merge_bases = [replace(baseline, tip=baseline.merge_base) for baseline in baselines]
         return next(iter(read_explicit_base_policy(merge_bases, explicit_policy)), None)
     baseline = baselines[-1]
-    git_path = baseline.repository.to_git_path(resolve_parent(lock_file))
-    if git_path is None:
-        git_path = baseline.repository.get_path_aliases(lock_file)[0]  # A symlink leads out of the repository.
-    return find_nearest_policy(baseline, baseline.merge_base, git_path)
+    return find_nearest_policy(baseline, baseline.merge_base, _find_old_path(lock_file, baseline))
+
+
+def _find_old_path(lock_file: Path, baseline: Baseline) -> bytes:
+    repository = baseline.repository
+    with suppress(GitError, LockFileError):  # A missing or unreadable lock file cannot be followed.
+        old = repository.read_file(baseline.merge_base, lock_file, current_data=read_lock_file_bytes(lock_file))
+        if old is not None and old.renamed_from:
+            return os.fsencode(old.renamed_from)
+    # If a symlink leads out of the repository, only the path as written is inside it.
+    return repository.to_git_path(resolve_parent(lock_file)) or repository.get_path_aliases(lock_file)[0]
 
 
 def restore_approvals(rules: WorkingTreeContext, baseline: Baseline, cache: BaseFileCache) -> WorkingTreeContext:

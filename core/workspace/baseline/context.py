@@ -165,8 +165,8 @@ def _report_unreadable(unreadable: Iterable[InputError], baseline: Baseline) -> 
             code=ProblemCode.BASE_STANDARDS_UNREADABLE,
             severity=Severity.WARNING,
             message=f"a policy or approvals file in {baseline.base} is unreadable and was not applied: {error}",
-            hint="fix the unreadable file in a separate pull request, which passes `--affected-only`. Then rebase "
-            "the other pull requests",
+            hint="fix the unreadable file in a separate pull request that affects no root. Then rebase the other "
+            "pull requests",
         )
 
 

@@ -63,7 +63,7 @@ def test_comparison_reaches_every_format(team: Team, tmp_path) -> None:
 
     assert list_codes(output) == ["policy-weakened", "roots-will-fail"]
     assert output.splitlines()[-1].startswith("Passed: 2 warnings.")
-    assert "1 of 2 checked roots will pass" in output.splitlines()[-1]
+    assert "will pass under the new rules: 1 of 2" in output.splitlines()[-1]
     for text in (output, *(path.read_text() for path in paths.values())):
         assert "no key is pinned any more" in text
         assert "1 root will fail" in text
@@ -94,6 +94,16 @@ def test_nested_policy_is_compared_with_the_one_that_it_replaces(team: Team) -> 
     weaker = {change["path"] for change in report["rules"]["changes"] if change["weaker"]}
     assert weaker == {f"tools/{POLICY}", f"empty/{POLICY}"}
     assert report["skipped_roots"] == 1
+
+
+def test_policy_that_moves_with_its_root_is_compared_with_itself(team: Team) -> None:
+    signed = render_rule("require", "signed = true")
+    team.merge({f"prod/{POLICY}": signed})
+    team.git("mv", "prod", "live")
+    assert "policy-weakened" not in list_codes(team.review().out)
+    team.project.write({f"live/{POLICY}": team.render_pins(OLD)})
+    (weaker,) = [change for change in team.review(*JSON).report["rules"]["changes"] if change["weaker"]]
+    assert "signed" in weaker["message"]
 
 
 def test_rule_that_the_base_gained_is_not_reported_as_removed(team: Team) -> None:
