@@ -382,7 +382,8 @@ class _ReleaseAudit:
         await self._opened.check(others)
 
         # A package that contradicts the checksums is an error, however many downloads follow.
-        if asyncio.get_running_loop().time() >= self._queue.slow_at:
+        is_slow = asyncio.get_running_loop().time() >= self._queue.slow_at
+        if is_slow and self._rank.priority is not Priority.CACHED:
             self._report_partial_audit()
 
     async def _announce_downloads(self, platforms: set[Platform]) -> None:

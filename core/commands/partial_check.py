@@ -4,10 +4,11 @@ Results are evaluated only when they are needed, so a short run does no extra wo
 """
 
 import asyncio
-from collections import deque
-from collections.abc import Callable, Hashable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterator, Sequence
 from functools import cached_property
-from typing import Final, NamedTuple
+from typing import Final
+
+from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import plan_audit
@@ -16,25 +17,22 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.problems import ProblemKey, group_problems
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.final_errors import keep_final_errors
-from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ProviderAddress, Severity
+from lockwarden.core.values import Severity
 
 _POLL_SECONDS: Final = 0.2
 
 ProblemGroup = Sequence[LocatedFinding]
 """The findings of one problem, which several lock files can share."""
-
-
-class _Entry(NamedTuple):
-    path: str
-    provider: ProviderReview
-    is_finished: bool
+_Result = ProviderAudited | ProviderPartlyAudited
 
 
 class PartialCheck:
@@ -42,48 +40,50 @@ class PartialCheck:
         self._state = state
         self._options = options
         self._runtime = runtime
-        self._events: deque[ProviderAudited | ProviderPartlyAudited] = deque()
+        self._results: dict[Hashable, _Result] = {}
+        """The latest result of each release."""
+        self._unseen: dict[Hashable, _Result] = {}
+        """The results that `report_errors` has not evaluated yet."""
         self._earlier: list[Audit] = []
-        self._entries: dict[tuple[str, ProviderAddress], _Entry] = {}
         self._new_failures: list[FileResult] = []
         self._reported: set[Hashable] = set()
 
     def record(self, event: AuditEvent) -> None:
         if isinstance(event, ProviderAudited | ProviderPartlyAudited):
-            self._events.append(event)
+            release = event.audit.address, event.audit.version, event.paths
+            self._results[release] = self._unseen[release] = event
         elif isinstance(event, EarlierAudited):
             self._earlier += event.audits
 
     def add_configurations(self, state: LoadedState) -> None:
         """Take the problems of the lock files themselves from a state that includes their configurations."""
         self._state = state
-        self._new_failures += self._list_file_results()
+        self._new_failures += self._iter_file_results()
 
     async def report_errors(self, on_errors: Callable[[Sequence[ProblemGroup]], None]) -> None:
         """Pass on each error once, as soon as it is final. Runs until it is cancelled."""
         while True:
-            while self._events:
-                self._evaluate(self._events.popleft())
-                await asyncio.sleep(0)  # A release can have thousands of roots, and the downloads must go on.
+            for release in list(self._unseen):
+                self._new_failures += self._iter_failures(self._unseen.pop(release))
+                await asyncio.sleep(0)  # The downloads must go on.
             if errors := self._take_new_errors():
                 on_errors(errors)
             await asyncio.sleep(_POLL_SECONDS)
 
     def list_problems(self) -> list[ProblemGroup]:
         """Return all errors so far, and the warnings that no unfinished audit can change. Most severe first."""
-        while self._events:
-            self._evaluate(self._events.popleft())
-        entries = list(self._entries.values())
-        unfinished = {id(entry.provider) for entry in entries if not entry.is_finished}
+        finished = list(self._iter_file_results())
+        unfinished: list[FileResult] = []
+        for result in self._results.values():
+            if _is_finished(result):
+                finished += (self._evaluate(result, path) for path in sorted(result.paths or ()))
+            else:
+                unfinished += self._iter_failures(result)
 
-        def is_final(located: LocatedFinding) -> bool:
-            if id(located.provider) in unfinished:
-                return located.finding.severity is Severity.ERROR
-            return located.finding.severity is not Severity.NOTE
-
-        groups = group_problems([*self._list_file_results(), *map(self._build_entry_result, entries)]).values()
-        final_groups = (list(filter(is_final, group)) for group in groups)
-        return [group for group in final_groups if group]
+        problems = group_problems([*finished, *unfinished])
+        errors = [group for key, group in problems.items() if key.severity is Severity.ERROR]
+        warnings = [group for key, group in group_problems(finished).items() if key.severity is Severity.WARNING]
+        return [*errors, *warnings]
 
     def _take_new_errors(self) -> list[ProblemGroup]:
         failures, self._new_failures = self._new_failures, []
@@ -92,21 +92,35 @@ class PartialCheck:
         self._reported.update(map(_identify, errors))
         return new
 
-    def _evaluate(self, event: ProviderAudited | ProviderPartlyAudited) -> None:
-        audit = event.audit
-        is_finished = isinstance(event, ProviderAudited) and not event.is_cancelled
-        for path in sorted(event.paths or ()):
-            review, evaluator = self._reviews[path]
-            entry = review.lock_file.entry(audit.address)
-            assert entry is not None  # noqa: S101 - the event names only the files that lock the release
-            choice = add_policy_platforms(self._options.platforms, [review.context])
-            context = review.context.with_audits(self._earlier)
-            provider = evaluator.review(entry, audit, platforms=resolve_platforms(choice, audit), context=context)
-            if not is_finished:
-                provider = keep_final_errors(provider, audit)
-            result = self._entries[path, audit.address] = _Entry(path, provider, is_finished)
-            if provider.has_failed:
-                self._new_failures.append(self._build_entry_result(result))
+    def _iter_failures(self, result: _Result) -> Iterator[FileResult]:
+        """Yield the entries that have a final error. Of many equal entries that have none, only one is evaluated."""
+        without_error: set[Hashable] = set()
+        for path in sorted(result.paths or ()):
+            variant = _identify_variant(*self._find_entry(result, path), result.audit)
+            if variant in without_error:
+                continue
+            evaluated = self._evaluate(result, path)
+            if evaluated.exit_code is ExitCode.FINDINGS:
+                yield evaluated
+            else:
+                without_error.add(variant)
+
+    def _evaluate(self, result: _Result, path: str) -> FileResult:
+        """Return the review of one entry, without the problems of its file."""
+        audit = result.audit
+        review, evaluator = self._reviews[path]
+        entry, context = self._find_entry(result, path)
+        platforms = resolve_platforms(add_policy_platforms(self._options.platforms, [context]), audit)
+        provider = evaluator.review(entry, audit, platforms=platforms, context=context.with_audits(self._earlier))
+        if not _is_finished(result):
+            provider = keep_final_errors(provider, audit)
+        return FileResult(path=path, review=replace(review, providers=(provider,), context=EMPTY_CONTEXT))
+
+    def _find_entry(self, result: _Result, path: str) -> tuple[LockedProvider, ReviewContext]:
+        review, _ = self._reviews[path]
+        entry = review.lock_file.entry(result.audit.address)
+        assert entry is not None  # noqa: S101 - a result names only the files that lock its release
+        return entry, review.context
 
     @cached_property
     def _reviews(self) -> dict[str, tuple[Review, BatchEvaluator]]:
@@ -122,19 +136,24 @@ class PartialCheck:
                 reviews[lock_file.path] = review, evaluator
         return reviews
 
-    def _build_entry_result(self, entry: _Entry) -> FileResult:
-        review, _ = self._reviews[entry.path]
-        only_entry = Review(
-            lock_file=review.lock_file, settings=review.settings, platforms=frozenset(), providers=(entry.provider,)
-        )
-        return FileResult(path=entry.path, review=only_entry)
-
-    def _list_file_results(self) -> Iterable[FileResult]:
+    def _iter_file_results(self) -> Iterator[FileResult]:
         """Yield the problems that need no source. An unreadable file was reported when it was loaded."""
         for file in self._state.files:
             if file.lock_file is not None and file.context.problems:
                 yield FileResult(path=file.path, problems=file.context.problems)
         yield from self._state.unlocked_roots
+
+
+def _is_finished(result: _Result) -> bool:
+    return isinstance(result, ProviderAudited) and not result.is_cancelled
+
+
+def _identify_variant(entry: LockedProvider, context: ReviewContext, audit: Audit) -> Hashable:
+    """Return a value that is equal for entries with the same errors. A mistake here would only delay an error."""
+    depends_on_root = context.has_changed(entry) or bool(audit.installed_copies)
+    if depends_on_root:
+        return id(entry)
+    return entry.hash_set, context.policy_files, context.approval_files
 
 
 def _identify(key: ProblemKey) -> Hashable:
