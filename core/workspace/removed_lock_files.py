@@ -39,6 +39,7 @@ _PATH_DEPENDENT_CODES: Final = ABSENCE_CODES | {
     ProblemCode.LOCK_FILE_RENAMED,
     ProblemCode.LOCK_FILE_CLIENT_CHANGED,
     ProblemCode.BASE_UNREADABLE,
+    ProblemCode.POLICY_PROPOSED,
 }
 """Problems that describe the file's current location rather than its path in the base."""
 

@@ -4,12 +4,17 @@ from datetime import UTC, date, datetime
 from pathlib import Path
 
 import pytest
+from builders.audits import ADDRESS, LINUX, MIRROR, audit, h1, make_source_result, origin_with, zh
+from builders.reviews import review
 from builders.tables import table
+from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.policy.model import Policy, combine_policies
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.ignores import select_ignores
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import PolicyError
@@ -146,3 +151,34 @@ def test_codes_and_reason_are_required() -> None:
     with pytest.raises(PolicyError) as raised:
         read_policy(b"ignore {\n}\n", path="policy", folder=TOP)
     assert len(raised.value.diagnostics) == 2
+
+
+def make_context(*settings: str, **fields) -> ReviewContext:
+    return ReviewContext(policy=parse(*settings), real_path=TOP / "lock", **fields)
+
+
+def test_review_marks_the_problems_of_its_entries_and_keeps_its_exit_code() -> None:
+    cause = Cause(code=WARNING.code)
+    problems = (WARNING, replace(WARNING, cause=cause))
+    answered = replace(audit(origin_with(LINUX)), problems=problems)
+    hashes = (h1("linux_amd64"), zh("linux_amd64"))
+
+    result = review(hashes, answered, standards=make_context())
+    (provider,) = result.providers
+    assert [bool(problem.ignored_by) for problem in provider.problems] == [True, True]
+    assert provider.find_suppression(WARNING.code, Severity.WARNING) is not None
+    assert review(hashes, answered).providers[0].find_suppression(WARNING.code, Severity.WARNING) is None
+    assert result.exit_code is ExitCode.OK
+
+    # The failure of a source explains why the result is incomplete.
+    down = make_source_result(MIRROR, outcome=Outcome.NO_ANSWER, detail="down")
+    result = review(hashes, replace(audit(origin_with(LINUX), down), problems=problems), standards=make_context())
+    assert [problem.cause for problem in result.providers[0].problems if problem.ignored_by] == [None]
+    assert result.exit_code is ExitCode.INCOMPLETE
+
+
+def test_problem_of_a_root_is_matched_by_the_provider_that_it_is_about() -> None:
+    problems = (WARNING, replace(WARNING, subject=str(ADDRESS)), replace(WARNING, unlocked_providers=(ADDRESS,)))
+    result = review([h1("linux_amd64")], standards=make_context(f'providers = ["{ADDRESS}"]', problems=problems))
+    assert [bool(problem.ignored_by) for problem in result.problems] == [False, True, True]
+    assert str(result.problems[1].ignored_by) == "ignored by policy line 1: on purpose"

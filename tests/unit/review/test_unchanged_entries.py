@@ -59,3 +59,14 @@ def test_entry_is_skipped(case: str) -> None:
 @pytest.mark.parametrize("case", AUTHENTICATED)
 def test_entry_is_authenticated(case: str) -> None:
     assert not find_skippable_providers(LOCKED, AUTHENTICATED[case], BatchEvaluator(ClientSettings()))
+
+
+def test_new_rules_can_leave_an_unchanged_entry_to_the_comparison() -> None:
+    def skip(context: ReviewContext):
+        proposed = replace(context, proposed=context)
+        return find_skippable_providers(LOCKED, proposed, BatchEvaluator(ClientSettings()), despite_new_rules=True)
+
+    assert skip(SAME) == {ADDRESS}
+    assert not skip(AUTHENTICATED["hash added"])
+    assert not skip(AUTHENTICATED["expired approval"])
+    assert skip(replace(AUTHENTICATED["expired approval"], is_only_governed=True)) == {ADDRESS}
