@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from builders.audits import h1, zh
+from builders.audits import audit, h1, origin_with, zh
 from builders.policies import base
 from builders.reviews import entry_text, lock_file
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.changes.kinds import ChangeContext, ChangeKind
+from lockwarden.core.review.changes.move_rules import compare_across_registries
 from lockwarden.core.review.changes.registry_moves import find_registry_moves, iter_equivalent_addresses
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
@@ -104,3 +106,13 @@ def test_duplicate_or_third_party_entry_is_not_a_move() -> None:
 def test_only_default_registries_have_equivalent_addresses() -> None:
     assert [str(address) for address in iter_equivalent_addresses(ProviderAddress.parse(OLD))] == [NEW]
     assert list(iter_equivalent_addresses(ProviderAddress.parse(THIRD_PARTY))) == []
+
+
+@table(("kept", "kinds"), [((), [ChangeKind.HASHES_SWAPPED]), ((B,), [])])
+def test_dropped_own_build_is_reported_without_the_old_registry(kept: tuple[Hash, ...], kinds) -> None:
+    old_file = lock_file(entry_text(A, B, address=OLD))
+    (after,) = lock_file(entry_text(A, *kept, address=NEW)).providers
+    evidence = Evidence(audit(origin_with(), address=after.address))
+    context = ChangeContext(side=base(old_file, name="main"), evidence=evidence, approved_before=frozenset({B}))
+    changes = compare_across_registries(old_file.providers[0], after, context)
+    assert [change.kind for change in changes] == kinds
