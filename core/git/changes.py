@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import Final
@@ -79,24 +79,34 @@ class ChangedPaths:
         for committed in self._committed:
             names |= committed.keys() ^ self._current.keys()
             names.update(name for name in committed if name.endswith(_DISCOVERED_SUFFIXES))
-        submodules = self._list_current(_SUBMODULE)
-        found = {self._make_absolute(name) for name in (*names, *submodules) if self._has_changed(name)}
+        names.update(self._submodule_names)
+        found = {self._make_absolute(name) for name in names if self._has_changed(name)}
         found.update(filter(self.touches, map(self._make_absolute, self._symlinks)))
         for submodule in self._submodules.values():
             found |= submodule.found
         return frozenset(found)
 
+    def find_edited(self, is_wanted: Callable[[str], bool]) -> Iterator[str]:
+        """Yield the edited files that `found` leaves out. Only the wanted ones are compared."""
+        names = {name for committed in self._committed for name in committed if not name.endswith(_DISCOVERED_SUFFIXES)}
+        for name in names:
+            path = self._make_absolute(name)
+            if is_wanted(path) and self._has_changed(name):
+                yield path
+        for submodule in self._open_submodules:
+            yield from submodule.find_edited(is_wanted)
+
     def iter_paths(self) -> Iterator[str]:
         """Yield every path that Git tracks, would track or has in a commit, whether it has changed or not."""
         yield from map(self._make_absolute, set(self._current).union(*self._committed))
-        for submodule in self._open_submodules():
+        for submodule in self._open_submodules:
             yield from submodule.iter_paths()
 
     @cached_property
     def symlinks(self) -> dict[str, str]:
         """The real path of each symlink that Git tracks or would track."""
         links = {link: os.path.realpath(link) for link in map(self._make_absolute, self._symlinks)}
-        for submodule in self._open_submodules():
+        for submodule in self._open_submodules:
             links |= submodule.symlinks
         return links
 
@@ -106,13 +116,14 @@ class ChangedPaths:
         arguments = ("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
         listing = self.repository.git.check_output(*arguments, operation="list the ignored files")
         paths = {self._make_absolute(record.removesuffix(b"/")) for record in _split_records(listing)}
-        for submodule in self._open_submodules():
+        for submodule in self._open_submodules:
             paths |= submodule.ignored
         return frozenset(paths)
 
+    @cached_property
     def _open_submodules(self) -> list[ChangedPaths]:
-        """Return the submodules whose files can be compared, because they are checked out and have not moved."""
-        unmoved = [name for name in self._list_current(_SUBMODULE) if not self._has_changed(name)]
+        """The submodules whose files can be compared, because they are checked out and have not moved."""
+        unmoved = [name for name in self._submodule_names if not self._has_changed(name)]
         return [self._submodules[name] for name in unmoved if name in self._submodules]
 
     def _make_absolute(self, name: bytes) -> str:
@@ -198,6 +209,10 @@ class ChangedPaths:
 
     def _list_current(self, mode: bytes) -> list[bytes]:
         return [name for name, entry in self._current.items() if entry[2:8] == mode]
+
+    @cached_property
+    def _submodule_names(self) -> list[bytes]:
+        return self._list_current(_SUBMODULE)
 
     @cached_property
     def _symlinks(self) -> list[bytes]:

@@ -80,7 +80,7 @@ def walk_lock_files(top: Path) -> Iterator[SearchEntry]:
             note_directory(current.path)
         try:
             with os.scandir(current.path) as entries:
-                children = sorted(entries, key=attrgetter("name"))
+                children = sorted(filter(_may_matter, entries), key=attrgetter("name"))
         except OSError as error:
             yield UnreadableDirectory(path=current.path, reason=error.strerror or "cannot open directory")
             continue
@@ -105,6 +105,12 @@ def walk_lock_files(top: Path) -> Iterator[SearchEntry]:
             elif not current.cache and entry.is_symlink() and points_to_directory(entry):
                 yield LinkedDirectory(path=current.path / name)
         pending += reversed(subdirectories)
+
+
+def _may_matter(entry: os.DirEntry[str]) -> bool:
+    """Most entries are regular files whose names are too short for any kind of lock file."""
+    name = entry.name
+    return len(name) >= len(LOCK_FILE_NAME) or name == _VERSION_CONTROL or not entry.is_file(follow_symlinks=False)
 
 
 def is_nested_worktree(directory: Path) -> bool:

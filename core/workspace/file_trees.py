@@ -69,6 +69,8 @@ class WorkingTree:
         self._downloads = downloads
         self._real_paths: dict[str, Path] = {}
         self._real_parents: dict[str, str] = {}
+        self._walked: dict[str, bool] = {}
+        """The directories that a search has entered, and so are no symlinks. True if one may have a `.git` entry."""
         self._repositories: dict[str, Path | None] = {}
         self._ignored_files = IgnoredFiles(environ, base)
         self._scanner = CallScanner()
@@ -87,11 +89,14 @@ class WorkingTree:
         """Like `os.path.realpath`, but the parents that thousands of paths share are examined once."""
         parent, _, name = path.rpartition("/")
         is_plain_name = bool(parent) and name not in (".", "..") and len(parent) < _MAX_SHARED_PARENT_LENGTH
-        if not is_plain_name or os.path.islink(path):  # noqa: PTH114 - pathlib would double the cost
+        if not is_plain_name:
             return os.path.realpath(path)
         if parent not in self._real_parents:
             self._real_parents[parent] = self._resolve_name(parent).removesuffix("/")
-        return f"{self._real_parents[parent]}/{name}"
+        entry = f"{self._real_parents[parent]}/{name}"
+        if entry not in self._walked and os.path.islink(entry):  # noqa: PTH114 - pathlib would double the cost
+            return os.path.realpath(entry)
+        return entry
 
     def exists(self, path: Path) -> bool:
         note_file(path)
@@ -102,7 +107,7 @@ class WorkingTree:
         visited = []
         while path not in self._repositories:
             visited.append(path)
-            if os.path.lexists(f"{path}/.git"):
+            if self._walked.get(path, True) and os.path.lexists(f"{path}/.git"):
                 self._repositories[path] = Path(path or "/")
             elif not path:
                 self._repositories[path] = None
@@ -115,6 +120,8 @@ class WorkingTree:
     def walk(self, top: Path) -> Iterator[tuple[Path, list[str], list[str]]]:
         for name, subdirectories, files in walk_directory(top, before_listing=note_directory):
             directory = Path(name)
+            if directory != top:
+                self._walked[name] = ".git" in files or ".git" in subdirectories
             if ".git" in files and directory != top and is_nested_worktree(directory):
                 subdirectories.clear()
             else:

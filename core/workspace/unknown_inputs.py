@@ -61,9 +61,9 @@ class UnknownInputs:
         return None
 
     @cached_property
-    def changed_files(self) -> list[str]:
+    def changed_files(self) -> set[str]:
         """The configuration and data files that the change adds, edits or deletes."""
-        return [path for path in self._files if self._paths.touches(path)]
+        return {*filter(_may_be_read, self._paths.found), *self._paths.find_edited(_may_be_read)}
 
     def _iter_matches(self, pattern: PathPattern) -> Iterator[str]:
         # 1. A redirected symlink or a moved submodule can change every file in it.

@@ -26,6 +26,7 @@ from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimi
 from lockwarden.core.tfconfig.instances import ModuleInstance
 from lockwarden.core.tfconfig.module_files import Entries, ModuleDirectory, ModuleReader
 from lockwarden.core.tfconfig.names import DEFAULT_DATA_DIRECTORY, TERRAGRUNT_FILES, UNIT_FILE
+from lockwarden.core.tfconfig.package_calls import split_package_path
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import Module
 from lockwarden.core.tfconfig.root_inputs import RootInputs
@@ -194,6 +195,8 @@ class _CallCollector:
         path = self._format_path(destination.directory)
         if refusal is Refusal.CYCLE:
             reason = "creates a cycle of module calls"
+        elif refusal is Refusal.MISSING and self._is_in_missing_package(destination.directory):
+            reason = f"is in a package that is not installed: {path}. Run `terraform get` or `tofu get` first"
         elif refusal is Refusal.MISSING:
             reason = f"is missing or has no configuration files: {path}"
         elif destination.directory.is_relative_to(self._files.within):
@@ -202,6 +205,11 @@ class _CallCollector:
             reason = f"is outside the repository: {path}"
         located = self._calls[-1].call
         self._add(ReadingProblem(path=located.path, line=located.line, message=f"module “{call.name}” {reason}"))
+
+    def _is_in_missing_package(self, directory: Path) -> bool:
+        """Return whether a local call leads to `.terraform/modules/KEY/DIR`, but the call `KEY` is not installed."""
+        in_package = split_package_path(directory, self._files.resolve(self._data_directory / _MODULES))
+        return in_package is not None and in_package.key not in self._installed
 
     def finish(self, visit: Visit[None], _located: set[ChildModule]) -> None:
         for part in visit.instance.module.unread_parts:

@@ -17,7 +17,7 @@ from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 FETCH_HINT: Final = Hint("add `--fetch-modules` to read the requirements of remote modules", Action.FETCH_MODULES)
 INSTALL_HINT: Final = "install the module with `terraform get` or `tofu get`, then run Lockwarden again"
 _COMPUTED_HINT: Final = "use a constant `source` and `version`, or test the change with `init -lockfile=readonly`"
-_UNKNOWN_PATH_HINT: Final = "use a constant path, or test the change with `init -lockfile=readonly`"
+_UNKNOWN_PATH_HINT: Final = "replace the expression with a constant, or test the change with `init -lockfile=readonly`"
 _UNREAD_PART_HINT: Final = "test the change with `init -lockfile=readonly`"
 _MISSING_MODULE_HINT: Final = (
     "run `git submodule update --init` if the module is in a submodule, or correct its `source`"

@@ -44,7 +44,7 @@ class Generator:
         for directory in UNITS:
             self.write_unit(directory)
         self.write_stack()
-        for _ in range(self.random.choice((0, 1, 2))):
+        for _ in range(self.random.choice((1, 2))):
             self.add_generated_file()
         for directory in DIRECTORIES:
             if self.random.random() < (0.3 if directory in MODULES else 0.8):
@@ -53,10 +53,13 @@ class Generator:
             self.edit()
         self.run_generators()
 
-    def change(self) -> None:
+    def change(self, *, breaks_input: bool) -> None:
+        """`breaks_input` starts with an edit that breaks the readers of a shared input, however they reach it."""
         self.log.append("THE CHANGE")
-        # Half of the changes start by breaking the roots that read a shared input, whichever way they reach it.
-        self.random.choice((*[self.edit] * 3, self.write_template, self.write_pins, self.write_requirements))()
+        if breaks_input:
+            self.random.choice((self.write_template, self.write_pins, *[self.write_requirements] * 2))()
+        else:
+            self.edit()
         for _ in range(self.random.choice((0, 0, 1, 2))):
             self.edit()
         self.run_generators()
@@ -255,7 +258,9 @@ def find_problems(project: Project, base: str, *options: str) -> set[tuple[str, 
     return found
 
 
-def make_change(project: Project, generator: Generator, seed: int) -> tuple[str, set[tuple[str, str, str]]]:
+def make_change(
+    project: Project, generator: Generator, seed: int, *, breaks_input: bool
+) -> tuple[str, set[tuple[str, str, str]]]:
     """Return the base, and the problems that a full check finds only after the change."""
     project.publish("old", "newest")
     generator.create()
@@ -263,7 +268,7 @@ def make_change(project: Project, generator: Generator, seed: int) -> tuple[str,
     base = git(project.directory, "rev-parse", "HEAD").strip()
     before = find_problems(project, base)
 
-    generator.change()
+    generator.change(breaks_input=breaks_input)
     if seed % 2:
         git(project.directory, "add", "--all")
         git(project.directory, "commit", "--allow-empty", "-m", "Change")
@@ -273,7 +278,7 @@ def make_change(project: Project, generator: Generator, seed: int) -> tuple[str,
 @pytest.mark.parametrize("seed", SEEDS)
 def test_affected_only_finds_every_new_problem(project: Project, seed: int) -> None:
     generator = Generator(project, seed)
-    base, new_problems = make_change(project, generator, seed)
+    base, new_problems = make_change(project, generator, seed, breaks_input=seed % 3 == 0)
     missed = new_problems - find_problems(project, base, "--affected-only")
     assert not missed, "\n".join(generator.log)
 
@@ -281,13 +286,12 @@ def test_affected_only_finds_every_new_problem(project: Project, seed: int) -> N
 @pytest.mark.parametrize("seed", SEEDS)
 def test_error_behind_a_computed_path_does_not_pass_silently(project: Project, seed: int) -> None:
     """A full check cannot see these errors either, so they come from the same repository with constant paths."""
-    _, new_problems = make_change(project, Generator(project, seed, computes_paths=False), seed)
+    twin = Generator(project, seed, computes_paths=False)
+    _, new_problems = make_change(project, twin, seed, breaks_input=True)
     broken = {path for path, code, _ in new_problems if code in CONFIGURATION_ERRORS}
-    if not broken:
-        pytest.skip("this change breaks no root")
 
     generator = Generator(project, seed)
-    base, _ = make_change(project, generator, seed)
+    base, _ = make_change(project, generator, seed, breaks_input=True)
     found = find_problems(project, base, "--affected-only")
     reported = {path for path, code, _ in found if code in {*CONFIGURATION_ERRORS, "module-change-unchecked"}}
     assert broken <= reported, "\n".join(generator.log)

@@ -61,6 +61,14 @@ def test_computed_source_may_be_any_module(project: Project) -> None:
     assert [problem["code"] for problem in report["lock_files"][0]["problems"]].count(UNCHECKED[0]) == 1
 
 
+def test_hook_checks_a_root_that_may_read_an_edited_file(project: Project) -> None:
+    unit = render_pin('file("../pins/${get_env("A")}")')
+    start(project, {"app/terragrunt.hcl": unit, "app/main.tf": "", "pins/dev": ""})
+    for name, expected in (("README.md", []), ("pins/dev", UNCHECKED)):
+        append(project, name)
+        assert list_codes(project.check("--names-follow", "--base", "HEAD", "--", name).out) == expected
+
+
 def test_partly_known_source_counts_its_modules_and_what_they_call(project: Project, tmp_path) -> None:
     files = {
         "app/terragrunt.hcl": render_unit('"../modules/${get_env("A")}"'),
@@ -161,6 +169,7 @@ def test_bump_of_a_package_is_checked_in_the_modules_that_are_called_from_it(pro
     versions = {version: {"net/main.tf": require_widget(version)} for version in ("1.0.0", "2.0.0")}
     project.publish("old", "newest", sites=[build_module_site(versions, tmp_path / "modules")])
     assert list_codes(check(project, "--fetch-modules").out) == []
+    assert "`terraform get`" in project.lockwarden.run("modules", "app", folder=project.directory).err
 
     project.write({"app/main.tf": render_root("2.0.0")})
     assert list_codes(check(project, "--affected-only").out) == UNCHECKED
