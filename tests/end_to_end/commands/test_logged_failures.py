@@ -91,3 +91,13 @@ def test_git_server_that_denies_access(project: Project, tmp_path: Path, option:
     project.publish("old", sites=[(MODULE_HOST, {"/net.git/info/refs": Response.from_status(403)})])
     project.require("", render_call(f"{GIT_MODULE}?ref=v1.0.0"))
     assert re.search(rf"git could not list the refs of \S+{MODULE_HOST}.* 403", read_failure(project, tmp_path, option))
+
+
+def test_ssh_failure_has_the_message_of_ssh_but_no_other_output(project: Project, tmp_path: Path) -> None:
+    ssh = tmp_path / "ssh"
+    ssh.write_text("#!/bin/sh\necho 'using sesame' >&2\necho 'Host key verification failed.' >&2\nexit 255\n")
+    ssh.chmod(0o755)
+    project.require("", render_call(f"git::ssh://git@{MODULE_HOST}/net.git"))
+    text = read_failure(project, tmp_path, "--fetch-modules", GIT_SSH=str(ssh))
+    assert "Host key verification failed" in text
+    assert "sesame" not in text

@@ -206,6 +206,11 @@ def test_redirect_does_not_carry_the_login_to_another_host(setup: Setup, login: 
     assert f"If you trust {NEW_HOST}" in output
 
 
+def test_redirect_carries_the_login_to_an_allowed_host(setup: Setup) -> None:
+    git(setup.project.directory, "remote", "add", "origin", f"https://{NEW_HOST}/infra.git")
+    setup.check(ASKPASS, call(f"git::https://{MODULE_HOST}/moved.git"), expected=READ)
+
+
 @pytest.mark.parametrize("name", ["renamed", "hidden"])
 def test_allowed_host_may_redirect_to_itself_or_hide_the_repository(setup: Setup, name: str) -> None:
     setup.check(UNSCOPED["header"], call(f"git::https://{MODULE_HOST}/{name}.git"), expected=READ)

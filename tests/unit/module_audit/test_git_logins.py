@@ -60,6 +60,7 @@ def test_netrc_keeps_only_its_machines(tmp_path: Path) -> None:
     with hide_default_entry({"HOME": str(tmp_path), "NETRC": str(tmp_path / "other")}) as variables:
         lines = Path(variables["HOME"], ".netrc").read_text().splitlines()
         assert Path(variables["NETRC"]).read_text().splitlines() == lines
+        assert Path(variables["HOME"], "other").samefile(tmp_path / "other")
     assert lines == ["machine a", "login default", 'password "b c"', "machine f", "password g"]
     assert not Path(variables["HOME"]).exists()
 
@@ -67,8 +68,8 @@ def test_netrc_keeps_only_its_machines(tmp_path: Path) -> None:
 def create_repository(directory: Path, host: str) -> Path:
     directory.mkdir()
     git(directory, "init")
-    git(directory, "remote", "add", "origin", f"https://remote.{host}/infra.git")
-    git(directory, "remote", "add", "copy", "../copy.git")
+    git(directory, "remote", "add", "origin", f"ssh://git@remote.{host}:2222/infra.git")
+    git(directory, "remote", "add", "copy", f"comment.{host}/local:copy.git")
     sources = (f"git@ssh.{host}:net.git", f"registry.{host}/acme/net/aws", "not a source")
     calls = (f'module "m{index}" {{\n  source = "{source}"\n}}\n' for index, source in enumerate(sources))
     (directory / "main.tofu").write_text("".join(calls) + f"# git::https://comment.{host}/net.git\n")
