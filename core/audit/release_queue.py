@@ -5,6 +5,8 @@
 2. The releases then hash their packages in order of `Priority`, a few at a time. An earlier release gets every free
    download slot, so that results arrive one after another instead of all at the end.
 
+A release whose packages are cached needs no download, so it does not wait for step 1 to end.
+
 The order affects when results arrive, and which platforms are tried first. It never affects a verdict.
 """
 
@@ -54,7 +56,8 @@ class ReleaseQueue:
         """The event loop's time from which the run counts as slow."""
         self._jobs = jobs
         self._total = 0
-        self._with_metadata = 0
+        self._with_metadata: set[int] = set()
+        self._first_without_metadata = 0
         self._may_download = False
         self._stall_timer: asyncio.TimerHandle | None = None
         self._metadata_slots = asyncio.Semaphore(_MAX_QUERYING_RELEASES)
@@ -68,18 +71,23 @@ class ReleaseQueue:
         return range(self._total - count, self._total)
 
     @asynccontextmanager
-    async def read_metadata(self) -> AsyncIterator[None]:
+    async def read_metadata(self, position: int) -> AsyncIterator[None]:
         """Read one release's metadata in this block. Call `take_turn` afterwards, with no `await` in between."""
         async with self._metadata_slots:
             yield
-        self._with_metadata += 1
+        self._with_metadata.add(position)
+        while self._first_without_metadata in self._with_metadata:
+            self._first_without_metadata += 1
+
+        # This release must first take its place in the line, so no other one starts within this call.
+        loop = asyncio.get_running_loop()
+        loop.call_soon(self._turns.grant_free_slots)
         if self._stall_timer is not None:
             self._stall_timer.cancel()
-        # Even the last release must first take its place in the line, so downloads never start within this call.
-        delay = _STALLED_METADATA_SECONDS
-        if self._with_metadata == self._total:
-            delay = 0
-        self._stall_timer = asyncio.get_running_loop().call_later(delay, self._allow_downloads)
+        if self._first_without_metadata == self._total:
+            loop.call_soon(self._allow_downloads)
+        else:
+            self._stall_timer = loop.call_later(_STALLED_METADATA_SECONDS, self._allow_downloads)
 
     def _allow_downloads(self) -> None:
         self._may_download = True
@@ -90,17 +98,19 @@ class ReleaseQueue:
         return self._turns.hold(rank)
 
     def _may_start(self, rank: Rank, started: Sequence[Rank]) -> bool:
+        if rank.priority is Priority.CACHED:
+            # Starting in plan order makes the same release give its hint on every run.
+            is_next = self._may_download or rank.position < self._first_without_metadata
+            return is_next and len(started) < max(_MAX_QUERYING_RELEASES, self._jobs)
         if not self._may_download:
             return False
-        if rank.priority is Priority.CACHED:
-            return len(started) < max(_MAX_QUERYING_RELEASES, self._jobs)
 
         downloading = [other.priority for other in started if other.priority is not Priority.CACHED]
         has_urgent_release = any(priority is not Priority.ORDINARY for priority in downloading)
         if rank.priority is Priority.ORDINARY and has_urgent_release:
             return len(downloading) < min(_MAX_RELEASES_BESIDE_URGENT, self._jobs)
-        # Each release needs at least one package, so this many keep every download slot busy.
-        return len(downloading) < self._jobs
+        # Releases pause between downloads, such as for a hint. Each slot after the first has a spare one to fill it.
+        return len(downloading) < 2 * self._jobs - 1
 
     def lock_release(self, address: ProviderAddress, version: Version) -> asyncio.Lock:
         """Return a lock for the audits that may need the same packages, so that the later one finds them cached."""

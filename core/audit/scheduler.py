@@ -223,7 +223,7 @@ class _ReleaseAudit:
 
     async def run(self, total_usage: TotalUsage, hints: PlatformHints) -> Audit:
         start_budget(self._plan.limits, total_usage)
-        async with self._queue.read_metadata():
+        async with self._queue.read_metadata(self._rank.position):
             await self._run_with_timeout(self._read_metadata)
         if not self._timed_out:
             await self._wait_and_check_packages(hints)
@@ -337,15 +337,22 @@ class _ReleaseAudit:
         return Priority.ORDINARY
 
     async def _expects_downloads(self) -> bool:
-        """Guess from one cached package that an earlier run has hashed the others too."""
-        if not self.estimate_packages() and not self._choice.all_platforms:
-            return False
         for source, opened in self._opened.releases.items():
-            available = self._opened.get_platforms(source)
-            is_answered = opened.build_result().outcome is Outcome.ANSWERED
-            if is_answered and not await self.find_cached(source, (self._choice.requested & available) or available):
+            if opened.build_result().outcome is Outcome.ANSWERED and not await self._has_enough_cached(source):
                 return True
         return False
+
+    async def _has_enough_cached(self, source: str) -> bool:
+        """Return whether the cache has the requested packages, and as many as the audit is expected to hash."""
+        available = self._opened.get_platforms(source)
+        requested = self._get_requested_platforms(source) & available
+        if await self.find_cached(source, requested) != requested:
+            return False
+        missing = min(self.estimate_packages(), len(available)) - len(requested)
+        for platform in sorted(available - requested, key=by_popularity):
+            if missing > 0 and await self._list_cached_archives(source, platform):
+                missing -= 1
+        return missing <= 0
 
     # Step 3: the requested packages.
 

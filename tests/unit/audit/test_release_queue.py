@@ -117,6 +117,34 @@ def test_no_download_starts_while_any_plan_reads_metadata() -> None:
     asyncio.run(main())
 
 
+async def is_always_cached(_) -> bool:
+    return True
+
+
+def test_cached_release_waits_only_for_the_metadata_of_earlier_ones() -> None:
+    source = make_source("open b")
+    run_until_blocked(make_plan(source, *map(release, "abc"), is_cached=is_always_cached))
+    assert source.downloads == ["a"]
+
+
+@pytest.mark.parametrize(
+    ("cached", "hashed"), [({"linux", "windows"}, True), ({"linux"}, False), ({"darwin", "windows"}, False)]
+)
+def test_partly_cached_release_waits_for_all_metadata(cached, hashed) -> None:
+    async def is_cached(archive) -> bool:
+        return archive in set(map(zh, cached))
+
+    class StallingSource(ScriptedSource):
+        async def open(self, address, version, **arguments):
+            if address.type == "stalled":
+                await asyncio.Event().wait()
+            return await super().open(address, version, **arguments)
+
+    source = StallingSource(ORIGIN, SEEDS, claims={platform: frozenset({zh(seed)}) for platform, seed in SEEDS.items()})
+    run_until_blocked(make_plan(source, release("a", "linux", "windows"), release("stalled"), is_cached=is_cached))
+    assert bool(source.checked) is hashed
+
+
 def test_unresponsive_host_does_not_hold_up_other_downloads(monkeypatch) -> None:
     monkeypatch.setattr(release_queue, "_STALLED_METADATA_SECONDS", 0)
     source = make_source("open stalled")
