@@ -91,9 +91,8 @@ def run_check(
     if state.affected is not None and not options.is_hook:
         from lockwarden.core.commands.rule_edits import find_rule_edits
 
-        rules = find_rule_edits(
-            state.list_lock_paths(), selection.searched_paths, finder, state.affected.find_governing_files
-        )
+        lock_files = (file.path for file in state.files)
+        rules = find_rule_edits(lock_files, selection.searched_paths, finder, state.affected.find_governing_files)
 
     # 2. Download the remote modules, whose requirements count too.
     fetched = None

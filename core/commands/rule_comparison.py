@@ -5,7 +5,8 @@ Nothing here is predicted. Each governed root gets the check that the base branc
 
 import asyncio
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import product
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -24,7 +25,9 @@ from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.reports.model.summary import summarize_root
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.rule_comparison import RootOutcome, RuleComparison
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
+from lockwarden.core.values.provider_patterns import is_provider_selected
 from lockwarden.core.workspace.affected_roots import AffectedRoots, Impact
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -101,14 +104,12 @@ class _Checker:
 
         A change must not choose the hosts that its own check contacts.
         """
-        known = {_identify(spec) for group in self._plan(old.files) for spec in group.sources}
+        old_sources = {spec for group in self._plan(old.files) for spec in group.sources}
         unqueried = {}
         for group in self._plan(new.files):
-            new_sources = [spec for spec in group.sources if spec.saved and _identify(spec) not in known]
-            for lock_file, _ in group.files:
-                for spec in new_sources:
-                    if _is_chosen_by_change(spec, lock_file, affected):
-                        unqueried[lock_file.path] = _name_source(spec)
+            for (lock_file, _), spec in product(group.files, group.sources):
+                if _is_new_source(spec, lock_file, old_sources) and _is_chosen_by_change(spec, lock_file, affected):
+                    unqueried[lock_file.path] = _name_source(spec)
         return unqueried
 
     def _plan(self, files: Sequence[LoadedLockFile]) -> tuple[SourceGroup, ...]:
@@ -121,8 +122,17 @@ def _is_lock_file(file: LoadedLockFile) -> bool:
     return file.lock_file is not None or os.path.isfile(file.path)  # noqa: PTH113 - never raises
 
 
-def _identify(spec: SourceSpec) -> tuple[str, str]:
-    return spec.location, spec.unproxied_host
+def _is_new_source(spec: SourceSpec, lock_file: LockFile, old_sources: Iterable[SourceSpec]) -> bool:
+    """Return whether only the new policy has the source queried for one of the locked providers."""
+    if not spec.saved:
+        return False
+    same = [old for old in old_sources if (old.location, old.unproxied_host) == (spec.location, spec.unproxied_host)]
+    addresses = (entry.address for entry in lock_file.entries if _serves(spec, entry.address))
+    return not all(any(_serves(old, address) for old in same) for address in addresses)
+
+
+def _serves(spec: SourceSpec, address: ProviderAddress) -> bool:
+    return is_provider_selected(address, include=spec.saved_for, exclude=())
 
 
 def _name_source(spec: SourceSpec) -> str:
@@ -132,8 +142,6 @@ def _name_source(spec: SourceSpec) -> str:
 
 
 def _is_chosen_by_change(spec: SourceSpec, lock_file: LockFile, affected: AffectedRoots) -> bool:
-    if not any(pattern.matches(entry.address) for pattern in spec.saved_for for entry in lock_file.entries):
-        return False
     # The origin registries are the hosts in the lock file. If the change leaves the root alone, the base chose them.
     if spec.kind is SourceKind.DIRECT:
         return affected.find_impact(Path(lock_file.path)) is Impact.INPUTS

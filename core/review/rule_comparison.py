@@ -1,4 +1,4 @@
-"""What a change to the policy or the approvals does. None of it affects the exit code of the change's own check."""
+"""The comparison of a change's old and new rules. It never affects the exit code of the change's own check."""
 
 from collections.abc import Iterator
 from enum import StrEnum
@@ -34,7 +34,7 @@ class RuleEdit(Struct, frozen=True, kw_only=True):
 
 
 class Effect(StrEnum):
-    """What the new rules do to a root."""
+    """The effect of the new rules on a root."""
 
     WILL_FAIL = "will-fail"
     WILL_BE_INCOMPLETE = "will-be-incomplete"

@@ -5,7 +5,7 @@ stands for the providers that it matches and that no narrower pattern matches.
 """
 
 from collections.abc import Callable, Iterable, Iterator
-from typing import Final
+from typing import Final, Protocol, TypeVar
 
 from msgspec.structs import replace
 
@@ -19,6 +19,14 @@ _MAX_EXCEPTIONS: Final = 5
 
 ScopeComparer = Callable[[Policy, Policy], Iterable[RuleChange]]
 """Compares an old and a new policy whose rules all apply to the same providers."""
+
+
+class _HasProviders(Protocol):
+    @property
+    def providers(self) -> tuple[ProviderPattern, ...]: ...
+
+
+_Rule = TypeVar("_Rule", bound=_HasProviders)
 
 
 def compare_each_scope(old: Policy, new: Policy, compare: ScopeComparer) -> Iterator[RuleChange]:
@@ -70,13 +78,17 @@ def _count_wildcards(pattern: ProviderPattern) -> int:
 
 def _narrow(policy: Policy, scope: ProviderPattern) -> Policy:
     """Return the rules that apply to a scope."""
+
+    def select(rules: Iterable[_Rule]) -> tuple[_Rule, ...]:
+        return tuple(rule for rule in rules if includes(rule.providers, scope))
+
     return Policy(
-        keys=tuple(rule for rule in policy.keys if includes(rule.providers, scope)),
-        other_keys=tuple(rule for rule in policy.other_keys if includes(rule.providers, scope)),
-        identities=tuple(rule for rule in policy.identities if includes(rule.providers, scope)),
-        mirrors=tuple(rule for rule in policy.mirrors if includes(rule.providers, scope)),
-        requirements=tuple(rule for rule in policy.requirements if includes(rule.providers, scope)),
-        sources=tuple(rule for rule in policy.sources if includes(rule.providers, scope)),
+        keys=select(policy.keys),
+        other_keys=select(policy.other_keys),
+        identities=select(policy.identities),
+        mirrors=select(policy.mirrors),
+        requirements=select(policy.requirements),
+        sources=select(policy.sources),
         denials=tuple(rule for rule in policy.denials if _denies(rule, scope)),
     )
 

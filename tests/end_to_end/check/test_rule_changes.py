@@ -126,6 +126,13 @@ def test_new_mirror_is_not_queried_and_leaves_the_result_unknown(team: Team) -> 
     assert not any(request.host in MIRROR_URL for request in team.project.server.journal.requests)
 
 
+def test_mirror_that_the_base_already_saves_is_queried(team: Team) -> None:
+    saved = render_rule("sources", f'mirrors = ["{MIRROR_URL}"]', "with_origin = true")
+    team.merge({POLICY: team.render_pins(OLD) + saved})
+    team.project.write({POLICY: team.render_pins(OLD, ROTATED) + saved})
+    assert list_effects(team.review(*JSON).report) == {"prod": "still-passes", "tools": "will-pass"}
+
+
 def test_new_origin_is_queried_only_for_roots_that_the_change_leaves_alone(team: Team) -> None:
     team.project.write({POLICY: team.render_pins(OLD, ROTATED) + render_rule("sources", "with_origin = true")})
     team.lock("added", OLD)

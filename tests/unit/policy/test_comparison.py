@@ -136,6 +136,12 @@ EDITS = {
     ),
     "the origin is dropped": (sources(SAVED, "with_origin = true"), sources(SAVED), WEAKER, LISTED),
     "the registry's hashes are trusted": ("", sources("trust_registry_hashes = true"), WEAKER, SAME),
+    "the registry's hashes stay trusted": (
+        sources("trust_registry_hashes = true"),
+        sources("trust_registry_hashes = true", SAVED),
+        LISTED,
+        LISTED,
+    ),
     "a mirror is saved": ("", sources(SAVED), LISTED, LISTED),
     "changes may approve": ("", approvals("from_change = true"), WEAKER, SAME),
     "approvals need no signature": (approvals("signed = true"), "", WEAKER, SAME),
@@ -180,6 +186,11 @@ def test_change_names_its_widest_scope_once_with_the_exceptions_and_the_line() -
     assert change.text.startswith(f"{ALL} except {WIDGET}: ")
     assert (change.old_rule.line, change.new_rule) == (2, None)
     assert str(change).endswith("(was line 2)")
+
+
+def test_new_allow_list_is_named() -> None:
+    (change,) = compare_policies(parse(""), parse(require('hosts = ["b.test", "a.test"]')))
+    assert "a.test, b.test" in change.text
 
 
 def test_pattern_for_both_registries_is_reported_once() -> None:
