@@ -17,6 +17,9 @@ theme:
 plugins: [search]
 markdown_extensions:
   - admonition
+  # These two render code blocks inside numbered steps.
+  - pymdownx.superfences
+  - sane_lists
   - tables
   - toc:
       permalink: true

@@ -2,6 +2,9 @@
 
 Packages start in plan order, skipping busy or paused hosts so that one host cannot block the others. Downloads go to
 disk, so memory use does not depend on package size.
+
+A `Retry-After` response pauses all requests to its host. After five consecutive failures, a host is paused for one
+minute, then two, then four.
 """
 
 import asyncio

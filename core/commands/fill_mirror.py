@@ -1,4 +1,11 @@
-"""The steps of `fill-mirror`: audit the lock files, and copy their verified packages to a mirror directory."""
+"""The steps of `fill-mirror`: audit the lock files, and copy their verified packages to a mirror directory.
+
+The packages of a locked release that are already in the directory are verified, whatever their platform. A damaged one
+is replaced if a locked hash covers it.
+
+Like `check`, the command reports a required provider that has no entry and, in a search, each root without a lock file.
+A locked version that the configuration forbids is only a warning.
+"""
 
 import asyncio
 from collections.abc import Callable, Sequence

@@ -1,4 +1,8 @@
-"""The `fix` command, shared by the CLI, the TUI and the public API."""
+"""The `fix` command, shared by the CLI, the TUI and the public API.
+
+A fresh `init` may get a newer version of a module than the installed one, and that version may need a provider.
+`--prune` therefore downloads installed modules again, unless a commit ID or digest pins them.
+"""
 
 import os
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence

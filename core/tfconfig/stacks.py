@@ -2,6 +2,8 @@
 
 A stack copies each unit to `.terragrunt-stack/PATH`, and runs it there. A unit's includes and relative paths therefore
 start from that directory, not from the catalog that holds its files and its lock file.
+
+A unit's includes and `values` are resolved from each place where the stack puts it.
 """
 
 import os

@@ -1,6 +1,8 @@
 """Classify how tightly a module call pins its content, without network access.
 
 A registry can point a version at any address, so even an exact version is mutable.
+
+As in `init`, the first of two `ref` parameters applies.
 """
 
 import re
