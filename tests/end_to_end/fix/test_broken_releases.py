@@ -254,3 +254,17 @@ def test_release_that_lost_its_signature_gets_no_advice_to_pin(project: Project)
     output = project.assert_unchanged()
     assert "fix-refused" in list_codes(output)
     assert "signing_key" not in output
+
+
+def test_denied_versions_do_not_use_up_the_search(project: Project, monkeypatch) -> None:
+    monkeypatch.setattr("lockwarden.core.review.other_releases._MAX_ALLOWED", 1)
+    publish_without_files(project, ALL, ["old"])
+    project.write({POLICY: deny_versions("2.0.0")})
+    assert find_named_versions(project.check(expected=3).out) == {"1.1.0"}
+
+
+def test_signer_from_an_earlier_run_is_compared_with_the_new_one(project: Project) -> None:
+    project.check()
+    publish_without_files(project, ["old", "new"], ["old"])
+    assert "could not be compared" in project.run("fix", *UPGRADE, "--dry-run", "--no-cache").out
+    assert "could not be compared" not in project.run("fix", *UPGRADE).out
