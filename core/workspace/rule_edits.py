@@ -27,7 +27,7 @@ def compare_rule_files(lock_files: Iterable[str], finder: ContextFinder) -> Rule
             # Real roots know best which policy a file replaces, because they can be followed through a move.
             if os.path.lexists(lock_file):
                 in_use.add(edit.path)
-            elif edit.path in in_use and edit not in governed:
+            elif edit.path in in_use:
                 continue
             governed.setdefault(edit, set()).add(lock_file)
     if not governed:

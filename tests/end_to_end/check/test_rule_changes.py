@@ -69,6 +69,9 @@ def test_comparison_reaches_every_format(team: Team, tmp_path) -> None:
         assert "1 root will fail" in text
     report = json.loads(paths["json"].read_text())
     assert list_effects(report) == {"prod": "will-fail", "tools": "will-pass"}
+    (reason,), none = (root["reasons"] for root in report["rules"]["roots"])
+    assert reason.startswith("acme/widget 1.0.0: ")
+    assert not none
     prod, tools = ({problem["code"] for problem in file["problems"]} for file in report["lock_files"])
     assert (prod - tools, tools - prod) == ({"roots-will-fail"}, {"proposed-standards"})
     results = json.loads(paths["sarif"].read_text())["runs"][0]["results"]
@@ -167,6 +170,33 @@ def test_other_errors_of_the_base_do_not_fail_the_change(team: Team) -> None:
     team.project.write({POLICY: team.render_pins(OLD, ROTATED)})
     effects = list_effects(team.review(*JSON).report)
     assert {root for root, effect in effects.items() if effect == "still-fails"} == {"planted", "stale", "broken"}
+
+
+def list_edited_files(team: Team) -> set[str]:
+    report = team.review(*JSON, expected=None).report
+    return {problem["path"] for problem in report["rules"]["problems"]}
+
+
+def test_only_the_edited_file_is_reported(team: Team) -> None:
+    team.project.write({APPROVALS: "document {\nserial = 1\n}\n"})
+    assert list_edited_files(team) == {APPROVALS}
+    team.merge()
+    team.project.write({f"{APPROVALS}.sig": "not a signature"})
+    assert list_edited_files(team) == {APPROVALS}
+
+
+def test_file_that_the_policy_names_is_part_of_it(team: Team) -> None:
+    key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"
+    team.merge({POLICY: 'approvals {\nallowed_signers = "keys/signers"\n}\n', "keys/signers": ""})
+    team.project.write({"keys/signers": f'ada@example.test namespaces="approved-hashes@lockwarden" {key}\n'})
+    assert list_codes(team.review().out) == ["policy-weakened"]
+    team.git("add", "--all")
+    assert list_codes(team.run_hook().out) == ["policy-weakened"]
+
+
+def test_hook_says_nothing_about_rules_that_are_named_but_not_edited(team: Team) -> None:
+    """`pre-commit run --all-files` names every file."""
+    assert not team.run("check", "--names-follow", "--base", "HEAD", "--", POLICY).out
 
 
 def test_bad_signature_of_the_changed_approvals_still_fails(team: Team) -> None:
