@@ -5,7 +5,7 @@ Results are evaluated only when they are needed, so a short run does no extra wo
 
 import asyncio
 from collections.abc import Callable, Hashable, Iterator, Sequence
-from functools import cached_property
+from functools import cache, cached_property, partial
 from typing import Final
 
 from msgspec.structs import replace
@@ -26,7 +26,7 @@ from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.final_errors import keep_final_errors
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Severity
+from lockwarden.core.values import ClientSettings, Severity
 
 _POLL_SECONDS: Final = 0.2
 
@@ -76,7 +76,7 @@ class PartialCheck:
         unfinished: list[FileResult] = []
         for result in self._results.values():
             if _is_finished(result):
-                finished += (self._evaluate(result, path) for path in sorted(result.paths or ()))
+                finished += map(self._create_evaluation(result), sorted(result.paths or ()))
             else:
                 unfinished += self._iter_failures(result)
 
@@ -94,21 +94,29 @@ class PartialCheck:
 
     def _iter_failures(self, result: _Result) -> Iterator[FileResult]:
         """Yield the entries that have a final error. Of many equal entries that have none, only one is evaluated."""
+        evaluate = self._create_evaluation(result)
         without_error: set[Hashable] = set()
         for path in sorted(result.paths or ()):
             variant = _identify_variant(*self._find_entry(result, path), result.audit)
             if variant in without_error:
                 continue
-            evaluated = self._evaluate(result, path)
+            evaluated = evaluate(path)
             if evaluated.exit_code is ExitCode.FINDINGS:
                 yield evaluated
             else:
                 without_error.add(variant)
 
-    def _evaluate(self, result: _Result, path: str) -> FileResult:
+    def _create_evaluation(self, result: _Result) -> Callable[[str], FileResult]:
+        """Return a function that evaluates the result for a path. Its cache is not kept, as reviews can be large."""
+        return partial(self._evaluate, result, cache(BatchEvaluator))
+
+    def _evaluate(
+        self, result: _Result, get_evaluator: Callable[[ClientSettings], BatchEvaluator], path: str
+    ) -> FileResult:
         """Return the review of one entry, without the problems of its file."""
         audit = result.audit
-        review, evaluator = self._reviews[path]
+        review = self._reviews[path]
+        evaluator = get_evaluator(review.settings)
         entry, context = self._find_entry(result, path)
         platforms = resolve_platforms(add_policy_platforms(self._options.platforms, [context]), audit)
         provider = evaluator.review(entry, audit, platforms=platforms, context=context.with_audits(self._earlier))
@@ -117,23 +125,21 @@ class PartialCheck:
         return FileResult(path=path, review=replace(review, providers=(provider,), context=EMPTY_CONTEXT))
 
     def _find_entry(self, result: _Result, path: str) -> tuple[LockedProvider, ReviewContext]:
-        review, _ = self._reviews[path]
+        review = self._reviews[path]
         entry = review.lock_file.entry(result.audit.address)
         assert entry is not None  # noqa: S101 - a result names only the files that lock its release
         return entry, review.context
 
     @cached_property
-    def _reviews(self) -> dict[str, tuple[Review, BatchEvaluator]]:
+    def _reviews(self) -> dict[str, Review]:
         """A review without providers for each readable lock file, by path."""
         readable = [(file.lock_file, file.context) for file in self._state.files if file.lock_file is not None]
         reviews = {}
         for group in plan_audit(readable, self._options, self._runtime):
-            evaluator = BatchEvaluator(group.settings)
             for lock_file, context in group.files:
-                review = Review(
+                reviews[lock_file.path] = Review(
                     lock_file=lock_file, settings=group.settings, platforms=frozenset(), providers=(), context=context
                 )
-                reviews[lock_file.path] = review, evaluator
         return reviews
 
     def _iter_file_results(self) -> Iterator[FileResult]:

@@ -1,6 +1,6 @@
 """Track and format audit progress for the TUI and stderr. The caller supplies the clock."""
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Iterator
 from operator import itemgetter
 from typing import Final
@@ -124,6 +124,8 @@ class ProgressTracker(Struct):
     _modules: ModuleProgress | None = None
     _queued: dict[tuple[ProviderAddress, Version, str, Platform], int] = msgspec.field(default_factory=dict)
     """The sizes of the planned downloads that have not started."""
+    _running: Counter[tuple[ProviderAddress, Version]] = msgspec.field(default_factory=Counter)
+    """The audits that have no result yet. Lock files with different sources audit a release separately."""
     _queried: set[tuple[ProviderAddress, Version]] = msgspec.field(default_factory=set)
     _unfinished: dict[tuple[ProviderAddress, Version], _ReleasePackages] = msgspec.field(default_factory=dict)
     _finished_packages: int = 0
@@ -135,14 +137,13 @@ class ProgressTracker(Struct):
         match event:
             case AuditPlanned():
                 self._planned += len(event.releases)
+                self._running.update(event.releases)
                 for release, count in zip(event.releases, event.package_counts, strict=False):
                     self._unfinished[release] = _ReleasePackages(expected=count)
             case LookupStarted():
                 self._queried.add((event.address, event.version))
             case ProviderAudited():
-                self._done += 1
-                if packages := self._unfinished.pop((event.audit.address, event.audit.version), None):
-                    self._finished_packages += len(packages.done)
+                self._finish((event.audit.address, event.audit.version))
             case DownloadsPlanned():
                 for platform, size in event.sizes:
                     self._queued[event.address, event.version, event.source, platform] = size
@@ -168,6 +169,14 @@ class ProgressTracker(Struct):
                 self._retries[event.url] = (now + event.delay, event)
             case _:
                 pass
+
+    def _finish(self, release: tuple[ProviderAddress, Version]) -> None:
+        if not self._running[release]:
+            return  # A broken release is reported again once its alternatives are known.
+        self._running[release] -= 1
+        self._done += 1
+        if packages := self._unfinished.pop(release, None):
+            self._finished_packages += len(packages.done)
 
     def _record_package(self, address: ProviderAddress, version: Version, platform: Platform, *, is_done: bool) -> None:
         packages = self._unfinished.get((address, version))
@@ -208,7 +217,7 @@ class ProgressTracker(Struct):
         due = sorted(((at, retry) for at, retry in self._retries.values() if at > now), key=itemgetter(0))
         return ProgressSnapshot(
             elapsed=max(0.0, now - self.begun),
-            done=min(self._done, self._planned),  # A broken release is reported again, with its alternatives.
+            done=self._done,
             total=self._planned,
             modules=self._modules,
             received=received,

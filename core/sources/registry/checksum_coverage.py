@@ -22,7 +22,7 @@ _T = TypeVar("_T")
 
 
 class ChecksumCoverage(Struct, frozen=True, kw_only=True, dict=True):
-    """What the metadata and checksums establish, without any package. A failed request is stored as its error."""
+    """A release's metadata and checksums, without any package. A failed request is stored as its error."""
 
     announced: frozenset[Platform] | None
     """The platforms in the version list, if it has any."""

@@ -118,7 +118,7 @@ def test_pending_retries_are_listed_soonest_first() -> None:
 
 def test_tracker_counts_audits_and_ignores_unknown_requests() -> None:
     tracker = ProgressTracker(begun=0.0)
-    for event in (arrived(5, 5, 7), RequestEnded(number=7), AuditFinished(), PLANNED, AUDITED):
+    for event in (arrived(5, 5, 7), RequestEnded(number=7), AuditFinished(), PLANNED, AUDITED, AUDITED):
         tracker.record_event(event, 1.0)
     snapshot = tracker.take_snapshot(2.0)
     assert (snapshot.done, snapshot.total, snapshot.received, snapshot.left) == (1, 2, 0, None)

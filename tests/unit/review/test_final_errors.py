@@ -64,6 +64,7 @@ def test_h1_is_not_blamed_for_a_changed_key() -> None:
         (problem(ProblemCode.NOT_SIGNED), WITH_MIRROR, False),
         (problem(ProblemCode.NOT_SIGNED), ONLY_MIRROR, False),
         (problem(ProblemCode.NOT_SIGNED), INCOMPLETE, False),
+        (problem(ProblemCode.NOT_SIGNED), audit(replace(ORIGIN, lists=())), False),
     ],
 )
 def test_final_problems(found, unfinished, is_final) -> None:
