@@ -25,7 +25,7 @@ class ChildModule:
     definitions: str = ""
     """The expressions that a computed source or version depends on."""
     possible_sources: frozenset[str] = frozenset()
-    """What a computed source may be, with `UNKNOWN_TEXT` in place of each unknown part. May contain secrets."""
+    """The possible values of a computed source, with `UNKNOWN_TEXT` for each unknown part. May contain secrets."""
     variables: frozenset[str] = frozenset()
     """The root module variables that were used to evaluate `source` and `version`."""
     path: str = ""

@@ -58,7 +58,7 @@ class PartialPath(NamedTuple):
 
     text: str
     directory: Path
-    """What the path is relative to."""
+    """The start of a relative path."""
 
 
 @dataclass(kw_only=True)

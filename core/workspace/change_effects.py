@@ -50,7 +50,7 @@ class ChangeEffects:
         self._index = self._model.get_index(repository.root)
         self._changed_directories = {os.path.dirname(path) for path in paths.found}  # noqa: PTH120
         self._generated_inputs = GeneratedInputs(paths, finder.environ)
-        self._unknown_inputs = UnknownInputs(self._model, repository.root, paths)
+        self._unknown_inputs = UnknownInputs(self._model, repository.root, paths, self._generated_inputs)
 
         self._touched = self._find_touched()
         self.used_differently = self._find_used_differently()

@@ -208,12 +208,14 @@ class ConfigurationChecker:
         self, repository: "Repository", commits: tuple[str, ...]
     ) -> tuple["ChangedPaths", "UnknownInputs"]:
         from lockwarden.core.git.changes import ChangedPaths
+        from lockwarden.core.workspace.generated_inputs import GeneratedInputs
         from lockwarden.core.workspace.unknown_inputs import UnknownInputs
 
         key = repository.root, commits
         if key not in self._comparisons:
             paths = ChangedPaths(repository, commits)
-            self._comparisons[key] = paths, UnknownInputs(self.model, repository.root, paths)
+            generated = GeneratedInputs(paths, self._environ or {})
+            self._comparisons[key] = paths, UnknownInputs(self.model, repository.root, paths, generated)
         return self._comparisons[key]
 
     def has_other_requirements(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:

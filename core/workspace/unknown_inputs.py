@@ -6,7 +6,7 @@ the path counts. Paths are absolute strings, because a repository can have very 
 
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -17,9 +17,11 @@ from lockwarden.core.lockfile.names import is_lock_file_name
 from lockwarden.core.policy.model import POLICY_FILE_NAME
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.tfconfig.files import ConfigurationLimits
+from lockwarden.core.tfconfig.input_paths import InputPaths
 from lockwarden.core.tfconfig.names import UNIT_FILE, is_configuration
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.tfconfig.unknown_paths import FILE_CALL, PathPattern, UnknownPath
+from lockwarden.core.workspace.generated_inputs import GeneratedInputs
 from lockwarden.core.workspace.roots import RepositoryModel
 
 _DOCUMENT_SUFFIXES: Final = (".md", ".mdx", ".markdown", ".rst", ".adoc", ".html", ".pdf", ".drawio")
@@ -44,10 +46,13 @@ class PossibleInput(NamedTuple):
 class UnknownInputs:
     """Compares one repository with its base, on first use. Methods block and raise GitError."""
 
-    def __init__(self, model: RepositoryModel, repository: Path, paths: ChangedPaths) -> None:
+    def __init__(
+        self, model: RepositoryModel, repository: Path, paths: ChangedPaths, generated: GeneratedInputs
+    ) -> None:
         self._model = model
         self._repository = repository
         self._paths = paths
+        self._generated = generated
         self._matches: dict[PathPattern, list[str]] = {}
 
     def find_changed(self, root: Path, required: ConfigurationRequirements) -> PossibleInput | None:
@@ -95,10 +100,18 @@ class UnknownInputs:
     def _list_spellings(self, path: str) -> list[str]:
         """Return a real path, and the paths that lead to it through a symlink."""
         spellings = [path]
-        for link, target in self._paths.symlinks.items():
-            if f"{path}/".startswith(f"{target}/"):
-                spellings.append(link + path.removeprefix(target))
+        target = path
+        while target:
+            spellings += (link + path.removeprefix(target) for link in self._symlinks_by_target.get(target, ()))
+            target = _get_parent(target)
         return spellings
+
+    @cached_property
+    def _symlinks_by_target(self) -> dict[str, list[str]]:
+        links: dict[str, list[str]] = {}
+        for link, target in self._paths.symlinks.items():
+            links.setdefault(target, []).append(link)
+        return links
 
     def _may_refer_further(self, pattern: PathPattern) -> bool:
         candidates = (path for path in self._files if not path.endswith(_PLAIN_DATA_SUFFIXES))
@@ -115,24 +128,28 @@ class UnknownInputs:
     @cached_property
     def _changed_modules(self) -> dict[str, list[str]]:
         """The changed paths of each directory that may be a module."""
-        changed_files = [path for path in self._paths.found if _is_configuration(path)]
-        changed_paths = {*changed_files, *self._changed_directories}
-        if not changed_paths:
+        if not self.changed_files and not self._changed_directories:
             return {}
+        configurations = list(filter(_is_configuration, self._paths.found))
 
         # The index lacks a module that was deleted, or that is in a directory that the search skips.
         modules: dict[str, list[str]] = {}
-        for path in changed_files:
+        for path in configurations:
             modules.setdefault(_get_parent(path), []).append(path)
 
-        for reader in self._model.get_index(self._repository).list_possible_readers(changed_paths):
-            inputs = self._model.inspect(reader).inputs
-            listed = {*inputs.listed, *map(os.path.realpath, filter(os.path.lexists, inputs.listed))}
-            changed = [path for path in changed_files if _get_parent(path) in listed]
-            changed += filter(self._paths.touches, inputs.listed)
-            if changed:
+        candidates = {*configurations, *self._changed_directories, *self._generated.list_discoverable()}
+        for reader in self._model.get_index(self._repository).list_possible_readers(candidates):
+            if changed := self._list_changed_inputs(self._model.inspect(reader).inputs, configurations):
                 modules[str(reader)] = changed
         return modules
+
+    def _list_changed_inputs(self, inputs: InputPaths, changed_configurations: Sequence[str]) -> list[str]:
+        listed = {*inputs.listed, *map(os.path.realpath, filter(os.path.lexists, inputs.listed))}
+        changed = [path for path in changed_configurations if _get_parent(path) in listed]
+        changed += filter(self._paths.touches, inputs.listed)
+        if self._generated.is_any_read(inputs):
+            changed += self.changed_files  # Any of them may be the template.
+        return changed
 
 
 def _locate(unknown: UnknownPath) -> tuple[str, int, str, str]:

@@ -61,6 +61,16 @@ def test_computed_source_may_be_any_module(project: Project) -> None:
     assert [problem["code"] for problem in report["lock_files"][0]["problems"]].count(UNCHECKED[0]) == 1
 
 
+def test_computed_source_may_be_a_module_with_a_generated_file(project: Project) -> None:
+    unit = render_unit('"../modules/${get_env("A")}"')
+    start(project, {"app/terragrunt.hcl": unit, "modules/a/main.tf": "", "a.in": "", ".git/info/exclude": "*.out.tf"})
+    for generated, expected in (("plain/a.out.tf", set()), ("modules/a/a.out.tf", {"a.in"})):
+        project.write({generated: ""})
+        append(project, "README.md")
+        assert list_codes(check(project, "--affected-only").out) == []
+        assert list_warned(project, ["a.in"]) == expected
+
+
 def test_hook_checks_a_root_that_may_read_an_edited_file(project: Project) -> None:
     unit = render_pin('file("../pins/${get_env("A")}")')
     start(project, {"app/terragrunt.hcl": unit, "app/main.tf": "", "pins/dev": ""})
