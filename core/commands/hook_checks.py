@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from lockwarden.core.approvals.model import APPROVALS_FILE
-from lockwarden.core.commands.hook_paths import filter_in_scope, iter_tracked, list_edited_files, open_commit
+from lockwarden.core.commands.hook_paths import filter_in_scope, is_draft, iter_tracked, list_edited_files, open_commit
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.listing import list_tracked_files
 from lockwarden.core.git.repository import Repository
@@ -90,4 +90,5 @@ def find_missing_lock_files(names: Sequence[str], finder: ContextFinder, *, poli
         (), tracked, finder.with_base(policy_base), is_selected=affected.affects_root, untracked=untracked
     )
     failing = {root.path: root for root in roots if root.exit_code is ExitCode.FINDINGS}
-    return tuple(failing[path] for path in filter_in_scope(failing, names))
+    in_scope = filter_in_scope(failing, names)
+    return tuple(failing[path] for path in in_scope if not is_draft(Path(path), names, finder))

@@ -72,11 +72,24 @@ def require_committed(names: Sequence[str], finder: ContextFinder) -> None:
     at_head = finder.with_base(HEAD)
     affected, uncommitted = open_commit(names, finder), AffectedRoots(at_head, HEAD)
     for path in iter_tracked(search_tree(_TOP, finder.open_repository)):
-        if affected.affects_lock_file(Path(path)) and _has_new_requirements(path, uncommitted, at_head):
+        is_stale = affected.affects_lock_file(Path(path)) and _has_new_requirements(path, uncommitted, at_head)
+        if is_stale and not is_draft(Path(path), names, finder):
             raise InputError(
                 f"cannot check the commits, because {path} or its root's requirements have uncommitted changes",
                 hint="commit the changes, or run `git stash --include-untracked`. Then try again",
             )
+
+
+def is_draft(file: Path, names: Sequence[str], finder: ContextFinder) -> bool:
+    """Return whether a file is in a new directory of the working tree that the change does not include."""
+    directory = resolve_path(file.parent)
+    if finder.base:
+        baseline = finder.resolve_baselines(file, finder.require_repository(file), finder.base)[-1]
+        repository = baseline.repository
+        if directory == repository.root or repository.get_entry_kind(baseline.merge_base, directory) is not None:
+            return False
+    prefix = os.path.relpath(directory, resolve_path(_TOP))
+    return prefix != os.curdir and not any(name.startswith(f"{prefix}/") for name in names)
 
 
 def open_commit(names: Sequence[str], finder: ContextFinder) -> AffectedRoots:

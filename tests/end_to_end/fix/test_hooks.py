@@ -83,11 +83,13 @@ class TestRange:
         repository.commit()
         assert f"app/{LOCK_FILE}" in run_for_range(repository, CHECK, 1).out
 
-    def test_staged_resource_edit_does_not_block_a_push(self, repository: Project) -> None:
+    def test_staged_resource_or_other_root_does_not_block_a_push(self, repository: Project) -> None:
         commit(repository, {"app/outputs.tf": ""})
         stage(repository, {"app/outputs.tf": COMMENT})
         run_for_range(repository, CHECK, 0)
         assert not repository.server.journal.requests
+        stage(repository, NEW_ROOT | {f"added/{LOCK_FILE}": repository.render("old")})
+        run_for_range(repository, CHECK, 0)
 
     def test_first_push_has_no_base(self, repository: Project) -> None:
         commit(repository, {f"app/{LOCK_FILE}": repository.render("old", PLANTED_H1)})
@@ -174,10 +176,24 @@ class TestNewRoot:
             run_at_commit(repository, hook, 0)
 
     @each_hook
+    def test_root_that_is_not_part_of_the_change(self, repository: Project, hook: str) -> None:
+        commit(repository, REQUIRE_LOCK_FILE)
+        repository.write(NEW_ROOT)
+        stage(repository, {"README.md": ""})
+        run_at_commit(repository, hook, 0)
+        assert not (repository.directory / "added" / LOCK_FILE).exists()
+
+    def test_pushed_root_whose_lock_file_is_only_staged(self, repository: Project) -> None:
+        commit(repository, NEW_ROOT)
+        stage(repository, {f"added/{LOCK_FILE}": repository.render("old")})
+        assert "uncommitted" in run_for_range(repository, CHECK, 2).err
+
+    @each_hook
     def test_ignored_lock_file(self, repository: Project, hook: str) -> None:
         commit(repository, REQUIRE_LOCK_FILE | {".gitignore": f"added/{LOCK_FILE}\n"})
         stage(repository, NEW_ROOT)
         assert list_codes(run_at_commit(repository, hook, 1).out) == ["lock-file-missing"]
+        assert not (repository.directory / "added" / LOCK_FILE).exists()
         repository.commit()
         stage(repository, {"app/outputs.tf": ""})
         run_at_commit(repository, hook, 0)
@@ -194,6 +210,11 @@ class TestFixWithoutNetwork:
         stage(repository, BUMP | {"policy.hcl": ""})
         run_at_commit(repository, FIX, 0, "--policy=policy.hcl")
         assert repository.read_lock("app") == repository.render("new", constraints="1.1.0")
+
+    def test_changed_only_compares_with_the_base(self, repository: Project) -> None:
+        commit(repository, {f"app/{LOCK_FILE}": repository.render("old", PLANTED_H1)})
+        repository.run("fix", "-r", "--changed-only", "--platform=auto", "--base=start")
+        assert PLANTED_H1 not in repository.read_lock("app")
 
     def test_all_files_still_creates_lock_files(self, repository: Project) -> None:
         commit(repository, NEW_ROOT)

@@ -55,7 +55,10 @@ def test_key_above_a_merge_is_unknown_if_the_merge_overrides_it(mapping: str, ex
     assert [merged.get(name) for name in "xz"] == expected
 
 
-@table("mapping", ["{x: a, '<<': {x: b}}", "{x: a, <<: [{x: b}]}", "{x: a, ! <<: {x: b}}", "{[k]: {x: b}}"])
+@table(
+    "mapping",
+    ["{x: a, '<<': {x: b}}", "{x: a, <<: [{x: b}]}", "{x: a, <<: b}", "{x: a, ! <<: {x: b}}", "{[k]: {x: b}}"],
+)
 def test_mapping_with_an_unusual_merge_is_unknown(mapping: str) -> None:
     assert decode_yaml(mapping) is None
 

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from builders.audits import audit, h1, origin_with, zh
+from builders.audits import FOLDER, LINUX, MIRROR, audit, computed, h1, make_source_result, origin_with, zh
 from builders.policies import base
 from builders.reviews import entry_text, lock_file
 from builders.tables import table
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.review.changes.kinds import ChangeContext, ChangeKind
 from lockwarden.core.review.changes.move_rules import compare_across_registries
 from lockwarden.core.review.changes.registry_moves import find_registry_moves, iter_equivalent_addresses
@@ -22,6 +23,7 @@ from lockwarden.core.values.severity import Severity
 OLD, NEW = "registry.terraform.io/acme/widget", "registry.opentofu.org/acme/widget"
 THIRD_PARTY = "registry.example.test/acme/widget"
 A, B = h1("a"), h1("b")
+CACHE = replace(FOLDER, kind=SourceKind.INSTALLED)
 
 
 def review_change(before: str, after: str) -> Review:
@@ -116,3 +118,19 @@ def test_dropped_own_build_is_reported_without_the_old_registry(kept: tuple[Hash
     context = ChangeContext(side=base(old_file, name="main"), evidence=evidence, approved_before=frozenset({B}))
     changes = compare_across_registries(old_file.providers[0], after, context)
     assert [change.kind for change in changes] == kinds
+
+
+@table(
+    ("dropped", "source", "origin_responds", "is_reported"),
+    [(B, MIRROR, True, True), (zh("b"), MIRROR, True, False), (B, MIRROR, False, False), (B, CACHE, True, False)],
+)
+def test_only_other_files_on_a_mirror_are_an_own_build(dropped, source, origin_responds, is_reported) -> None:
+    old_file = lock_file(entry_text(A, dropped, address=OLD))
+    (before,), (after,) = old_file.providers, lock_file(entry_text(A, address=NEW)).providers
+    origin = origin_with(LINUX)
+    if not origin_responds:
+        origin = make_source_result(outcome=Outcome.NO_ANSWER, platforms=None)
+    copy = make_source_result(source, (dropped, computed(LINUX, source=source, package_zh=zh("b"))))
+    side = replace(base(old_file, name="main"), audits=(audit(origin, copy, address=before.address),))
+    context = ChangeContext(side=side, evidence=Evidence(audit(origin_with(), address=after.address)))
+    assert bool(list(compare_across_registries(before, after, context))) is is_reported
