@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.audit_log import log_file_problems
 from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.other_releases import add_alternatives
+from lockwarden.core.audit.other_releases import ConstraintReader, add_alternatives, list_entries_to_replace
 from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.registry_trust import decide_registry_trust
 from lockwarden.core.audit.release_queue import ReleaseQueue
@@ -52,10 +52,13 @@ async def audit_files(
     runtime: Runtime,
     report: EventCallback,
     list_further_platforms: Callable[[Sequence[Review]], FurtherPlatforms] = lambda _: {},
+    *,
+    read_constraints: ConstraintReader | None = None,
 ) -> RunResult:
     """Audit every readable lock file. Raises ToolError if a required program is missing.
 
     `list_further_platforms` can request more packages once the verdicts are known. The lock files need not cover them.
+    `read_constraints` is for a caller that adds the configurations later. It is called only if a release is broken.
     """
     readable = [(file.lock_file, file.context) for file in loaded if file.lock_file is not None]
     groups = plan_audit(readable, options, runtime)
@@ -68,7 +71,9 @@ async def audit_files(
             finished += _build_reviews(group, options, skipped, earlier=(), current=())
     else:
         async with open_runners(groups, options, report) as runners:
-            results = await audit_groups(runners, options.platforms, lambda _, event: report(event), skipped)
+            results = await audit_groups(
+                runners, options.platforms, lambda _, event: report(event), skipped, read_constraints
+            )
             for (group, runner), audits in zip(runners, results, strict=True):
                 earlier, current, origins = audits.earlier, audits.current, audits.origins
                 reviewed = _build_reviews(group, options, skipped, earlier=earlier, current=current)
@@ -97,6 +102,7 @@ async def audit_groups(
     platforms: PlatformChoice,
     report: Callable[[ClientSettings, AuditEvent], None],
     skipped: Mapping[str, frozenset[ProviderAddress]],
+    read_constraints: ConstraintReader | None = None,
 ) -> list[GroupAudits]:
     """Audit all groups through one queue, so that no group's signatures wait for another group's packages."""
     if not runners:
@@ -106,7 +112,7 @@ async def audit_groups(
     for group, runner in runners:
         earlier, current = await _prepare_group(runner, group, platforms, skipped, queue)
         reporter = _GroupReporter(group, skipped, partial(report, group.settings))
-        runs.append(partial(_run_group, runner, group, earlier, current, reporter))
+        runs.append(partial(_run_group, runner, group, earlier, current, reporter, read_constraints))
     # All plans join the queue in the same iteration of the event loop, before any release starts.
     async with asyncio.TaskGroup() as task_group:
         tasks = [task_group.create_task(run()) for run in runs]
@@ -170,7 +176,12 @@ class _GroupReporter:
 
 
 async def _run_group(
-    runner: AuditRunner, group: SourceGroup, earlier_plan: AuditPlan | None, plan: AuditPlan, reporter: _GroupReporter
+    runner: AuditRunner,
+    group: SourceGroup,
+    earlier_plan: AuditPlan | None,
+    plan: AuditPlan,
+    reporter: _GroupReporter,
+    read_constraints: ConstraintReader | None,
 ) -> GroupAudits:
     async def audit_earlier() -> tuple[Audit, ...]:
         if earlier_plan is None:
@@ -184,7 +195,7 @@ async def _run_group(
         current = task_group.create_task(runner.run(plan, reporter.report))
 
     audits = index_by_release(current.result())
-    entries = ((entry, context) for lock_file, context in group.files for entry in lock_file.entries)
+    entries = await list_entries_to_replace(group.files, audits, read_constraints)
     advised = await add_alternatives(entries, audits, runner, group.sources, group.settings)
     for audit in advised.values():
         reporter.report(ProviderAudited(audit=audit))

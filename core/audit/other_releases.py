@@ -1,6 +1,6 @@
 """Verify the signatures of other versions of a broken or denied release, so that hints can name one that works."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -9,13 +9,38 @@ from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.other_releases import ReleaseSearch, needs_other_release
 from lockwarden.core.values import ClientSettings, ProviderAddress, Version
 
 _Release = tuple[ProviderAddress, Version]
+ConstraintReader = Callable[[], Awaitable[Mapping[str, RootConstraints]]]
+"""Returns the version constraints of each lock file, by its path."""
 _NO_PACKAGES = PlatformChoice(requested=frozenset(), explain=False)
+
+
+async def list_entries_to_replace(
+    files: Iterable[tuple[LockFile, ReviewContext]],
+    audits: Mapping[_Release, Audit],
+    read_constraints: ConstraintReader | None,
+) -> list[tuple[LockedProvider, ReviewContext]]:
+    """Return the entries whose release is broken or denied, each in a context that has its root's constraints."""
+    found = []
+    for lock_file, context in files:
+        for entry in lock_file.entries:
+            audit = audits.get((entry.address, entry.version))
+            if audit is not None and needs_other_release(entry, audit, context):
+                found.append((lock_file.path, entry, context))
+
+    constraints: Mapping[str, RootConstraints] = {}
+    if found and read_constraints is not None:
+        constraints = await read_constraints()
+    return [
+        (entry, replace(context, constraints=constraints.get(path, context.constraints)))
+        for path, entry, context in found
+    ]
 
 
 async def add_alternatives(

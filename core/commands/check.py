@@ -29,6 +29,7 @@ from lockwarden.core.commands.loading import (
 from lockwarden.core.commands.partial_check import PartialCheck, ProblemGroup
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, RequestSent
 from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.system.blocking import run_in_thread, run_stoppable
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.lock_files import LoadedFiles, LoadedLockFile
@@ -186,12 +187,16 @@ class _WatchedAudit:
             self._partial.record(event)
             report(event)
 
-        tasks = [asyncio.create_task(self._read_configurations())]
+        reading = asyncio.create_task(self._read_configurations())
+        read_constraints = partial(self._wait_for_constraints, reading)
+        tasks = [reading]
         if self._observer is not None:
             self._observer.start(self._partial)
             tasks.append(asyncio.create_task(self._show_errors(self._observer)))
         try:
-            result = await audit_files(self._files, self._options, self._runtime, record_and_report)
+            result = await audit_files(
+                self._files, self._options, self._runtime, record_and_report, read_constraints=read_constraints
+            )
         finally:
             for task in tasks:
                 task.cancel()  # What is left is parsed on demand, and the report has every error.
@@ -210,6 +215,14 @@ class _WatchedAudit:
         await self._is_slow.wait()
         with suppress(LockwardenError):  # Step 4 raises it again.
             self._partial.add_configurations(await run_in_thread(self._compare_configurations))
+
+    async def _wait_for_constraints(self, reading: asyncio.Task[None]) -> dict[str, RootConstraints]:
+        self._may_parse.set()
+        self._is_slow.set()
+        await asyncio.shield(reading)
+        with suppress(LockwardenError):  # Step 4 raises it again.
+            return {file.path: file.context.constraints for file in self._compare_configurations().files}
+        return {}
 
     async def _show_errors(self, observer: CheckObserver) -> None:
         await asyncio.sleep(release_queue.SLOW_RUN_SECONDS)

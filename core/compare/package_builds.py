@@ -17,6 +17,7 @@ from lockwarden.core.archives.programs import HEAD, is_executable
 from lockwarden.core.cache.package_files import READ_SIZE, OpenFile
 from lockwarden.core.cache.unpacked_packages import inspect_directory
 from lockwarden.core.sources.package_content import has_executable
+from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.values import Hash
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError
@@ -55,7 +56,10 @@ def read_directory_build(directory: Path, stop: Callable[[], bool], *, h1: Hash,
     name = _select_executable(names, provider_type)
     build: DeclaredBuild = MissingBuild.NO_EXECUTABLE
     if name is not None:
-        paths = [path.relative_to(directory).as_posix() for path in directory.rglob("*") if path.is_file()]
+        files = (
+            Path(parent, file) for parent, _, names_in_parent in walk_directory(directory) for file in names_in_parent
+        )
+        paths = [path.relative_to(directory).as_posix() for path in files if path.is_file()]
         build = _read_build(name, paths, lambda path: _read_chunks(directory / path, stop))
 
     # A directory has no private copy, so it may have changed since it was verified.

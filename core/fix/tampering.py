@@ -88,9 +88,8 @@ class TamperingGuard:
         names = sorted(map(str, replaced))
         raise FixRefusedError(
             f"version {entry.version} may have been republished with a different package for "
-            f"{', '.join(names) if len(names) <= 3 else f'up to {len(names)} platforms'}. Removing the "
-            "mismatched hashes could hide tampering",
-            hint=REVIEW_HINT,
+            f"{', '.join(names) if len(names) <= 3 else f'up to {len(names)} platforms'}",
+            hint="removing the mismatched hashes could hide tampering, so " + REVIEW_HINT,
         )
 
     def _check_witnesses(self, provider: ProviderReview, target: FixTarget) -> None:

@@ -104,14 +104,14 @@ class ReleaseSearch:
         if usable is None:
             return self._describe_failure()
         version = usable.version
-        evidence = "its signature verifies" if list_signers(usable) else "has checksums, but no signature"
+        finding = f"The signature of version {version} verifies"
+        if not list_signers(usable):
+            finding = f"Version {version} has checksums, but no signature"
         lock = suggest_version(self._entry.address, version)
         if version in self.allowed:
-            return f"Version {version} is allowed and {evidence}. To lock it, " + lock
+            return f"{finding}. To lock it, " + lock
         excluding = [str(located) for located in self._constraints if not located.allows(version)]
-        return (
-            f"Version {version} is not allowed, but {evidence}. To use it, {suggest_editing(excluding)}. Then " + lock
-        )
+        return f"{finding}. To use it, {suggest_editing(excluding)}. Then " + lock
 
     def _describe_failure(self) -> str:
         if not self._is_broken and not self.is_denied:

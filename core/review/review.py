@@ -23,6 +23,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_CONTEXT_CODES, INCOMPLETE_REMOVAL_CODES
+from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.review.version_advice import advise_on_forbidden_version, advise_on_missing_platforms
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity
@@ -91,7 +92,9 @@ class Review(Struct, frozen=True, kw_only=True):
         updated = replace(self, context=context)
         providers = []
         for provider in self.providers:
-            if provider.way_out:  # Its hints name a version that the configuration may not allow.
+            # Its hints may name a version that the configuration forbids. Another provider's hashes have other hints.
+            kinds = (reason.kind for row in provider.rows for reason in row.reasons)
+            if provider.way_out and ReasonKind.OTHER_PROVIDER not in kinds:
                 providers.append(updated._evaluate(provider.entry, provider.audit))
             else:
                 providers.append(advise_on_missing_platforms(provider, context))

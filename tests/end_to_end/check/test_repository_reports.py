@@ -57,7 +57,8 @@ def test_reports_for_100_roots_are_short(project: Project) -> None:
 
     write_roots(project, 100, project.render("old"))
     write_roots(project, 20, project.render("old", constraints="1.0.0"), "1.0.0")
-    project.write({f"envs/r 99/{LOCK_FILE}": project.render("linux replaced")})
+    project.write({f"envs/r 98/{LOCK_FILE}": project.render("linux replaced")})
+    project.write({"envs/r 99/main.tf": require_widget(">= 9.0")})
     fixed = run(project, "fix", "-r", *UPGRADE, expected=1).out.splitlines()
     assert len(fixed) <= 60
     assert re.findall(r"\d+ [a-z]+", fixed[-1])[-3:] == ["79 upgraded", "20 held", "1 needs"]

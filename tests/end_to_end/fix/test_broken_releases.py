@@ -122,7 +122,7 @@ def test_unsigned_release_is_named_only_if_the_policy_allows_it(project: Project
     publish_without_files(project, ["old for tofu", "unsigned"], ["old for tofu"])
     output = project.check(expected=3).out
     assert find_named_versions(output) == {"1.1.0"}
-    assert "signature verifies" not in output
+    assert "verifies" not in output
     project.write({POLICY: render_rule("require", "signed = true")})
     assert find_named_versions(project.lockwarden.run("check", folder=project.directory).out) == set()
 
@@ -163,7 +163,7 @@ def test_each_root_is_told_its_own_version(project: Project) -> None:
     publish_without_files(project, ALL, ["old"])
     constraints = dict.fromkeys("abcd", "< 2.0.0") | {"free": ""}
     for root, constraint in constraints.items():
-        lock = project.render("old", constraints=constraint)
+        lock = project.render("old")  # Only the configuration has the constraint.
         project.write({f"{root}/main.tf": require_widget(constraint), f"{root}/{LOCK_FILE}": lock})
     project.lock_file.write_text(project.render("newest"))
     for command in list_commands(project.check("-r", expected=3).out):
