@@ -187,11 +187,12 @@ def test_only_the_edited_file_is_reported(team: Team) -> None:
 
 def test_file_that_the_policy_names_is_part_of_it(team: Team) -> None:
     key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"
-    team.merge({POLICY: 'approvals {\nallowed_signers = "keys/signers"\n}\n', "keys/signers": ""})
+    team.merge({POLICY: 'approvals {\nallowed_signers = "keys/signers"\n}\n', "keys/signers": "# none yet\n"})
     team.project.write({"keys/signers": f'ada@example.test namespaces="approved-hashes@lockwarden" {key}\n'})
-    assert list_codes(team.review().out) == ["policy-weakened"]
+    (change,) = team.review(*JSON).report["rules"]["changes"]
+    assert change["weaker"]
     team.git("add", "--all")
-    assert list_codes(team.run_hook().out) == ["policy-weakened"]
+    assert change["message"] in team.run_hook().out
 
 
 def test_hook_says_nothing_about_rules_that_are_named_but_not_edited(team: Team) -> None:
