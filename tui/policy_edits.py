@@ -11,7 +11,7 @@ from lockwarden.core.policy.edit import parse_generated_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.policy.unpin import without_signing_key
 from lockwarden.core.reports.model.release_groups import summarize_roots
-from lockwarden.core.review.editing.policy_effects import AffectedEntry, find_new_failures, list_unpinned
+from lockwarden.core.review.editing.policy_effects import AffectedEntry, find_new_failures, list_unpinned, remove_pins
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.tui.file_edits import Proposal, edit_policies
@@ -49,8 +49,7 @@ def propose_unpinning(store: ContextStore, reviews: Sequence[Review], fingerprin
     unpinned: list[str] = []
 
     def edit(policy: Policy, _: Path, governed: Sequence[Review]) -> bytes:
-        remaining = tuple(key for key in policy.keys if key.fingerprint != fingerprint)
-        failures.extend(find_new_failures(governed, replace(policy, keys=remaining)))
+        failures.extend(find_new_failures(governed, remove_pins(policy, fingerprint)))
         unpinned.extend(list_unpinned(governed, policy, fingerprint))
         return without_signing_key(policy, fingerprint)
 

@@ -27,7 +27,7 @@ KEYS = (
     *["space", "j", "y"] * 3,
     *("up", "down", "left", "right", "pageup", "pagedown", "home", "end", "tab", "shift+tab", "backspace"),
     *("question_mark", "slash", "f1", "ctrl+p"),
-    *"aAbcdDeEfFgGhikKlLmMnNoOqrRstvwwxzZ",
+    *"aAbcdDeEfFgGhikKlLmMnNoOqrRstTuUvwwxXzZ",
 )
 DIALOG_KEYS = (
     *["escape"] * 6,

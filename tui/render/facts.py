@@ -1,7 +1,7 @@
 """The labelled rows that describe the selected root's entry, above its hashes."""
 
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
 from textual.content import Content
@@ -198,7 +198,7 @@ def _list_upgrade_facts(upgrade: Upgrade) -> Iterator[Fact]:
 
 
 def _describe_roots_behind(upgrade: Upgrade) -> str:
-    paths: Sequence[str] = [path for _, paths in upgrade.roots_behind for path in paths]
+    paths = [path for _, paths in upgrade.roots_behind for path in paths]
     newest, oldest = upgrade.roots_behind[0][0], upgrade.roots_behind[-1][0]
     versions = str(newest)
     if oldest != newest:

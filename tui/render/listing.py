@@ -71,12 +71,7 @@ class RowLayout:
         names = dict(zip(single_roots, shortened, strict=True))
         column = max((width for name in shortened if (width := measure_width(name)) <= _MAX_ALIGNED_NAME), default=0)
         overview = self._overview
-        self._cells = {
-            row.key: list_cells(overview.name_provider(row.group.key.address), row.group)
-            for row in rows
-            if row.kind is RowKind.RELEASE and row.group is not None
-        }
-        self._columns = measure_columns(self._cells.values())
+        self._measure_releases(rows, previous)
         unaffected = [path for path, root in overview.roots.items() if root.problems.is_unaffected]
         shown_names = (names, overview.names, overview.root_paths)
         self._shared_inputs = (self._width, self._columns, self._drifting, shown_names, overview.is_stopped, unaffected)
@@ -89,6 +84,23 @@ class RowLayout:
                 lines = self._lay_out_row(row, names, column)
             self._laid_out[row.key] = (row, lines)
             yield row, lines
+
+    def _measure_releases(self, rows: Sequence[Row], previous: "RowLayout | None") -> None:
+        known = {}
+        if previous is not None and previous._overview.names == self._overview.names:
+            known = previous._cells
+        for row in rows:
+            if row.kind is not RowKind.RELEASE or row.group is None:
+                continue
+            # The key of a row names its release. Only the old versions of an upgrade can differ.
+            cells = known.get(row.key)
+            if cells is None or cells.step:
+                cells = list_cells(self._overview.name_provider(row.group.key.address), row.group)
+            self._cells[row.key] = cells
+        if previous is not None and previous._cells == self._cells:
+            self._columns = previous._columns
+        else:
+            self._columns = measure_columns(self._cells.values())
 
     def _lay_out_row(self, row: Row, root_names: Mapping[Path, str], column: int) -> list[Line]:
         indicator = self._choose_indicator(row)
@@ -123,7 +135,10 @@ class RowLayout:
         """Return what the row is about, and the padding that aligns its details with those of similar rows."""
         style = "bold" if row.attention is Attention.FAILED else ""
         if row.key in self._cells:
-            return lay_out_cells(self._cells[row.key], self._columns, available, style)
+            wanted = 0
+            if parts.scope:
+                wanted = _GAP + measure_width(parts.scope)
+            return lay_out_cells(self._cells[row.key], self._columns, available, style, wanted_after=wanted)
         root = self._overview.roots[row.paths[0]]
         if root.is_stopped and row.kind is RowKind.ROOTS:
             file_at_fault = shorten_middle(row.concerns[0].subject, available)

@@ -59,10 +59,17 @@ def measure_columns(rows: Iterable[ReleaseCells]) -> tuple[int, ...]:
     return tuple(widths)
 
 
-def lay_out_cells(cells: ReleaseCells, widths: tuple[int, ...], available: int, style: str) -> tuple[Line, int]:
-    """Return the cells, and the padding that would complete their columns. `style` is that of the provider."""
+def lay_out_cells(
+    cells: ReleaseCells, widths: tuple[int, ...], available: int, style: str, *, wanted_after: int
+) -> tuple[Line, int]:
+    """Return the cells, and the padding that would complete their columns.
+
+    `style` is that of the provider. The alignment gives way if that frees `wanted_after` cells on the same line.
+    """
     line, padding = _align(cells, widths, style)
-    if measure_line(line) <= available:
+    compact_width = measure_width(" ".join(filter(None, cells)))
+    saves_a_line = compact_width + wanted_after <= available < measure_line(line) + wanted_after
+    if measure_line(line) <= available and not saves_a_line:
         return line, padding
 
     # The provider's name gives way last, because a shortened one can look like another.

@@ -76,6 +76,9 @@ def shorten_hash(text: str, width: int) -> str:
 
 def measure_width(value: str) -> int:
     """Return the width of the escaped value in cells."""
+    is_plain = value.isascii() and value.isprintable() and len(value) <= MAX_DISPLAY_LENGTH
+    if is_plain:
+        return len(value)
     return cell_len(escape_and_limit(value))
 
 

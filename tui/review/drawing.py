@@ -2,6 +2,8 @@
 
 from collections.abc import Iterable, Iterator
 from functools import partial
+from itertools import islice
+from pathlib import Path
 from typing import Final
 
 from textual.content import Content
@@ -14,7 +16,7 @@ from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render import explanation
 from lockwarden.tui.render.entry_diffs import render_diffs, render_edit, render_unsaved_edits
 from lockwarden.tui.render.explanation import Situation
@@ -220,10 +222,19 @@ def _list_facts(view: View) -> Iterator[Fact]:
     if review is not None and entry is not None:
         yield from list_facts(review, entry, view.upgrade)
     if row is not None and is_folded and not has_several_releases:
-        others = (name_root(path) for path in row.paths if path != view.state.root)
-        yield Fact("Also in", render_plain(summarize_names(others, _MAX_NAMED_ROOTS)))
+        yield Fact("Also in", render_plain(_name_other_roots(row, view.files.current)))
     if review is not None and entry is not None:
         yield from list_notes(review, entry)
+
+
+def _name_other_roots(row: Row, selected: Path) -> str:
+    """A row can have thousands of roots, so only those that are shown get a name."""
+    others = (name_root(path) for path in row.paths if path != selected)
+    text = ", ".join(islice(others, _MAX_NAMED_ROOTS))
+    omitted = len(row.paths) - 1 - _MAX_NAMED_ROOTS
+    if omitted > 0:
+        text += f" and {format_count(omitted, 'more root')}"
+    return text
 
 
 def _render_text_tab(view: View, width: int) -> Iterator[Content]:

@@ -67,9 +67,10 @@ class ReviewScreen(BaseScreen):
         super().__init__()
         self._views = ViewBuilder()
         self.view: View = self._views.build(self.lockwarden.files, ReviewState())
+        self._disabled_reasons: tuple[View, dict[str, str]] = (self.view, {})
         self._had_conflict = False
         self._known: news.Known | None = None
-        """What the list showed before the last reload. None once the user has pressed a key since."""
+        """The problems and changes from before the last reload. None once the user has pressed a key since."""
         self.input_guard = StaleInputGuard(self)
         self.fixer = Fixer(self, self._draw)
         self.decision_actions = DecisionActions(self, self.input_guard)
@@ -116,7 +117,7 @@ class ReviewScreen(BaseScreen):
             state = replace(state, touched=False)  # Another comparison starts at its most urgent row.
             self._known = None
         elif files.reload_count != before.files.reload_count:
-            self._known = news.list_known(before)
+            self._known = news.list_known(before, files)
         self._update(state, follows_news=before.files.sessions is not files.sessions)
         if before.files.sessions is not files.sessions:
             self._note_new_results()
@@ -193,7 +194,13 @@ class ReviewScreen(BaseScreen):
             return reason
         if name in {"undo", "redo"} and self.decision_actions.has_shared_step(name):
             return ""
-        return explain_disabled(name, self.view, self.lockwarden.setup)
+        # Textual asks about every binding several times per key press.
+        view, reasons = self._disabled_reasons
+        if view is not self.view:
+            view, reasons = self._disabled_reasons = self.view, {}
+        if name not in reasons:
+            reasons[name] = explain_disabled(name, view, self.lockwarden.setup)
+        return reasons[name]
 
     def order_footer(self, shown: Sequence[str]) -> list[str]:
         return order_footer(self.view, self.lockwarden.setup, shown, can_fix=self.fixer.has_repairs(self.view))

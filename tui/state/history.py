@@ -15,7 +15,7 @@ class WrittenFile(Struct, frozen=True, kw_only=True):
     after: bytes
     is_lock_file: bool = False
     redacted: tuple[bytes, bytes] | None = None
-    """What to show in place of `before` and `after`, if they may contain secrets."""
+    """Replaces `before` and `after` in the preview, if they may contain secrets."""
 
 
 class Write(Struct, frozen=True, kw_only=True, eq=False):

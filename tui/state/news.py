@@ -2,24 +2,31 @@
 
 from collections.abc import Hashable, Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from lockwarden.core.reports.model.release_groups import Edit, RootEntry
+from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.review_state import Pane, ReviewState, Tab, without_marks
 from lockwarden.tui.state.view import View
 
-Known = frozenset[Hashable]
-"""Identifies the problems and the changes that the list has shown."""
+
+class Known(NamedTuple):
+    items: frozenset[Hashable]
+    """Identifies the problems and the changes that the list showed before a reload."""
+    is_own_write: bool
+    """Whether the user has caused the reload from the TUI."""
 
 
-def list_known(view: View) -> Known:
-    known: set[Hashable] = set()
-    for path, root in view.overview.roots.items():
+def list_known(before: View, after: Files) -> Known:
+    items: set[Hashable] = set()
+    for path, root in before.overview.roots.items():
         for entry in (None, *root.entries):
-            known.update(_iter_problems(view, path, entry), _iter_changes(view, path, entry))
-    return frozenset(known)
+            items.update(_iter_problems(before, path, entry), _iter_changes(before, path, entry))
+    is_own_write = after.history != before.files.history and after.heads == before.files.heads
+    return Known(frozenset(items), is_own_write)
 
 
 def is_deciding(view: View) -> bool:
@@ -32,12 +39,19 @@ def is_deciding(view: View) -> bool:
 
 def select_news(view: View, known: Known) -> ReviewState | None:
     """Select the most urgent new problem or, without one, a new change. Return None if the cursor should stay."""
+    kinds = [_iter_problems]
+    # The user has just confirmed their own change, and is still working on the selected problem, if there is one.
+    if not known.is_own_write:
+        kinds.append(_iter_changes)
+    elif view.row is not None and view.row.attention.is_problem:
+        return None
+
     # Among equally urgent rows the selected one wins, so that the cursor moves only if it must.
     rows = sorted(view.listing.selectable, key=lambda row: (row.attention, row is not view.row))
-    for iter_items in (_iter_problems, _iter_changes):
+    for iter_items in kinds:
         for row in rows:
             for path, entry in _iter_members(view, row):
-                if not known.issuperset(iter_items(view, path, entry)):
+                if not known.items.issuperset(iter_items(view, path, entry)):
                     return _select(view.state, row, path, entry)
     return None
 

@@ -186,20 +186,18 @@ class OverviewBuilder:
             known = cached.result.entries
         known_ids = set(map(id, known))
         entries = [
-            entry if id(entry) in known_ids else self._intern(self._check_commit(entry))
+            entry if id(entry) in known_ids else self._finish_entry(entry)
             for entry in list_root_entries(review, known, summarizer)
         ]
         return replace(result, entries=entries, unread_modules=_describe_unread_modules(review))
 
-    def _check_commit(self, entry: RootEntry) -> RootEntry:
-        if entry.provider is None:
-            return entry
-        return replace(entry, summary=self._commit_checker.add_rejections(entry.review, entry.provider, entry.summary))
-
-    def _intern(self, entry: RootEntry) -> RootEntry:
-        """Share equal keys and summaries, so that grouping compares them by identity."""
+    def _finish_entry(self, entry: RootEntry) -> RootEntry:
+        summary = entry.summary
+        if entry.provider is not None:
+            summary = self._commit_checker.add_rejections(entry.review, entry.provider, summary)
+        # Equal keys and summaries are shared, so that grouping compares them by identity.
         key = self._keys.setdefault(entry.key, entry.key)
-        summary = self._summaries.setdefault(entry.summary, entry.summary)
+        summary = self._summaries.setdefault(summary, summary)
         return replace(entry, key=key, summary=summary)
 
 

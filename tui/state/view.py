@@ -40,12 +40,12 @@ class View(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     def review(self) -> Review | None:
         return None if self.session.failed else self.session.review
 
-    @property
+    @cached_property
     def entry(self) -> RootEntry | None:
         entries = self.overview.roots[self.files.current].entries
         return next((entry for entry in entries if entry.key.address == self.state.provider), None)
 
-    @property
+    @cached_property
     def provider(self) -> ProviderReview | None:
         return None if self.review is None else transitions.get_selected_provider(self.state, self.review)
 
@@ -57,7 +57,7 @@ class View(Struct, frozen=True, kw_only=True, eq=False, dict=True):
             return None
         return self.overview.get_upgrade(entry)
 
-    @property
+    @cached_property
     def concerns(self) -> tuple[Concern, ...]:
         """The problems that the detail pane explains."""
         row, entry = self.row, self.entry

@@ -10,6 +10,7 @@ from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.provider_patterns import ProviderPattern
 
 
 class AffectedEntry(NamedTuple):
@@ -28,8 +29,8 @@ def find_new_failures(reviews: Iterable[Review], edited: Policy) -> Iterator[Aff
         contexts = [replace(context, policy=policy) for policy in (context.editable_policy, edited)]
         for provider in review.providers:
             before, after = (
-                evaluator.review(provider.entry, provider.audit, platforms=review.platforms, context=each)
-                for each in contexts
+                evaluator.review(provider.entry, provider.audit, platforms=review.platforms, context=variant)
+                for variant in contexts
             )
             starts_failing = after.has_failed and not before.has_failed
             if starts_failing or _list_errors(after) - _list_errors(before):
@@ -42,15 +43,25 @@ def _list_errors(provider: ProviderReview) -> set[ProblemCode]:
 
 def list_unpinned(reviews: Iterable[Review], policy: Policy, fingerprint: str) -> list[str]:
     """Name the providers for which this key is the last pin, so that any key is accepted without it."""
-    own = [key for key in policy.keys if key.fingerprint == fingerprint]
-    remaining = replace(policy, keys=tuple(key for key in policy.keys if key not in own))
-    locked: set[ProviderAddress] = {provider.address for review in reviews for provider in review.providers}
-    other_patterns = {pattern for key in remaining.keys for pattern in key.providers}
+    own_patterns = [pattern for key in policy.keys if key.fingerprint == fingerprint for pattern in key.providers]
+    remaining = remove_pins(policy, fingerprint)
+    locked = {provider.address for review in reviews for provider in review.providers}
     names = []
-    for pattern in (pattern for key in own for pattern in key.providers):
-        matching = [address for address in locked if pattern.matches(address)]
-        names += sorted(str(address) for address in matching if not remaining.keys_for(address))
-        # The policy may also govern lock files that are not open.
-        if not matching and pattern not in other_patterns:
-            names.append(pattern.text)
+    for pattern in own_patterns:
+        names += _list_without_pin(pattern, locked, remaining)
     return list(dict.fromkeys(names))
+
+
+def remove_pins(policy: Policy, fingerprint: str) -> Policy:
+    return replace(policy, keys=tuple(key for key in policy.keys if key.fingerprint != fingerprint))
+
+
+def _list_without_pin(pattern: ProviderPattern, locked: Iterable[ProviderAddress], policy: Policy) -> list[str]:
+    matching = [address for address in locked if pattern.matches(address)]
+    if matching:
+        return sorted(str(address) for address in matching if not policy.keys_for(address))
+
+    # The policy may also govern lock files that are not open.
+    if any(pattern in key.providers for key in policy.keys):
+        return []
+    return [pattern.text]
