@@ -128,8 +128,8 @@ class UnknownInputs:
     @cached_property
     def _changed_modules(self) -> dict[str, list[str]]:
         """The changed paths of each directory that may be a module."""
-        if not self.changed_files and not self._changed_directories:
-            return {}
+        if not self.changed_files:
+            return {}  # Saves parsing the repository's units.
         configurations = list(filter(_is_configuration, self._paths.found))
 
         # The index lacks a module that was deleted, or that is in a directory that the search skips.

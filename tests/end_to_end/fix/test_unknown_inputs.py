@@ -125,7 +125,8 @@ def test_computed_path_may_be_any_data_file_that_fits(project: Project, expressi
         "more/a.hcl": 'locals {\n  a = file("../VERSION")\n}\n',
     }
     start(project, {"app/terragrunt.hcl": render_pin(expression), "app/main.tf": "", **data})
-    quiet = ("README.md", "LICENSE", f"plain/{LOCK_FILE}", "app/terragrunt.hcl")
+    rules = (".lockwarden.hcl", ".lockwarden/approvals.hcl")
+    quiet = ("README.md", "LICENSE", f"plain/{LOCK_FILE}", "app/terragrunt.hcl", *rules)
     assert list_warned(project, (*data, *quiet)) == expected
 
 
@@ -161,7 +162,7 @@ def test_root_that_reads_an_ignored_file_is_always_checked(project: Project) -> 
 
     generated = ("copied/a.generated.tf", "modules/a/a.generated.tf", "versions.generated.txt")
     project.write(dict.fromkeys(generated, require_widget()))
-    project.write({"root.generated.hcl": "", "plain/a.log": "", "installed/.terraform/modules/modules.json": "{}"})
+    project.write({"root.generated.hcl": "", "plain/logs/a.log": "", "installed/.terraform/modules/modules.json": "{}"})
     (project.directory / "linked/a.generated.tf").symlink_to("../templates/versions.in")
     (project.directory / "alias").symlink_to("modules/b")
     assert list_checked(project) == set(roots) - {"installed"}
