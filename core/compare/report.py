@@ -30,7 +30,8 @@ _COMPARISON_LABELS: Final = {
 
 
 def build_comparison_report(files: Sequence[ComparedFile], exit_code: ExitCode) -> Report:
-    providers = format_count(sum(len(file.comparisons) for file in files), "provider")
+    addresses = {comparison.locked for file in files for comparison in file.comparisons}
+    providers = format_count(len(addresses), "provider")
     conclusion = conclude(ATTENTION_BY_EXIT_CODE[exit_code], f"{providers} compared.")
     return Report(diagnostics=(), details=tuple(map(_build_section, files)), conclusion=conclusion)
 

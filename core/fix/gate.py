@@ -133,8 +133,11 @@ def check_proposal(
     proposed = _review_against_old(plan, after, target, releases)
     warnings = list(plan.warnings)
 
-    # 1. Refuse a release that has an error of its own, such as a bad signature or a package mismatch.
+    # 1. Refuse a release that has an error of its own, such as a bad signature or a package mismatch. In a move
+    #    between registries, a mismatch may be an own build that is not approved for the new address yet.
     if error := find_unfixable_error(draft_review, FIXED_BY_HASHES):
+        if error.code is ProblemCode.OTHER_BYTES and _is_move(plan):
+            error = next((item for item in proposed.problems if item.code is ProblemCode.CHANGE_HASHES_SWAPPED), error)
         raise _build_refusal(error, plan, target, releases)
 
     # 2. No locked hash vouches for a relocked entry, so every source must have responded. The release must not
@@ -345,11 +348,14 @@ def _join_alternatives(first: str, *others: str) -> str:
     return first
 
 
+def _is_move(plan: EntryPlan) -> bool:
+    return plan.previous is not None and plan.previous.address != plan.draft.address
+
+
 def _build_refusal(problem: Problem, plan: EntryPlan, target: FixTarget, releases: Releases) -> FixRefusedError:
-    is_move = plan.previous is not None and plan.previous.address != plan.draft.address
     if problem.code in _SIGNER_CODES:
         hint = suggest_key_review(plan.draft, list_signers(releases.get_audit(plan.draft)))
-    elif is_move and problem.code in _MOVE_CODES:
+    elif _is_move(plan) and problem.code in _MOVE_CODES:
         # No option of `fix` accepts such a release, so the way forward is the client's own migration.
         hint = problem.hint + f". If you accept the release as it is, lock it with `{target.client.command} init`"
     else:

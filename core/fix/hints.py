@@ -26,8 +26,8 @@ def suggest_key_review(entry: LockedProvider, signers: Collection[str]) -> str:
     )
     block = f'signing_key "{min(signers)}" {{ providers = ["{entry.address}"] }}'
     return inspect + (
-        f". If the publisher confirms it, add `{block}` to the policy. Releases that no pinned key signed will then "
-        "fail, so move every root that uses the provider"
+        f". If the publisher confirms it, add `{block}` to the policy. A provider that has a pin accepts only "
+        "pinned keys, so check the other roots that use it"
     )
 
 

@@ -87,14 +87,14 @@ def with_mirror(
 def with_sources(
     policy: Policy, mirrors: Iterable[str], patterns: Iterable[ProviderPattern], *, with_origin: bool
 ) -> bytes:
-    """Return the policy's content with a `sources` block appended, unless it already has that block.
+    """Return the policy's content with a `sources` block appended, unless a block already has that effect.
 
     Locations and errors are as for `with_mirror`.
     """
     locations = {mirror_location(text, directory=_PLACEHOLDER_DIRECTORY): text for text in mirrors}
     saved = SavedSources(rule=_NO_RULE, providers=tuple(patterns), mirrors=tuple(locations), with_origin=with_origin)
     existing = read_policy(policy.data, path=policy.path, folder=_PLACEHOLDER_DIRECTORY).sources
-    if any(replace(rule, rule=_NO_RULE) == saved for rule in existing):
+    if any(_includes_sources(rule, saved) for rule in existing):
         return policy.data
     settings: list[NamedValue] = [("providers", tuple(provider.text for provider in saved.providers))]
     if locations:
@@ -102,6 +102,12 @@ def with_sources(
     if with_origin:
         settings.append(("with_origin", True))
     return _append_rule(policy, format_hcl_block(SOURCES, "", settings), saved)
+
+
+def _includes_sources(rule: SavedSources, other: SavedSources) -> bool:
+    has_providers = all(any(own.includes(pattern) for own in rule.providers) for pattern in other.providers)
+    has_origin = rule.with_origin or not other.with_origin
+    return has_providers and has_origin and set(other.mirrors) <= set(rule.mirrors)
 
 
 def with_denial(

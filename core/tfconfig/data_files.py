@@ -22,7 +22,7 @@ _MAY_BE_TYPED: Final = re.compile(
     r"""
       | ~ | = | null | y | n | yes | no | on | off | true | false
       | [-+]? (?: \.?inf | \.nan | \. | 0[box][0-9a-f]*+ )
-      | [-+]? (?: \d++ (?::\d++)*+ (?:\.\d*+)? | \.\d++ ) (?: [ep][-+]?\d++ )?
+      | [-+]? (?: \d++ (?>:\d++)*+ (?:\.\d*+)? | \.\d++ ) (?: [ep][-+]?\d++ )?
       | \d{4}-\d\d?-\d\d? (?: (?:t|[ \t]++) \d\d?: .*+ )?
     """,
     re.ASCII | re.IGNORECASE | re.VERBOSE,

@@ -77,7 +77,7 @@ def _check_own_builds(
 
     keep = f"trust that mirror for {after.address} in the policy"
     if own_builds & approved:
-        keep = f"copy its block in {APPROVALS_FILE} for {after.address}"
+        keep = f"add a copy of its `approval` block to {APPROVALS_FILE} with the label {after.address}"
     yield Change(
         kind=ChangeKind.HASHES_SWAPPED,
         severity=Severity.WARNING,

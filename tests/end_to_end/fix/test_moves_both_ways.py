@@ -37,7 +37,8 @@ class Move:
         self.project.lock_file.write_text(self.project.render(side, *extra).replace("terraform init", f"{client} init"))
 
     def approve(self, *addresses: str, verdict: str = "different") -> None:
-        settings = f'version = "1.0.0"\nhashes = ["{self.own_h1}"]\nreason = "patched"\nby = "Test"\n'
+        own_zh = self.project.releases["own before"].packages[LINUX].zh
+        settings = f'version = "1.0.0"\nhashes = ["{self.own_h1}", "{own_zh}"]\nreason = "patched"\nby = "Test"\n'
         settings += f'verdict = "{verdict}"\nat = "{datetime.now(UTC):%Y-%m-%d}T00:00:00Z"\n'
         self.project.write({APPROVALS: "".join(f'approval "{address}" {{\n{settings}}}\n' for address in addresses)})
 
@@ -101,6 +102,24 @@ def test_build_that_is_approved_for_both_addresses_moves(move: Move) -> None:
     assert move.list_locked() == [move.new]
     assert move.own_h1 in move.project.lock_file.read_text()
     assert list_codes(move.run("check", "--base=HEAD")) == []
+
+
+def test_build_on_a_mirror_moves_once_its_approval_is_copied(move: Move) -> None:
+    move.project.publish("before", "after", mirrored=["own before", "own after"])
+    move.lock("before", move.own_h1)
+    move.approve(move.old)
+    refusal = move.run("fix", *SOURCES, expected=1).partition("fix-refused")[2].partition("\n\n")[0]
+    assert APPROVALS in refusal
+    assert move.new in refusal
+
+    move.approve(move.old, move.new)
+    move.run("fix", *SOURCES)
+    assert move.list_locked() == [move.new]
+    assert move.own_h1 in move.project.lock_file.read_text()
+
+    assert list_codes(move.run("check", *SOURCES)) == ["other-bytes"]
+    move.project.write({".lockwarden.hcl": render_rule("ignore", 'codes = ["other-bytes"]', 'reason = "patched"')})
+    assert list_codes(move.run("check", *SOURCES)) == []
 
 
 @pytest.mark.integration

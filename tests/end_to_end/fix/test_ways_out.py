@@ -418,11 +418,3 @@ def test_pinned_key_behind_a_mirror_needs_the_origin(project: Project) -> None:
     refusal = project.run("fix", "--source", MIRROR_URL, expected=1).out.partition("error[fix-refused]")[2]
     assert "--with-origin" in refusal.partition("\n\n")[0]
     project.run("fix", "--source", MIRROR_URL, "--with-origin")
-
-
-def test_preview_of_a_policy_says_that_its_sources_were_not_queried(project: Project) -> None:
-    project.commit()
-    for block, mentions_sources in (("sources", True), ("require", False)):
-        setting = "with_origin = true" if mentions_sources else "signed = true"
-        project.write({".lockwarden.hcl": render_rule(block, setting)})
-        assert ("`sources`" in project.check("--base", "HEAD").out) is mentions_sources

@@ -31,6 +31,16 @@ def test_saved_mirrors_become_sources_without_trust() -> None:
     assert with_sources(policy, mirrors, PATTERNS, with_origin=False) == policy.data
 
 
+def test_block_is_added_only_if_it_has_an_effect() -> None:
+    mirror, widget = ["https://m.example/"], [ProviderPattern.parse("acme/widget")]
+    policy = parse(with_sources(NO_POLICY, mirror, PATTERNS, with_origin=False))
+    assert with_sources(policy, mirror, widget, with_origin=False) == policy.data
+    assert with_sources(policy, mirror, widget, with_origin=True) != policy.data
+    assert with_sources(policy, ["https://other.example/"], widget, with_origin=False) != policy.data
+    narrow = parse(with_sources(NO_POLICY, mirror, widget, with_origin=True))
+    assert with_sources(narrow, mirror, PATTERNS, with_origin=False) != narrow.data
+
+
 def test_origin_is_added_once() -> None:
     policy = parse(with_sources(NO_POLICY, (), PATTERNS, with_origin=True))
     assert [spec.kind for spec in add_saved_sources((), policy)] == [SourceKind.DIRECT]
