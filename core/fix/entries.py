@@ -84,7 +84,8 @@ async def plan_entry(
             previous = await check_current_entry(current, target, guard)
         else:
             previous, warnings = await inspect_outgoing_entry(current, target, guard)
-        blocking = (row for row in current.rows if row.is_blocking)
+        # The hashes of a release that lacks a pin are not bad themselves, and the warning already names the key.
+        blocking = (row for row in current.rows if row.is_blocking and not row.awaits_pin)
         removed = {row.hash: _explain_removal(row, current.entry, previous.entry) for row in blocking}
     if entry is not None and selection.version == entry.version:
         draft = replace(draft, hashes=tuple(locked for locked in entry.hashes if locked.hash not in removed))

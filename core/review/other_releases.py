@@ -169,7 +169,7 @@ def _advise_on_problem(problem: Problem, audit: Audit, search: ReleaseSearch, wa
     if problem.code in _LEFT_BY_FIX or (is_unpinned and search.is_denied):
         if usable is not None and usable.version in search.allowed:
             return problem
-        return replace(problem, hint=append_way_out("`fix` has no version to move to", way_out))
+        return replace(problem, hint=append_way_out("no version within the constraints can replace this one", way_out))
 
     # 2. If a pinned key signed a newer release, the old key was probably retired, and should not be pinned again.
     if is_unpinned and usable is not None:

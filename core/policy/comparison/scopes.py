@@ -32,9 +32,7 @@ _Rule = TypeVar("_Rule", bound=_HasProviders)
 def compare_each_scope(old: Policy, new: Policy, compare: ScopeComparer) -> Iterator[RuleChange]:
     """Yield each change once, with the widest pattern that it is true for."""
     scopes = dict.fromkeys((*_iter_patterns(old), *_iter_patterns(new), _ALL_PROVIDERS))
-    changes = {
-        scope: {change.text: change for change in compare(_narrow(old, scope), _narrow(new, scope))} for scope in scopes
-    }
+    changes = {scope: _compare_scope(old, new, scope, compare) for scope in scopes}
     parents = {scope: _find_parent(scope, scopes) for scope in scopes}
 
     def iter_exceptions(scope: ProviderPattern, text: str) -> Iterator[str]:
@@ -52,6 +50,15 @@ def compare_each_scope(old: Policy, new: Policy, compare: ScopeComparer) -> Iter
             if exceptions := dict.fromkeys(iter_exceptions(scope, text)):
                 name += f" except {summarize_names(exceptions, _MAX_EXCEPTIONS)}"
             yield replace(change, text=f"{name}: {text}")
+
+
+def _compare_scope(old: Policy, new: Policy, scope: ProviderPattern, compare: ScopeComparer) -> dict[str, RuleChange]:
+    narrowed = _narrow(new, scope)
+    changes = compare(_narrow(old, scope), narrowed)
+    # No provider of an excluded registry passes, so removing its other rules accepts nothing more.
+    allowed_hosts = (rule.hosts for rule in narrowed.requirements if rule.hosts is not None)
+    is_excluded = scope.hostname != WILDCARD and any(scope.hostname not in hosts for hosts in allowed_hosts)
+    return {change.text: change for change in changes if not (is_excluded and change.is_weaker)}
 
 
 def includes(patterns: Iterable[ProviderPattern], scope: ProviderPattern) -> bool:

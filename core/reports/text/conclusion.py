@@ -133,7 +133,10 @@ def _describe_comparison(rules: "RuleComparison") -> str:
     if not checked:
         return "No root was checked under the new rules"
     passing = sum(outcome.after is ExitCode.OK for outcome in checked)
-    return f"Checked roots that will pass under the new rules: {passing:,} of {len(checked):,}"
+    text = f"Checked roots that will pass under the new rules: {passing:,} of {len(checked):,}"
+    if unchecked := len(rules.outcomes) - len(checked):
+        return f"{text}, and {unchecked:,} more could not be checked"
+    return text
 
 
 def _describe_failing_platforms(result: RunResult) -> str:

@@ -32,18 +32,21 @@ def check_client_change(
     elif side.client is not None:
         rules += f", as the lock file header at {side.name} specifies"
     other = lock_file.client.other
-    yield Problem(
-        code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
-        severity=Severity.NOTE if override else Severity.WARNING,
-        message=f"the lock file header now names {_format_client(current)}. At {side.name}, it named "
-        f"{_format_client(side.client)}. The file is checked with {rules}",
-        hint=Hint(
+    hint = ""
+    if current is not lock_file.client:  # Otherwise the check already uses the client that the header names.
+        hint = Hint(
             f"if you now use {CLIENT_NAMES[other]}, also check with `--client {other}`. Terraform and "
             "OpenTofu treat signatures and hashicorp/* providers differently",
             Action.CHECK_OTHER_CLIENT,
             client_name=CLIENT_NAMES[other],
             client=other,
-        ),
+        )
+    yield Problem(
+        code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
+        severity=Severity.NOTE if override else Severity.WARNING,
+        message=f"the lock file header now names {_format_client(current)}. At {side.name}, it named "
+        f"{_format_client(side.client)}. The file is checked with {rules}",
+        hint=hint,
     )
 
 

@@ -294,3 +294,10 @@ def test_policy_is_weaker_exactly_if_a_release_loses_a_protection() -> None:
         results.append(classify(old, new) == WEAKER)
         assert results[-1] == (not list_protections(old) <= list_protections(new)), (old.data, new.data)
     assert 50 < sum(results) < 250
+
+
+def test_removing_the_pins_of_an_excluded_registry_is_not_weaker() -> None:
+    both, other = require('hosts = ["example.test", "other.test"]'), require('hosts = ["other.test"]')
+    assert classify(parse(pin(A) + both), parse(other)) == LISTED
+    assert classify(parse(pin(A) + both), parse(both)) == WEAKER
+    assert classify(parse(pin(A, ALL) + both), parse(other)) == WEAKER
