@@ -138,9 +138,11 @@ class KeyTab(Vertical):
 
     def _render_details(self, item_id: str | None, width: int) -> Iterator[Content]:
         item = None if item_id is None else self._items.get(item_id)
+        # The policy's pins are listed even if the audit has found no key.
+        if all(isinstance(other, UnusedPin) for other in self._items.values()):
+            yield from wrap_hanging(Content(""), Content.styled(self._describe_empty_list(), QUIET), width)
         match item:
             case None:
-                yield from wrap_hanging(Content(""), Content.styled(self._describe_empty_list(), QUIET), width)
                 return
             case ListedKey():
                 if self._review is not None and self._provider is not None:

@@ -183,9 +183,9 @@ class DetailScreen(BaseScreen):
             yield Content("")
 
     def _render_facts(self, width: int) -> Iterator[Content]:
-        """The review screen leaves out the facts that would push the hash table off a small terminal."""
+        """The review screen leaves out the facts of an upgrade that would push the hash table off a small terminal."""
         view = self._review_screen.view
-        if view.review is not None and view.entry is not None:
+        if view.review is not None and view.entry is not None and view.upgrade is not None:
             yield from render_facts(list_facts(view.review, view.entry, view.upgrade), width)
             yield Content("")
 

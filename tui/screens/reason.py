@@ -35,7 +35,9 @@ class ReasonScreen(GuardedDialog[str]):
             with Horizontal(classes="line"):
                 yield Label("Reason")
                 yield LineInput(id="reason", placeholder="an advisory's URL, or a few words", compact=True)
-            yield Static(render_plain("enter a reason. Every error will quote it", "$text-warning"), id="problem")
+            yield Static(
+                render_plain("enter a reason. Every error will quote it", "$text-warning"), id="problem", markup=False
+            )
             with Horizontal(id="answers"):
                 yield Button("Cancel (esc)", id="cancel")
                 yield Button("Preview (enter)", id="look")

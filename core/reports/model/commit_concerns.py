@@ -101,7 +101,7 @@ def _is_rejection(concern: Concern) -> bool:
 
 def _name_edited_rules(context: ReviewContext, head: ReviewContext) -> str:
     names = []
-    if any(file.proposed for file in head.policy_files) or head.policy.data != context.policy.data:
+    if head.policy.data != context.policy.data:
         names.append("policy")
     if head.approvals.records != context.approvals.records:
         names.append("approvals")

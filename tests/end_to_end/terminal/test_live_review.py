@@ -7,6 +7,7 @@ from builders.versioned_releases import LOCK_FILE
 from end_to_end.fix_project import ADDRESS, PLANTED_H1, PLANTED_ZH, Project
 from end_to_end.live_review import BACKEND, POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
+from fakes.repositories import build_view
 
 from lockwarden.core.reports.model.concerns import WOULD_FAIL, Attention
 from lockwarden.core.values import ProblemCode
@@ -15,7 +16,7 @@ from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_picker import BasePickerScreen
 from lockwarden.tui.screens.choice import ChoiceScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
-from lockwarden.tui.state.files import Freshness, iter_reviews
+from lockwarden.tui.state.files import Freshness, iter_reviews, restart_audit
 
 BILLING = Path("billing", LOCK_FILE)
 NETWORK = Path("network", LOCK_FILE)
@@ -255,6 +256,24 @@ def test_new_lock_file_is_marked_if_the_policy_of_head_rejects_it(repository: Li
     repository.open(scenario)
 
 
+def test_unchanged_entry_is_marked_once_audited_if_only_the_policy_of_head_rejects_it(
+    repository: LiveRepository,
+) -> None:
+    repository.pin("new, other key")
+    repository.project.commit()
+    repository.pin("old", "new, other key")
+
+    async def scenario(d: Driver) -> None:
+        roots = d.view.overview.roots
+        marked = {str(path) for path in (BILLING, NETWORK) if roots[path].attention is Attention.WARNING}
+        assert marked == await repository.list_rejected("HEAD") == {str(BILLING), str(NETWORK)}
+
+        pending = build_view(restart_audit(d.app.files)).overview.roots[BILLING]
+        assert pending.attention is Attention.PENDING
+
+    repository.open(scenario)
+
+
 def test_reload_selects_a_new_problem_or_change_unless_a_decision_is_under_way(repository: LiveRepository) -> None:
     repository.add_root("storage")
     repository.project.commit()
@@ -319,6 +338,7 @@ def test_results_stay_while_a_preview_is_open(repository: LiveRepository) -> Non
 
 def test_reload_audits_again_if_the_policy_changes_the_sources(repository: LiveRepository) -> None:
     repository.project.write({"mirror/README": ""})
+    repository.lock("billing", "newest")
 
     async def scenario(d: Driver) -> None:
         assert len(get_audit(d, NETWORK).source_answers) == 1
@@ -326,6 +346,8 @@ def test_reload_audits_again_if_the_policy_changes_the_sources(repository: LiveR
         repository.project.write({POLICY: sources})
         await follow_disk(d)
         assert len(get_audit(d, NETWORK).source_answers) == 2
+        (old_version,) = d.app.files.sessions[BILLING].review.context.sides[0].audits
+        assert len(old_version.source_answers) == 2
 
     repository.open(scenario)
 

@@ -313,7 +313,7 @@ def test_rotated_key_is_one_finding_and_its_pin_reaches_every_policy(project: Pr
         assert d.view.concerns[0].code is ProblemCode.KEY_CHANGED
         assert not offers_fix(d)
         await d.press("K")
-        assert d.screen.focused.virtual_size.height == 1, "two policies, but one key"
+        assert d.screen.focused.virtual_size.height == 2, "two policies, but one new key and one old pin"
         assert any(old[:4] in line and new[:4] in line for line in d.lines), "the keys are side by side"
         await d.press("t", "y")
         await d.reach(FileDiffScreen)

@@ -133,7 +133,7 @@ def test_policy_change_is_an_error_row_and_problem_codes_filter() -> None:
         await d.apply_filter("problem:change-new-signer")
         assert d.listed == [SIGNAL.address]
         await d.press("i", "end")
-        assert "· at origin/main the lock file was old" in d.text
+        await d.until_shown("· at origin/main the lock file was old")
 
     drive(change_app(build_change_store(problems=(POLICY_CHANGED, RENAMED))), scenario, size=(150, 36))
 
