@@ -141,8 +141,8 @@ async def _add_alternatives(jobs: Sequence[FixJob]) -> None:
 
 def _report_refusal(job: FixJob, entry: LockedProvider, error: FixRefusedError) -> Problem:
     problem = error.to_problem(entry.address)
-    audit, context = job.releases.get_audit(entry), job.target.context
-    if audit.alternatives is None or not needs_other_release(entry, audit, context):
+    audit, context = job.releases.audits.get((entry.address, entry.version)), job.target.context
+    if audit is None or audit.alternatives is None or not needs_other_release(entry, audit, context):
         return problem
     return replace(problem, hint=append_way_out(problem.hint, ReleaseSearch(entry, audit, context).describe()))
 
@@ -238,12 +238,10 @@ async def _plan_entries(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]
                 hold = await find_hold(entry, job.target, job.releases)
                 job.holds += [hold] if hold else []
         except FixRefusedError as error:
-            # The gate has looked at the entry that has the selected version. Failing that, no release is to blame.
-            known = (entry for entry in _list_known_entries(job) if entry.address == address)
-            if refused := next((entry for entry in known if entry.version == selection.version), None):
-                job.refusals.append((refused, error))
-            else:
-                job.problems.append(error.to_problem(address))
+            # The refusal is about the current or committed entry that has the selected version.
+            release = address, selection.version
+            known = (entry for entry in _list_known_entries(job) if (entry.address, entry.version) == release)
+            job.refusals.append((next(known, selection.create_draft(address)), error))
 
 
 async def _audit(jobs: Sequence[FixJob], select: Callable[[FixJob], Iterable[AuditRequest]]) -> None:
