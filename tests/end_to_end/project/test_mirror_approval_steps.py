@@ -1,6 +1,7 @@
 """The steps in mirrors.md lead from a mirror's own build to a passing default branch, without any override."""
 
 import re
+import shlex
 from contextlib import chdir
 
 import pytest
@@ -62,7 +63,7 @@ def test_own_build_reaches_the_default_branch(project: Project, *, is_saved: boo
 
     # Step 6.
     command = re.search(r"^6\. .*`git (add [^`]*)`", (ROOT / "docs/mirrors.md").read_text(), re.MULTILINE)
-    team.git(*command[1].split())
+    team.git(*shlex.split(command[1]))
     output = merge_staged(team)
     assert own_build in output
     assert "roots-will-fail" not in list_codes(output)

@@ -60,7 +60,7 @@ def test_one_decision_fixes_two_files_with_the_same_planted_hash(
         _press_and_wait(terminal, b"n", b"Keep or drop")
         _drop_hash(terminal, b"also applied to 1")
         terminal.wait_for(b"2 unsaved edits", seconds=COMMAND_TIMEOUT)
-        _press_and_wait(terminal, b"w", b"drops 2 in 2 files")
+        _press_and_wait(terminal, b"w", b"drops 2 hashes in 2 files")
         assert workspace.lock_file.read_bytes() == before
         _press_and_wait(terminal, b"\x1b[C\r", b"wrote 2 lock files")
         terminal.press(b"q")

@@ -130,7 +130,7 @@ def test_drops_hash_and_writes_lock_file_in_browser(workspace: Workspace, lockwa
         assert not screen.asks_before_leaving()
         screen.drop()
         assert screen.asks_before_leaving()
-        screen.press_and_wait("w", b"drops 1 in 1 provider")
+        screen.press_and_wait("w", b"drops 1 hash in 1 provider")
         screen.press_and_wait("right", b"\x1b[")
         screen.press_and_wait("enter", b"wrote")
     assert workspace.lock_file.read_bytes() == before.replace(b'    "' + PLANTED + b'",\n', b"")

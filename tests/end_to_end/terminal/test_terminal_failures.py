@@ -84,11 +84,11 @@ def drop_hash_and_quit(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> Non
 def test_demo_ignores_invalid_input_and_cleans_up(lockwarden: Lockwarden, tmp_path: Path) -> None:
     with lockwarden.in_terminal("demo", folder=tmp_path) as terminal:
         terminal.wait_for(b" roots", seconds=COMMAND_TIMEOUT)
-        terminal.wait_for(b"Failed", seconds=COMMAND_TIMEOUT)
+        # Any input stops the cursor from following the results, so wait until it is on the planted hash.
+        terminal.wait_for(b"Press f", seconds=COMMAND_TIMEOUT)
         for key in INVALID_INPUT:
             terminal.press(key)
         terminal.press(PASTED)
-        terminal.wait_for(b"Press f", seconds=COMMAND_TIMEOUT)
         terminal.press(b"/")
         terminal.wait_for(b"verdict:new", seconds=COMMAND_TIMEOUT)
         terminal.press(b"verdict:finding\r")
