@@ -117,7 +117,7 @@ class EntryPlan(Struct, frozen=True, kw_only=True):
     optional: frozenset[Platform] = frozenset()
     """Platforms to add if possible, because the committed entry or the file's other providers have them."""
     warnings: tuple[str, ...] = ()
-    """What was wrong with the release that is being replaced."""
+    """Warnings about the release that is being replaced."""
     follows_other_entries: bool = False
     """Whether the entry's own platforms are unknown, so that it gets those of the file's other providers."""
 

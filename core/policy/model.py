@@ -176,7 +176,7 @@ class DenyRule(Struct, frozen=True, kw_only=True):
         return is_named and not _matches_any(self.exceptions, address)
 
     def covers(self, address: ProviderAddress, version: Version) -> bool:
-        """Return whether the rule applies to the release, whoever signed it."""
+        """Return whether the rule applies to the release, ignoring `signing_key`."""
         return self.covers_provider(address) and (self.versions is None or self.versions.covers(version))
 
 
@@ -305,7 +305,7 @@ class Policy(Struct, frozen=True, kw_only=True):
         return tuple(rule for policy in self.layers for rule in policy.denials if rule.covers(address, version))
 
     def find_denial(self, address: ProviderAddress, version: Version) -> DenyRule | None:
-        """Return a rule that denies the release, whoever signed it."""
+        """Return a rule that denies the release regardless of its signer."""
         return next((rule for rule in self.denials_for(address, version) if not rule.signing_key), None)
 
     def find_key_denial(self, address: ProviderAddress, fingerprint: str) -> DenyRule | None:

@@ -48,7 +48,7 @@ class Session(Struct, frozen=True, kw_only=True):
     edit: EditedFile | None = None
     """Set if this is a deleted lock file, or an edited policy, approvals file or module lock."""
     rule_problems: tuple[Problem, ...] = ()
-    """What the edit to this policy or approvals file does."""
+    """The effects of the edit to this policy or approvals file."""
     is_comparing_rules: bool = False
     """Whether `rule_problems` still lacks the results of the roots under the new rules."""
     is_only_shown: bool = False

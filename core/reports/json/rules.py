@@ -63,7 +63,7 @@ class RootOutcomeJson(Struct, frozen=True, kw_only=True):
 
 
 class RuleComparisonJson(Struct, frozen=True, kw_only=True):
-    """What a change to the policy or the approvals does. It does not affect the exit code."""
+    """The effect of a change to the policy or the approvals. It does not affect the exit code."""
 
     base: str
     problems: list[ProblemJson]
