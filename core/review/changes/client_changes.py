@@ -33,7 +33,8 @@ def check_client_change(
         rules += f", as the lock file header at {side.name} specifies"
     other = lock_file.client.other
     hint = ""
-    if current is not lock_file.client:  # Otherwise the check already uses the client that the header names.
+    is_confirmed = override is not None and override is current  # The user has named the new client too.
+    if not is_confirmed:
         hint = Hint(
             f"if you now use {CLIENT_NAMES[other]}, also check with `--client {other}`. Terraform and "
             "OpenTofu treat signatures and hashicorp/* providers differently",

@@ -102,3 +102,9 @@ def test_unreadable_base_still_identifies_its_client() -> None:
         (make_side(None, name="ours"), unreadable), make_lock(TERRAFORM, client=TOFU), override=None
     )
     assert ["At main, it named OpenTofu" in problem.message for problem in problems] == [True]
+
+
+def test_other_client_is_suggested_unless_the_option_confirms_the_header() -> None:
+    for override in Client:
+        (problem,) = check_client_change((make_side(TERRAFORM),), make_lock(TOFU, client=override), override=override)
+        assert bool(problem.hint) is (override is TERRAFORM)
