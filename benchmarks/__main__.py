@@ -2,6 +2,7 @@
 
 import argparse
 import json
+import shutil
 import sys
 import tempfile
 import time
@@ -23,7 +24,7 @@ from benchmarks.table import Row, format_table
 def main() -> int:
     """Return 1 if a program failed or produced a wrong result. A missed goal is not a failure."""
     options = _parse_arguments()
-    machine = describe_machine()
+    machine = describe_machine(options.baseline)
     rows: list[Row] = []
     exit_code = 0
     for name in options.scenarios or (QUICK_SCENARIOS if options.quick else SCENARIOS):
@@ -50,7 +51,8 @@ def _run_scenario(name: str, options: argparse.Namespace) -> Iterator[Row]:
         tempfile.TemporaryDirectory(prefix="lockwarden-bench-") as directory,
         serve_registry(releases, Path(directory, "ca.pem"), host) as registry,
     ):
-        yield from measure(Runner(Path(directory), registry, providers, read_releases(releases, host), options.rounds))
+        served = read_releases(releases, host)
+        yield from measure(Runner(Path(directory), registry, providers, served, options.rounds, options.baseline))
 
 
 def _parse_arguments() -> argparse.Namespace:
@@ -59,6 +61,7 @@ def _parse_arguments() -> argparse.Namespace:
     parser.add_argument("scenarios", nargs="*", metavar="SCENARIO", help=f"default: {', '.join(SCENARIOS)}")
     parser.add_argument("--quick", action="store_true", help=f"run only {' and '.join(QUICK_SCENARIOS)}")
     parser.add_argument("--rounds", type=int, default=3, metavar="N", help="runs of each command (default: 3)")
+    parser.add_argument("--baseline", metavar="PROGRAM", help="compare with the `lockwarden` of an earlier release")
     parser.add_argument("--large-provider", type=Path, metavar="FILE", help="executable for the `large` scenario")
     parser.add_argument("--cache", type=Path, default=cache, metavar="DIR", help="where to keep packages (about 3 GB)")
     parser.add_argument("--json", type=Path, metavar="FILE", help="also save the individual runs")
@@ -69,6 +72,11 @@ def _parse_arguments() -> argparse.Namespace:
         parser.error("--rounds must be at least 1")
     if options.large_provider is not None and not options.large_provider.is_file():
         parser.error(f"{options.large_provider} is not a file")
+    if options.baseline is not None:
+        program = shutil.which(options.baseline)
+        if program is None:
+            parser.error(f"{options.baseline} is not an executable file")
+        options.baseline = str(Path(program).absolute())
     return options
 
 

@@ -11,17 +11,20 @@ from typing import Final
 
 CLIENTS: Final = ("terraform", "tofu")
 TFUPDATE: Final = "tfupdate"
+PEERS: Final = (*CLIENTS, TFUPDATE)
 
 
 def find_clients() -> list[str]:
     return [client for client in CLIENTS if shutil.which(client)]
 
 
-def describe_machine() -> str:
+def describe_machine(baseline: str | None) -> str:
     cpuinfo = Path("/proc/cpuinfo")
     model = re.search(r"model name\s*:\s*(.*)", cpuinfo.read_text("utf-8")) if cpuinfo.exists() else None
     memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
     programs = [f"Lockwarden {version('lockwarden')}", f"Python {platform.python_version()}"]
+    if baseline is not None:
+        programs.append(f"baseline {_read_version(baseline, '--version')}")
     programs += map(_read_version, find_clients())
     if shutil.which(TFUPDATE):
         programs.append(f"{TFUPDATE} {_read_version(TFUPDATE, '--version')}")

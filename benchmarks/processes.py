@@ -36,6 +36,8 @@ class Usage:
     peak_bytes: int
     """The peak resident memory of the largest process."""
     downloads: int = 0
+    baseline: "Usage | None" = None
+    """The same command in the same round, run with the release given by `--baseline`."""
 
 
 def create_environment(home: Path) -> dict[str, str]:

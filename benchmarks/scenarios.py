@@ -1,7 +1,6 @@
 """The measured scenarios. Each yields one or more rows of the results table."""
 
 import json
-import statistics
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -10,15 +9,14 @@ from typing import Final, NamedTuple
 from benchmarks.bumps import measure_opentofu_bump, measure_small_bump, measure_terraform_bump
 from benchmarks.everyday import EVERYDAY_PROVIDERS, measure_everyday_checks
 from benchmarks.fill_mirror import MIRRORED_PROVIDERS, measure_fill_mirror
-from benchmarks.large_review import HASHES, PROVIDERS, ROOTS, build_lock_text, write_repository
 from benchmarks.machine import find_clients
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
 from benchmarks.releases import HOST, OPENTOFU_HOST, PLATFORMS, TERRAFORM_HOST, ProviderSet, Release
-from benchmarks.roots import COMMIT_ALL, LOCK_FILE, verify_lock_file, write_root, write_tree
+from benchmarks.roots import COMMIT_ALL, verify_lock_file, write_root, write_tree
 from benchmarks.runner import Runner
 from benchmarks.slow_link import LARGE_PACKAGES, SMALL_PACKAGES, measure_slow_link, measure_slow_link_start
 from benchmarks.table import Row, compute_median, compute_ratio, format_goal, format_speed_goal
-from benchmarks.terminal import REPOSITORY_KEYS, measure_key_presses, measure_startup
+from benchmarks.tui import measure_tui
 
 _MB: Final = 1_000_000
 _COMMON: Final = PLATFORMS[:3]
@@ -141,11 +139,16 @@ def _measure_organisation(runner: Runner) -> Iterator[Row]:
     write_tree(tree, runner.releases, _COMMON, roots=500)
     runner.run(tree, "sh", "-ec", f"for root in root*; do (cd $root && {COMMIT_ALL}); done")
     reports = "--report=html:report.html", "--report=json:report.json"
-    usage = runner.run(runner.directory, LOCKWARDEN, "organisation", *reports, str(tree), cold=True)
-    yield Row("Cold `organisation`, 500 repositories", {"lockwarden": [usage]}, "One run.")
+    survey = partial(runner.run, runner.directory, LOCKWARDEN, "organisation", *reports, str(tree), cold=True)
+    yield Row("Cold `organisation`, 500 repositories", runner.measure({"lockwarden": survey}))
 
 
 def _measure_backfill(runner: Runner) -> Iterator[Row]:
+    runs = runner.measure({"lockwarden": partial(_run_backfill, runner)})
+    yield Row("`registry backfill`, 2,000 packages (2 MB)", runs)
+
+
+def _run_backfill(runner: Runner) -> Usage:
     directory = runner.create_directory("metadata")
     (release,) = runner.releases
     for number in range(400):
@@ -161,31 +164,7 @@ def _measure_backfill(runner: Runner) -> Iterator[Row]:
     usage = runner.run(directory, LOCKWARDEN, "registry", "backfill", ".", "--step=run", "--host-starts=1000")
     if (done := (directory / "lockwarden-backfill.jsonl").read_text("utf-8").count('"state":"done"')) != 2000:
         raise RunError(f"the backfill hashed {done} of 2000 packages")
-    yield Row("`registry backfill`, 2,000 packages (2 MB)", {"lockwarden": [usage]}, "One run.")
-
-
-def _measure_tui(runner: Runner) -> Iterator[Row]:
-    path = runner.create_directory("root") / LOCK_FILE
-    path.write_text(build_lock_text(), "ascii")
-    keys = measure_key_presses(path, environ=runner.environ)
-    yield Row(f"TUI, {PROVIDERS * HASHES:,} hashes", {}, _describe_tui(runner, path, keys))
-
-    top = runner.create_directory("repository")
-    write_repository(top, is_upgraded=False)
-    runner.run(top, "sh", "-c", COMMIT_ALL)
-    write_repository(top, is_upgraded=True)
-    # The audit starts once every file has been read.
-    keys = measure_key_presses(top, environ=runner.environ, pressed=REPOSITORY_KEYS, ready=b" of 41 releases")
-    yield Row(f"TUI, one bump in {ROOTS:,} roots", {}, _describe_tui(runner, top, keys))
-
-
-def _describe_tui(runner: Runner, path: Path, keys: tuple[list[float], list[float]]) -> str:
-    command = [LOCKWARDEN, "--offline", str(path)]
-    startups = [measure_startup(command, directory=path.parent, environ=runner.environ) for _ in range(runner.rounds)]
-    move, switch = (1000 * sorted(times)[int(len(times) * 0.95)] for times in keys)
-    return (
-        f"Opens in {statistics.median(startups):.2f} s. Keys (p95): {move:.0f} ms, or {switch:.0f} ms to switch views."
-    )
+    return usage
 
 
 class Scenario(NamedTuple):
@@ -214,6 +193,6 @@ SCENARIOS: Final = {
     "fill-mirror": Scenario(MIRRORED_PROVIDERS, measure_fill_mirror),
     "organisation": Scenario(_SHARED, _measure_organisation),
     "backfill": Scenario(ProviderSet("backfill", 1, PLATFORMS[:5], 2 * _MB), _measure_backfill),
-    "tui": Scenario(_SHARED, _measure_tui),
+    "tui": Scenario(_SHARED, measure_tui),
 }
 QUICK_SCENARIOS: Final = ("pull-request", "configuration")

@@ -5,10 +5,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from benchmarks.machine import CLIENTS, TFUPDATE
+from benchmarks.machine import CLIENTS, PEERS
 from benchmarks.processes import Usage
 
-_COLUMNS: Final = ("Scenario", "Lockwarden", "Peak memory", "Downloads", "Terraform", "OpenTofu", "tfupdate", "Notes")
+_FIGURES: Final = ("Lockwarden", "Against baseline", "Peak memory", "Downloads", "Terraform", "OpenTofu", "tfupdate")
+_COLUMNS: Final = ("Scenario", *_FIGURES, "Notes")
 
 
 @dataclass(frozen=True)
@@ -28,6 +29,15 @@ def compute_median(runs: Sequence[Usage]) -> float:
     return statistics.median(usage.seconds for usage in runs)
 
 
+def format_change(pairs: Sequence[tuple[float, float]]) -> str:
+    """Return how much longer this release takes than the baseline, given the two times of each round.
+
+    The machine's speed drifts, so each time is compared only with the other time of its round.
+    """
+    ratio = statistics.median(seconds / baseline for seconds, baseline in pairs)
+    return f"{ratio - 1:+.0%}"
+
+
 def format_goal(goal: str, *, met: bool) -> str:
     return f"Goal {'met' if met else '**missed**'}: {goal}."
 
@@ -40,18 +50,37 @@ def format_speed_goal(runs: Mapping[str, Sequence[Usage]], ratio: float) -> str:
 
 
 def format_table(rows: Iterable[Row]) -> str:
-    lines = [_COLUMNS, ("---", *["---:"] * 6, "---"), *map(_format_cells, rows)]
+    lines = [_COLUMNS, ("---", *["---:"] * len(_FIGURES), "---"), *map(_format_cells, rows)]
     return "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
 
 
 def _format_cells(row: Row) -> tuple[str, ...]:
     if not row.runs:
-        return row.title, *[""] * 6, row.note
+        return row.title, *[""] * len(_FIGURES), row.note
     runs = row.runs["lockwarden"]
     clients = (
         f"{compute_median(row.runs[name]):.1f} s ({compute_ratio(row.runs, name):.1f}x)" if name in row.runs else ""
-        for name in (*CLIENTS, TFUPDATE)
+        for name in PEERS
     )
     memory = f"{max(usage.peak_bytes for usage in runs) / 1e6:.0f} MB"
     downloads = f"{max(usage.downloads for usage in runs):,}"
-    return row.title, f"{compute_median(runs):.2f} s", memory, downloads, *clients, row.note
+    return (
+        row.title,
+        f"{compute_median(runs):.2f} s",
+        _compare_with_baseline(runs),
+        memory,
+        downloads,
+        *clients,
+        row.note,
+    )
+
+
+def _compare_with_baseline(runs: Sequence[Usage]) -> str:
+    pairs = [(usage, usage.baseline) for usage in runs if usage.baseline is not None]
+    if not pairs:
+        return ""
+    change = format_change([(usage.seconds, baseline.seconds) for usage, baseline in pairs])
+    extra_downloads = max(usage.downloads for usage, _ in pairs) - max(baseline.downloads for _, baseline in pairs)
+    if extra_downloads:
+        return f"{change}, {extra_downloads:+,} downloads"
+    return change

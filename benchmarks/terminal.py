@@ -7,42 +7,39 @@ import pty
 import select
 import signal
 import struct
-import sys
 import termios
 import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from fcntl import ioctl
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from benchmarks.processes import RunError
 
-_KEYS: Final = (b"j", b"j", b"n", b"N", b"l", b" ", b"z", b"h", b"k", b"/", b"\x1b", b"K", b"\x1b", b"?", b"\x1b")
-"""Every key must cause a repaint, which ends its measurement."""
-REPOSITORY_KEYS: Final = (
-    b"v",
-    b"j",
-    b"j",
-    b"l",
-    b"j",
-    b"h",
-    b"k",
-    b"k",
-    b"v",
-    b"L",
-    b"L",
-    b"K",
-    b"\x1b",
-    b"?",
-    b"\x1b",
+
+class KeyScript(NamedTuple):
+    ready: bytes
+    """The text to wait for before the first key."""
+    keys: Sequence[bytes]
+    """Every key must cause a repaint, which ends its measurement."""
+
+
+_FIRST_PROVIDER: Final = b"p0000"
+_ESCAPE: Final = b"\x1b"
+FILE_KEYS: Final = KeyScript(
+    ready=_FIRST_PROVIDER,
+    keys=(b"j", b"j", b"n", b"N", b"l", b" ", b"z", b"h", b"k", b"/", _ESCAPE, b"K", _ESCAPE, b"?", _ESCAPE),
+)
+REPOSITORY_KEYS: Final = KeyScript(
+    ready=b" of 41 releases",  # The audit starts once every file has been read.
+    keys=(b"v", b"j", b"j", b"l", b"j", b"h", b"k", b"k", b"v", b"L", b"L", b"K", _ESCAPE, b"?", _ESCAPE),
 )
 _KEY_INTERVAL: Final = 0.2
 """Seconds between keys. A key within 0.1 seconds of Escape would be read as an escape sequence."""
 _VIEW_KEYS: Final = frozenset({"slash", "escape", "K", "L", "v", "question_mark"})
 """Keys that open or close a view, which requires a full layout."""
 _ROUNDS: Final = 4
-_FIRST_PROVIDER: Final = b"p0000"
 _TIMEOUT: Final = 60.0
 
 
@@ -60,15 +57,15 @@ def measure_time_to_text(command: Sequence[str], text: bytes, *, directory: Path
 
 
 def measure_key_presses(
-    file: Path, *, environ: Mapping[str, str], pressed: Sequence[bytes] = _KEYS, ready: bytes = _FIRST_PROVIDER
+    python: Path, file: Path, script: KeyScript, *, environ: Mapping[str, str]
 ) -> tuple[list[float], list[float]]:
     """Return the latencies in seconds during an audit, for keys within a view and for keys that switch views."""
     keys = file.parent / "keys.txt"
-    command = [sys.executable, "-m", "benchmarks.large_review", str(file), str(keys)]
+    command = [str(python), "-m", "benchmarks.large_review", str(file), str(keys)]
     root = Path(__file__).resolve().parent.parent
     with _open_terminal(command, root, environ) as terminal:
-        _wait_for(terminal, ready)
-        for key in [*pressed] * _ROUNDS:
+        _wait_for(terminal, script.ready)
+        for key in [*script.keys] * _ROUNDS:
             os.write(terminal, key)
             _read_for(terminal, _KEY_INTERVAL)
     timings = [line.split() for line in keys.read_text(encoding="ascii").splitlines()]
