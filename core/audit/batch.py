@@ -1,6 +1,7 @@
 """Audit a batch of lock files, querying each provider version only once."""
 
 import asyncio
+import os
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
@@ -321,6 +322,8 @@ def plan_releases(
     plans: dict[LockedRelease, ReleasePlan] = {}
     installations: defaultdict[LockedRelease, list[Installation]] = defaultdict(list)
     for lock_file, context in pairs:
+        # Most roots are not initialised. One lookup here spares each of their releases its own.
+        initialised = list(filter(os.path.lexists, context.installed_providers))
         for entry in lock_file.entries:
             if skipped and entry.address in skipped[lock_file.path]:
                 continue
@@ -331,7 +334,7 @@ def plan_releases(
             needs_date = context.needs_release_date(entry)
             is_changed = context.has_changed(entry)
             release = entry.address, entry.version
-            installations[release] += (Installation(path, entry.hash_set) for path in context.installed_providers)
+            installations[release] += (Installation(path, entry.hash_set) for path in initialised)
             if other := plans.get(release):
                 # The files share one audit, so it must satisfy the strictest policy.
                 locked, trust = locked | other.locked, min(trust, other.registry_trust)

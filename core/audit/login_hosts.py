@@ -28,7 +28,8 @@ class LoginHosts:
 
     def __init__(self, checkouts: UntrustedPaths, base: str, environ: Mapping[str, str]) -> None:
         # The change chooses the remote and the history of a submodule, so only the outermost repositories count.
-        self._roots = [root for root in checkouts.roots if set(root.parents).isdisjoint(checkouts.roots)]
+        roots = frozenset(checkouts.roots)
+        self._roots = [root for root in checkouts.roots if roots.isdisjoint(root.parents)]
         self._base = base
         self._environ = environ
         self._lock = threading.Lock()

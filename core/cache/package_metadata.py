@@ -75,6 +75,10 @@ class PackageMetadataCache:
         limit_values = (limits.members, limits.directory_size, limits.unpacked_size, limits.ratio, limits.ratio_floor)
         self._purpose = f"package facts, rules {FORMAT_VERSION}, limits {limit_values}"
 
+    def has_file(self, zh: Hash) -> bool:
+        """Return whether `find` has anything to read. The file is not authenticated."""
+        return os.path.lexists(self._directory / zh.value)
+
     def find(self, zh: Hash) -> InspectedPackage | None:
         try:
             file = open_to_read(self._directory / zh.value, follow=False)

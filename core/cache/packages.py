@@ -80,6 +80,8 @@ class PackageStore:
         """Results computed by workers for packages that are not stored here."""
         self._seen: dict[Hash, InspectedPackage] = {}
         """Every package that a source supplied while this store was open."""
+        self._with_metadata: set[Hash] = set()
+        """The packages for which `has_hashes` has found a valid entry."""
         self._shares_packages = False
         self._inspections = asyncio.Semaphore(os.cpu_count() or 1)
 
@@ -179,11 +181,15 @@ class PackageStore:
 
     async def has_hashes(self, zh: Hash) -> bool:
         """Return whether the archive was hashed before, so that it probably needs no download. Verifies nothing."""
-        if zh in self._seen:
+        if zh in self._seen or zh in self._with_metadata:
             return True
-        if self._metadata is None or not zh.usable:
+        # An audit asks about every platform, and most have no entry. Those are not worth a thread.
+        if self._metadata is None or not zh.usable or not self._metadata.has_file(zh):
             return False
-        return await asyncio.to_thread(self._metadata.find, zh) is not None
+        if await asyncio.to_thread(self._metadata.find, zh) is None:
+            return False
+        self._with_metadata.add(zh)
+        return True
 
     async def find_by_h1(self, h1_hashes: frozenset[Hash]) -> dict[Hash, tuple[Hash, ...]]:
         """Map each `h1` to the `zh` of the packages known to have it, including evicted ones."""

@@ -75,7 +75,9 @@ class HclScanner:
         self._position = 0
         self._token_count = 0
         self._newline_offsets = [match.start() for match in re.finditer("\n", text)]
-        if reserved := _RESERVED.search(text):
+        # Compiling the pattern takes longer than parsing a typical file.
+        may_have_reserved = "\0" in text or not text.isascii()
+        if may_have_reserved and (reserved := _RESERVED.search(text)):
             raise SyntaxProblem(self._get_line(reserved.start()), f"invalid character U+{ord(reserved[0]):04X}")
 
     def next(self) -> HclToken:

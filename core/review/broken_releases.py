@@ -6,7 +6,7 @@ from lockwarden.core.evidence.causes import GONE_STATUSES
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.signing_keys import SignatureState
@@ -50,6 +50,6 @@ def list_revoked_signers(audit: Audit) -> frozenset[str]:
 def may_be_republished(entry: LockedProvider, audit: Audit) -> bool:
     """Return whether the origin registry's checksums have replaced some of the entry's. A surplus hash is not that."""
     lists = audit.origin.lists if audit.origin else ()
-    published = {hash_ for hash_list in lists if hash_list.scheme == ZH for hash_ in hash_list.hashes}
-    locked = {hash_ for hash_ in entry.hash_set if hash_.scheme == ZH and hash_.usable}
-    return bool(locked - published) and bool(published - locked)
+    published = frozenset[Hash]().union(*(hash_list.hashes for hash_list in lists if hash_list.scheme == ZH))
+    has_unpublished_zh = any(hash_.scheme == ZH and hash_.usable for hash_ in entry.hash_set - published)
+    return has_unpublished_zh and not published <= entry.hash_set

@@ -1,13 +1,13 @@
 """Find the release notes of a provider version. A link that might be wrong is worse than none."""
 
-import re
 from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.late_patterns import LazyPattern
 
-_GITHUB_DOWNLOAD: Final = re.compile(
+_GITHUB_DOWNLOAD: Final = LazyPattern(
     r"https://github\.com/(?P<repository>[A-Za-z0-9-]{1,39}/[A-Za-z0-9_][A-Za-z0-9_.-]{0,99})"
     r"/releases/download/(?P<tag>[A-Za-z0-9][A-Za-z0-9_.+-]{0,99})/[^/]+"
 )

@@ -6,18 +6,19 @@ from typing import Final, NamedTuple
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidAddressError, InvalidVersionError
+from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.source_redaction import redact_source
 
 _MAX_LENGTH: Final = 200
 """Longer values are shortened in messages, and no correction is attempted."""
 _ANY_VERSION: Final = frozenset({"", "*", "x", "any", "latest"})
 _OTHER_OPERATORS: Final = {"=>": ">=", "=<": "<=", "==": "=", "~=": "~>"}
-_LOOSE_TERM: Final = re.compile(
+_LOOSE_TERM: Final = LazyPattern(
     r"(?P<operator>[!=<>~^]*)\s*[vV]?(?P<numbers>[0-9]+(?:\.[0-9]+){0,2})"
     r"(?:(?P<wildcard>(?:\.[xX*])+)|(?P<suffix>[-+][0-9A-Za-z.+-]+))?(?:[\s,&]+|$)"
 )
-_RANGE: Final = re.compile(r"(\S+) - (\S+)")
-_URL_PARTS: Final = re.compile(
+_RANGE: Final = LazyPattern(r"(\S+) - (\S+)")
+_URL_PARTS: Final = LazyPattern(
     r"^https?://|(?<=/)providers/(?=[^/]+/)|(?<=/)(?:terraform|opentofu)-provider-|/latest(?:/.*)?$|[@:]v?[0-9.]+$"
 )
 """The surplus parts of a `source` that was copied from a browser or another package manager."""

@@ -21,7 +21,7 @@ from lockwarden.core.tfconfig.names import (
 )
 from lockwarden.core.tfconfig.requirements import InvalidFile, Module, build_module
 from lockwarden.core.tfconfig.syntax import COMPUTED, Block, Body, SourceFile, Text, UnreadableProblem
-from lockwarden.core.tfconfig.terragrunt import GeneratedFile
+from lockwarden.core.tfconfig.terragrunt_unit import GeneratedFile
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.values import Client
 

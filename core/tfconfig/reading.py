@@ -38,7 +38,7 @@ from lockwarden.core.tfconfig.requirements import (
 )
 from lockwarden.core.tfconfig.root_inputs import RootInputs
 from lockwarden.core.tfconfig.root_module import RootReader, find_base
-from lockwarden.core.tfconfig.terragrunt import TerragruntSource
+from lockwarden.core.tfconfig.terragrunt_unit import TerragruntSource
 from lockwarden.core.tfconfig.unknown_paths import iter_call_patterns
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.tfconfig.walker import Destination, Refusal, Visit, walk_modules

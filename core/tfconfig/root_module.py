@@ -1,9 +1,12 @@
 """Assemble the root module that `init` sees: a directory's own files, or what Terragrunt makes of a unit."""
 
+from __future__ import annotations
+
 import os
 from collections.abc import Callable
+from functools import cached_property
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
@@ -11,11 +14,13 @@ from lockwarden.core.tfconfig.module_files import Entries, ModuleDirectory, Modu
 from lockwarden.core.tfconfig.names import STACK_FILE, STACK_SUFFIXES, UNIT_FILE, is_configuration
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Module
-from lockwarden.core.tfconfig.stacks import list_placed_units
-from lockwarden.core.tfconfig.terragrunt import TerragruntSource, TerragruntUnit, UnitReader, identify_client
+from lockwarden.core.tfconfig.terragrunt_unit import TerragruntSource, TerragruntUnit, identify_client
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.values import Client
 from lockwarden.core.values.source_redaction import redact_source
+
+if TYPE_CHECKING:
+    from lockwarden.core.tfconfig.terragrunt import UnitReader
 
 _JSON_UNIT_FILE: Final = "terragrunt.hcl.json"
 _UNREAD_SUFFIXES: Final = (".tfquery.hcl", ".tfcomponent.json", ".tfstack.json")
@@ -33,7 +38,7 @@ class RootReader:
         """`find_download` returns the directory of a unit's remote source module, if it was downloaded."""
         self._root = root
         self._reader = reader
-        self._unit_reader = UnitReader(root, reader.files, placement)
+        self._placement = placement
         self._find_download = find_download
         self._gaps: list[UnreadPart] = []
         self.facts = ConfigurationRequirements(has_configuration=True)
@@ -67,8 +72,16 @@ class RootReader:
             root.module = Module(requirements=frozenset(), children=(), own_gaps=(reason,))
         return root
 
+    @cached_property
+    def _unit_reader(self) -> UnitReader:
+        from lockwarden.core.tfconfig.terragrunt import UnitReader
+
+        return UnitReader(self._root, self._reader.files, self._placement)
+
     def _read_terragrunt_stack(self) -> Module:
         """A stack has no providers of its own. It copies its units together with their lock files."""
+        from lockwarden.core.tfconfig.stacks import list_placed_units
+
         units, gaps = list_placed_units(self._root, self._reader.files)
         self.facts = replace(self.facts, has_state=True, stack_units=units)
         return Module(requirements=frozenset(), children=(), own_gaps=gaps)

@@ -4,18 +4,15 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.tfconfig.expressions import (
-    TRUNCATED,
-    UNKNOWN_TEXT,
     Evaluated,
     Guess,
     LazyObject,
@@ -25,18 +22,16 @@ from lockwarden.core.tfconfig.expressions import (
     to_rendered,
     to_string,
 )
-from lockwarden.core.tfconfig.hosts import read_default_registry
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.stacks import place_unit
 from lockwarden.core.tfconfig.syntax import Block, Body, Table, Text, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
+from lockwarden.core.tfconfig.terragrunt_unit import GeneratedFile, TerragruntSource, TerragruntUnit
 from lockwarden.core.tfconfig.unknown_paths import PathPattern, build_pattern, may_be_local
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
-from lockwarden.core.values import Client
 
-_REGISTRY_SOURCE: Final = re.compile(r"tfr://(?P<default_host>/)?(?P<address>[^?]+)(?:\?version=(?P<version>[^&%]+))?")
 _AUTOINCLUDE_FILE: Final = "terragrunt.autoinclude.hcl"
 _EARLY_COMMANDS: Final = {
     # A variable could hold any command. Of Terragrunt's command lists, only `…_need_input()` has `init`.
@@ -44,77 +39,6 @@ _EARLY_COMMANDS: Final = {
     "after_hook": re.compile(r'"init-from-module"|read-config"'),
 }
 """Match the `commands` of a hook that may run before `init` reads the configuration."""
-
-
-class TerragruntSource(Struct, frozen=True, kw_only=True):
-    """The `source` argument of a `terraform` block."""
-
-    value: str | None
-    """None if it is known only at run time. May contain secrets."""
-    path: Path
-    line: int
-    version: str | None = ""
-    """The block's `version` argument. Empty if absent, and None if it is known only at run time."""
-    partial_value: str = ""
-    """The value with `UNKNOWN_TEXT` in place of each unknown part. May contain secrets."""
-    definitions: str = ""
-    """The expressions and files that an unknown value or version depends on."""
-    local_directory: Path | None = None
-    """The module's directory, or None if the source is remote or unknown."""
-
-    def find_registry_module(self, environ: Mapping[str, str]) -> tuple[str, str | None] | None:
-        """Return the `source` and `version` of the `module` block that is equivalent to a `tfr://` source."""
-        match = _REGISTRY_SOURCE.fullmatch(self.value or "")
-        if match is None:
-            return None
-        address = match["address"]
-        if match["default_host"] and (host := read_default_registry(environ)):
-            address = f"{host}/{address}"
-        return address, match["version"] or self.version
-
-
-class GeneratedFile(Struct, frozen=True, kw_only=True):
-    """A `generate` block. A None field is known only at run time."""
-
-    name: str | None
-    contents: str | None
-    overwrites: bool
-    path: Path
-    """The file that holds the contents: a Terragrunt file, or a file that the block copies."""
-    line: int
-    """The number of lines before the contents in that file."""
-    trace: Callable[[], str] = str
-    """Returns the expressions and files that the block depends on, and records them as inputs of the unit."""
-
-    @property
-    def is_partly_unknown(self) -> bool:
-        return self.contents is None or UNKNOWN_TEXT in self.contents or self.contents.endswith(TRUNCATED)
-
-    def describe_unread(self, reason: str) -> UnreadPart:
-        return UnreadPart(reason=reason, path=str(self.path), line=max(1, self.line), origin=self.trace())
-
-
-class TerragruntUnit(Struct, frozen=True, kw_only=True):
-    """A unit's configuration, merged with the files it includes."""
-
-    source: TerragruntSource | None = None
-    generated: tuple[GeneratedFile, ...] = ()
-    includes: tuple[Path, ...] = ()
-    read_paths: frozenset[Path] = frozenset()
-    """The files that `file`, `templatefile` and `read_terragrunt_config` read for the fields above."""
-    gaps: tuple[UnreadPart, ...] = ()
-    """Unreadable parts, which may set a source or generate any file."""
-    is_certain: bool = True
-    """False if such a part is likely to replace requirements that were read."""
-    early_hooks: tuple[UnreadPart, ...] = ()
-    """The hooks that may change files before `init`."""
-    binary: str | None = None
-    """The value of `terraform_binary`."""
-
-
-def identify_client(binary: str) -> Client | None:
-    """Return the client that a program's file name suggests."""
-    return next((client for client in Client if client.command in Path(binary).name), None)
 
 
 class _Scopes(NamedTuple):

@@ -5,7 +5,6 @@ pass as if the root were unaffected. `core/workspace/unknown_inputs.py` looks fo
 """
 
 import os
-import re
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -21,6 +20,7 @@ from lockwarden.core.tfconfig.expressions import (
     evaluate_expression,
     to_partial_string,
 )
+from lockwarden.core.values.late_patterns import LazyPattern
 
 FILE_FUNCTIONS: Final = (
     "file",
@@ -32,7 +32,7 @@ FILE_FUNCTIONS: Final = (
     "templatefile",
 )
 """The functions whose first argument is a path that they read, whether or not we evaluate them."""
-FILE_CALL: Final = re.compile(rf'\b(?:{"|".join(FILE_FUNCTIONS)})\s*+\(\s*+(?:(?P<string>"[^"\n]*+")\s*+[,)])?')
+FILE_CALL: Final = LazyPattern(rf'\b(?:{"|".join(FILE_FUNCTIONS)})\s*+\(\s*+(?:(?P<string>"[^"\n]*+")\s*+[,)])?')
 """A call of such a function. The group is set if its first argument is one simple string or template."""
 
 

@@ -4,6 +4,7 @@ Each part is mapped like a DNS name (UTS #46, non-transitional, STD3 rules), so 
 compare equal. Homoglyphs remain distinct and are visible in the ASCII form.
 """
 
+from functools import lru_cache
 from typing import Final, Self
 
 from msgspec import Struct
@@ -98,35 +99,12 @@ class ProviderAddress(Struct, frozen=True, cache_hash=True):
     type: str
 
     @classmethod
-    def parse(cls, text: str, *, default_registry: str = OPENTOFU_REGISTRY) -> Self:
+    def parse(cls, text: str, *, default_registry: str = OPENTOFU_REGISTRY) -> "ProviderAddress":
         """Parse `type`, `namespace/type` or `hostname/namespace/type`. Raises InvalidAddressError.
 
         The namespace defaults to `hashicorp` and the hostname to `default_registry`.
         """
-        if len(text) > MAX_LENGTH:
-            raise InvalidAddressError(
-                f"the provider address is too long ({len(text)} characters, the limit is {MAX_LENGTH})",
-                hint=_FORMAT_HINT,
-            )
-        parts = text.split("/")
-        if len(parts) > 3 or "" in parts:
-            raise InvalidAddressError(
-                f"invalid provider address “{text}”: expected one to three non-empty parts separated by slashes",
-                hint=_FORMAT_HINT,
-            )
-        type_name = _parse_part(text, "type", parts[-1])
-        if len(parts) == 1:
-            return cls(Hostname.parse(default_registry), DEFAULT_NAMESPACE, type_name)
-        legacy = parts[-2] == LEGACY_NAMESPACE
-        namespace = LEGACY_NAMESPACE if legacy else _parse_part(text, "namespace", parts[-2], allow_underscores=True)
-        hostname = Hostname.parse(parts[0] if len(parts) == 3 else default_registry)
-        if legacy and hostname.ascii != Hostname.parse(default_registry).ascii:
-            raise InvalidAddressError(
-                f"invalid provider address “{text}”: the legacy namespace “-” is allowed only on {default_registry}",
-                hint=_FORMAT_HINT,
-            )
-        _reject_reserved_prefix(text, type_name, hostname)
-        return cls(hostname, namespace, type_name)
+        return _parse_address(text, default_registry)
 
     @property
     def short(self) -> str:
@@ -150,6 +128,34 @@ class ProviderAddress(Struct, frozen=True, cache_hash=True):
 
     def __str__(self) -> str:
         return f"{self.hostname.display}/{self.namespace}/{self.type}"
+
+
+@lru_cache(maxsize=1024)  # Every root of a repository names the same few providers.
+def _parse_address(text: str, default_registry: str) -> ProviderAddress:
+    if len(text) > MAX_LENGTH:
+        raise InvalidAddressError(
+            f"the provider address is too long ({len(text)} characters, the limit is {MAX_LENGTH})",
+            hint=_FORMAT_HINT,
+        )
+    parts = text.split("/")
+    if len(parts) > 3 or "" in parts:
+        raise InvalidAddressError(
+            f"invalid provider address “{text}”: expected one to three non-empty parts separated by slashes",
+            hint=_FORMAT_HINT,
+        )
+    type_name = _parse_part(text, "type", parts[-1])
+    if len(parts) == 1:
+        return ProviderAddress(Hostname.parse(default_registry), DEFAULT_NAMESPACE, type_name)
+    legacy = parts[-2] == LEGACY_NAMESPACE
+    namespace = LEGACY_NAMESPACE if legacy else _parse_part(text, "namespace", parts[-2], allow_underscores=True)
+    hostname = Hostname.parse(parts[0] if len(parts) == 3 else default_registry)
+    if legacy and hostname.ascii != Hostname.parse(default_registry).ascii:
+        raise InvalidAddressError(
+            f"invalid provider address “{text}”: the legacy namespace “-” is allowed only on {default_registry}",
+            hint=_FORMAT_HINT,
+        )
+    _reject_reserved_prefix(text, type_name, hostname)
+    return ProviderAddress(hostname, namespace, type_name)
 
 
 def _parse_part(text: str, part_name: str, part: str, *, allow_underscores: bool = False) -> str:

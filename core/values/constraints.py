@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterable
 from enum import StrEnum
+from functools import lru_cache
 from typing import Final, Self, assert_never
 
 from msgspec import Struct
@@ -10,6 +11,8 @@ from msgspec import Struct
 from lockwarden.core.values.errors import InvalidVersionError
 from lockwarden.core.values.versions import MAX_NUMBER, Version, parse_number
 
+_MAX_CACHED_LENGTH: Final = 200
+"""Keeps the cache small, whatever a repository contains."""
 MAX_LENGTH: Final = 64 * 1024
 """Maximum length of a constraint string. Terraform and OpenTofu have no limit."""
 
@@ -100,13 +103,9 @@ class VersionConstraints(Struct, frozen=True):
             raise InvalidVersionError(
                 f"the version constraints are too long ({len(text)} characters, the limit is {MAX_LENGTH})", hint=_HINT
             )
-        stripped = text.strip()
-        if not stripped:
-            return cls(())
-        pieces = stripped.split(",")
-        if len(pieces) > 1 and not pieces[-1].strip():
-            pieces.pop()
-        return cls.from_terms(_parse_term(piece.strip()) for piece in pieces)
+        if len(text) <= _MAX_CACHED_LENGTH:
+            return cls(_parse_short_terms(text))
+        return cls(_parse_terms(text))
 
     @classmethod
     def from_terms(cls, terms: Iterable[Term]) -> Self:
@@ -142,6 +141,21 @@ class VersionConstraints(Struct, frozen=True):
 
     def __str__(self) -> str:
         return ", ".join(map(str, self.terms))
+
+
+@lru_cache(maxsize=1024)  # Every root of a repository has the same few constraints.
+def _parse_short_terms(text: str) -> tuple[Term, ...]:
+    return _parse_terms(text)
+
+
+def _parse_terms(text: str) -> tuple[Term, ...]:
+    stripped = text.strip()
+    if not stripped:
+        return ()
+    pieces = stripped.split(",")
+    if len(pieces) > 1 and not pieces[-1].strip():
+        pieces.pop()
+    return VersionConstraints.from_terms(_parse_term(piece.strip()) for piece in pieces).terms
 
 
 def _parse_term(text: str) -> Term:

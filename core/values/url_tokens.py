@@ -64,8 +64,10 @@ def hide_quoted_tokens(text: str) -> str:
 
 
 def _hide_segment(segment: str) -> str:
+    if len(segment) < _MIN_TOKEN_LENGTH:
+        return segment
     words = re.split(_SEPARATORS, unquote(segment))
     is_plain = all(map(_PLAIN_WORD.fullmatch, words)) and _SECRET_WORDS.isdisjoint(map(str.lower, words))
-    if is_plain or len(segment) < _MIN_TOKEN_LENGTH:
+    if is_plain:
         return segment
     return PLACEHOLDER

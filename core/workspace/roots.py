@@ -30,7 +30,7 @@ from lockwarden.core.tfconfig.module_files import ModuleCache
 from lockwarden.core.tfconfig.names import STACK_FILE, UNIT_FILE
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_placements, merge_requirements
-from lockwarden.core.tfconfig.terragrunt import identify_client
+from lockwarden.core.tfconfig.terragrunt_unit import identify_client
 from lockwarden.core.values import Client
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import LockFileError
@@ -73,6 +73,8 @@ class RepositoryModel:
         self._chosen_clients: dict[Path, Client] = {}
         self._searched: set[Path] = set()
         """The directories that the user asked to search recursively."""
+        self._tops: dict[Path, Path] = {}
+        """The results of `_find_top`, which depend on `_searched`."""
         self._listings: dict[Path, dict[Path, Directory]] = {}
         self._indexes: dict[Path, ConfigurationIndex] = {}
         self._modules: ModuleCache = {}
@@ -144,6 +146,7 @@ class RepositoryModel:
         top = self.files.resolve(top)
         if top not in self._searched:
             self._searched.add(top)
+            self._tops.clear()
             # An earlier index may have stopped at the limit before it reached these directories.
             self._indexes.pop(self.files.find_repository(top) or top, None)
 
@@ -198,7 +201,9 @@ class RepositoryModel:
 
     def get_index(self, directory: Path) -> ConfigurationIndex:
         """Return the index of the configurations that can refer to `directory`."""
-        top = self._find_top(directory)
+        top = self._tops.get(directory)
+        if top is None:
+            top = self._tops[directory] = self._find_top(directory)
         index = self._indexes.get(top)
         if index is not None:
             return index

@@ -101,9 +101,12 @@ UNUSED = {
         "sources.local",
         "sources.network_mirror",
         "sources.oci_mirror",
+        "tfconfig.stacks",
+        "tfconfig.terragrunt",
+        "tfconfig.terragrunt_scope",
     )
 }
-"""Modules needed only for `--base`, Git, policies, mirrors, package downloads or other report formats."""
+"""Modules needed only for `--base`, Git, policies, mirrors, Terragrunt, package downloads or other report formats."""
 
 
 @pytest.fixture
