@@ -116,6 +116,7 @@ def load_state(
         excluded.append(str(lock_file))
         return False
 
+    selects_all = selection.includes is None and not selection.affected_only
     loaded = load_lock_files(
         selection.paths,
         finder,
@@ -123,7 +124,7 @@ def load_state(
         client=finder.client,
         defer_comparison=True,
         on_progress=on_progress,
-        is_selected=is_selected,
+        is_selected=None if selects_all else is_selected,
     )
     files, skipped = loaded.files, loaded.skipped
     if affected is not None and selection.affected_only:

@@ -68,8 +68,9 @@ def lay_out_cells(
     """
     line, padding = _align(cells, widths, style)
     compact_width = measure_width(" ".join(filter(None, cells)))
-    saves_a_line = compact_width + wanted_after <= available < measure_line(line) + wanted_after
-    if measure_line(line) <= available and not saves_a_line:
+    aligned_width = measure_line(line)
+    saves_a_line = compact_width + wanted_after <= available < aligned_width + wanted_after
+    if aligned_width <= available and not saves_a_line:
         return line, padding
 
     # The provider's name gives way last, because a shortened one can look like another.

@@ -5,7 +5,6 @@ bidirectional overrides or invisible characters. `escape_controls` makes these v
 from parsing markup. Escaped values are for display only and are never compared or written.
 """
 
-from collections.abc import Iterable
 from itertools import accumulate
 from pathlib import Path
 from typing import Final
@@ -44,7 +43,7 @@ def shorten_start(value: str, width: int) -> str:
     escaped = escape_and_limit(value)
     if cell_len(escaped) <= width:
         return escaped
-    cut = len(escaped) - _count_fitting(reversed(escaped), width - 1)
+    cut = len(escaped) - _count_fitting(escaped[::-1], width - 1)
     return f"…{escaped[cut:]}" if width > 0 else ""
 
 
@@ -54,13 +53,16 @@ def shorten_middle(value: str, width: int) -> str:
     if cell_len(escaped) <= width:
         return escaped
     available = max(0, width - 1)
-    end = len(escaped) - _count_fitting(reversed(escaped), available - available // 3)
+    end = len(escaped) - _count_fitting(escaped[::-1], available - available // 3)
     return f"{escaped[: _count_fitting(escaped, available // 3)]}…{escaped[end:]}" if width > 0 else ""
 
 
-def _count_fitting(chars: Iterable[str], width: int) -> int:
+def _count_fitting(text: str, width: int) -> int:
     """Return how many characters fit in `width` cells."""
-    return sum(1 for used in accumulate(cell_len(char) for char in chars) if used <= width)
+    has_one_cell_each = text.isascii() and text.isprintable()
+    if has_one_cell_each:
+        return max(0, min(len(text), width))
+    return sum(1 for used in accumulate(cell_len(char) for char in text) if used <= width)
 
 
 def shorten_hash(text: str, width: int) -> str:
