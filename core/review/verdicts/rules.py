@@ -243,7 +243,7 @@ def _format_rejections(hash_: Hash, evidence: Evidence) -> str:
 
 def _explain_no_evidence(hash_: Hash, evidence: Evidence) -> str:
     if rejections := _format_rejections(hash_, evidence):
-        return f"this hash cannot be trusted: {rejections}"
+        return f"no trusted source confirms this hash: {rejections}"
     if evidence.mirror_has_release:
         first, *others = evidence.authorities
         if others:
