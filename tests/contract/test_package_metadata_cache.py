@@ -252,3 +252,20 @@ def test_download_time_is_per_source_and_oldest_source_is_evicted(tmp_path: Path
             return [None if package is None else package.computed_on for package in (*cached, evicted)]
 
     assert asyncio.run(lookup()) == [datetime.fromtimestamp(MONDAY, UTC), datetime.fromtimestamp(TUESDAY, UTC), None]
+
+
+def test_has_hashes_needs_a_valid_entry_and_notices_a_new_one(tmp_path: Path) -> None:
+    async def ask() -> None:
+        async with PackageStore(tmp_path / "cache", key=load_key(tmp_path), now=lambda: TUESDAY) as store:
+            assert not await store.has_hashes(zh(PACKAGE))
+
+            await asyncio.to_thread(store_package, tmp_path, user="theirs")
+            assert not await store.has_hashes(zh(PACKAGE))
+
+            # Another audit of the same run can download the package.
+            await asyncio.to_thread(store_package, tmp_path)
+            assert await store.has_hashes(zh(PACKAGE))
+            assert await store.has_hashes(zh(PACKAGE))
+            assert not await store.has_hashes(zh(OTHER))
+
+    asyncio.run(ask())

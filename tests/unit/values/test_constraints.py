@@ -103,3 +103,7 @@ def test_allowed_versions_match_clients(constraints: str, allowed: list[str], re
 def test_equality_operator_is_omitted() -> None:
     assert str(Term(Operator.EQUAL, Version(1, 2, 3))) == "1.2.3"
     assert str(Term(Operator.NOT_EQUAL, Version(1, 2, 3))) == "!= 1.2.3"
+
+
+def test_long_constraint_is_parsed_like_a_short_one() -> None:
+    assert VersionConstraints.parse(", ".join([">= 1.2"] * 100)) == VersionConstraints.parse(">= 1.2")
