@@ -4,6 +4,7 @@ Results are evaluated only when they are needed, so a short run does no extra wo
 """
 
 import asyncio
+import time
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from functools import cache, cached_property, partial
 from typing import Final
@@ -64,8 +65,10 @@ class PartialCheck:
         """Pass on each error once, as soon as it is final. Runs until it is cancelled."""
         while True:
             for release in list(self._unseen):
+                started_at = time.monotonic()
                 self._new_failures += self._iter_failures(self._unseen.pop(release))
-                await asyncio.sleep(0)  # The downloads must go on.
+                # The report repeats this work. Leave half of the time to the audit, which may be about to finish.
+                await asyncio.sleep(time.monotonic() - started_at)
             if errors := self._take_new_errors():
                 on_errors(errors)
             await asyncio.sleep(_POLL_SECONDS)
