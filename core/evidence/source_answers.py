@@ -10,7 +10,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.dispositions import HashDisposition, Summary, merge_observations, summarize
-from lockwarden.core.evidence.observations import Basis, Document, Observation
+from lockwarden.core.evidence.observations import Basis, Document, Observation, SignedBy
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
@@ -252,7 +252,7 @@ class Unlisted(Struct, frozen=True, kw_only=True):
     """Why the archive list is unavailable. Empty on success."""
 
 
-class SourceResult(Struct, frozen=True, kw_only=True):
+class SourceResult(Struct, frozen=True, kw_only=True, dict=True):
     """One source's result for one provider version. Failures are values, not exceptions."""
 
     source: SourceRef
@@ -290,6 +290,15 @@ class SourceResult(Struct, frozen=True, kw_only=True):
     """The host that responded in place of the origin registry, because of a `host` block."""
     versions: ListedVersions | None = None
     """None if unknown. Used only for hints."""
+
+    @cached_property
+    def signers_by_document(self) -> Mapping[str, frozenset[str]]:
+        """The primary fingerprints of each document's accepted signers, by the document's digest."""
+        by_digest: defaultdict[str, set[str]] = defaultdict(set)
+        for _, observation in self.observations:
+            if isinstance(observation, SignedBy) and observation.vouches:
+                by_digest[observation.document.sha256].add(observation.fingerprint)
+        return {digest: frozenset(signers) for digest, signers in by_digest.items()}
 
     def describe_source(self, address: ProviderAddress) -> str:
         """Name the server that this result comes from."""

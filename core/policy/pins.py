@@ -3,7 +3,6 @@
 Pinning only restricts: evidence that no pinned key covers is marked as refused.
 """
 
-from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from typing import Self
 
@@ -27,11 +26,7 @@ from lockwarden.core.values.hashes import H1
 
 def signers_by_document(answer: SourceResult) -> dict[str, frozenset[str]]:
     """Map each document's digest to the primary fingerprints of its accepted signers."""
-    by_digest: defaultdict[str, set[str]] = defaultdict(set)
-    for _, observation in answer.observations:
-        if isinstance(observation, SignedBy) and observation.vouches:
-            by_digest[observation.document.sha256].add(observation.fingerprint)
-    return {digest: frozenset(signers) for digest, signers in by_digest.items()}
+    return dict(answer.signers_by_document)
 
 
 def has_checksum_documents(answer: SourceResult) -> bool:

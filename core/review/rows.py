@@ -293,9 +293,8 @@ def _build_row(hash_: Hash, line: int | None, evidence: Evidence, recorded: str)
 
 def _build_disposition(hash_: Hash, evidence: Evidence) -> HashDisposition:
     """Return the raw disposition, with mirror trust and non-GPG signers taken from the policy."""
-    before, after = (
-        audit.dispositions.get(hash_, EMPTY_DISPOSITION) for audit in (evidence.before_policy, evidence.audit)
-    )
+    before = evidence.before_policy.dispositions.get(hash_, EMPTY_DISPOSITION)
+    after = evidence.audit.dispositions.get(hash_, EMPTY_DISPOSITION)
     return replace(
         before,
         reported_by_trusted_mirror=after.reported_by_trusted_mirror,

@@ -116,6 +116,8 @@ def _get_shared_message(located: LocatedFinding) -> str:
 
 def _hides_root(located: LocatedFinding) -> bool:
     """A location in a module or a Terragrunt parent does not show which root has the problem."""
+    if located.path == located.file.path:
+        return False
     return Path(located.path).parent != Path(located.file.path).parent
 
 

@@ -1,6 +1,7 @@
 """The reasons shown for a verdict, and the text for each kind of observation."""
 
 from enum import Enum, StrEnum, auto
+from functools import lru_cache
 from typing import assert_never
 
 from msgspec import Struct
@@ -104,6 +105,7 @@ def make_open_reason(
     return Reason(kind=kind, tone=Tone.OPEN, text=text, source=source, platform=platform, cause=cause)
 
 
+@lru_cache(maxsize=64)  # Every signed hash names its key.
 def format_fingerprint(fingerprint: str) -> str:
     """Split a fingerprint into groups of four digits, as GnuPG does."""
     return " ".join(fingerprint[start : start + 4] for start in range(0, len(fingerprint), 4))
