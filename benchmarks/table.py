@@ -8,8 +8,7 @@ from typing import Final
 from benchmarks.machine import CLIENTS, PEERS
 from benchmarks.processes import Usage
 
-_FIGURES: Final = ("Lockwarden", "Against baseline", "Peak memory", "Downloads", "Terraform", "OpenTofu", "tfupdate")
-_COLUMNS: Final = ("Scenario", *_FIGURES, "Notes")
+_COLUMNS: Final = ("Scenario", "Lockwarden", "Peak memory", "Downloads", "Terraform", "OpenTofu", "tfupdate", "Notes")
 
 
 @dataclass(frozen=True)
@@ -50,37 +49,33 @@ def format_speed_goal(runs: Mapping[str, Sequence[Usage]], ratio: float) -> str:
 
 
 def format_table(rows: Iterable[Row]) -> str:
-    lines = [_COLUMNS, ("---", *["---:"] * len(_FIGURES), "---"), *map(_format_cells, rows)]
+    lines = [_COLUMNS, ("---", *["---:"] * 6, "---"), *map(_format_cells, rows)]
     return "".join(f"| {' | '.join(cells)} |\n" for cells in lines)
 
 
 def _format_cells(row: Row) -> tuple[str, ...]:
     if not row.runs:
-        return row.title, *[""] * len(_FIGURES), row.note
+        return row.title, *[""] * 6, row.note
     runs = row.runs["lockwarden"]
     clients = (
         f"{compute_median(row.runs[name]):.1f} s ({compute_ratio(row.runs, name):.1f}x)" if name in row.runs else ""
         for name in PEERS
     )
     memory = f"{max(usage.peak_bytes for usage in runs) / 1e6:.0f} MB"
-    downloads = f"{max(usage.downloads for usage in runs):,}"
-    return (
-        row.title,
-        f"{compute_median(runs):.2f} s",
-        _compare_with_baseline(runs),
-        memory,
-        downloads,
-        *clients,
-        row.note,
-    )
+    return row.title, _format_time(runs), memory, _format_downloads(runs), *clients, row.note
 
 
-def _compare_with_baseline(runs: Sequence[Usage]) -> str:
-    pairs = [(usage, usage.baseline) for usage in runs if usage.baseline is not None]
-    if not pairs:
-        return ""
-    change = format_change([(usage.seconds, baseline.seconds) for usage, baseline in pairs])
-    extra_downloads = max(usage.downloads for usage, _ in pairs) - max(baseline.downloads for _, baseline in pairs)
-    if extra_downloads:
-        return f"{change}, {extra_downloads:+,} downloads"
-    return change
+def _format_time(runs: Sequence[Usage]) -> str:
+    text = f"{compute_median(runs):.2f} s"
+    pairs = [(usage.seconds, usage.baseline.seconds) for usage in runs if usage.baseline is not None]
+    if pairs:
+        return f"{text} ({format_change(pairs)})"
+    return text
+
+
+def _format_downloads(runs: Sequence[Usage]) -> str:
+    most = max(usage.downloads for usage in runs)
+    in_baseline = [usage.baseline.downloads for usage in runs if usage.baseline is not None]
+    if in_baseline:
+        return f"{most:,} ({most - max(in_baseline):+,})"
+    return f"{most:,}"

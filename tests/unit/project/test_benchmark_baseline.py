@@ -28,4 +28,4 @@ def test_change_is_the_median_of_each_rounds_ratio() -> None:
     # The ratios are 1.1, 2.0 and 0.5. The ratio of the two medians would be 2.0.
     pairs = [(11, 10), (4, 2), (0.5, 1)]
     runs = [make_usage(seconds, 5, make_usage(baseline, 3)) for seconds, baseline in pairs]
-    assert "| +10%, +2 downloads |" in format_table([Row("check", {"lockwarden": runs})])
+    assert "| 4.00 s (+10%) | 0 MB | 5 (+2) |" in format_table([Row("check", {"lockwarden": runs})])
