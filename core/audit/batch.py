@@ -322,7 +322,7 @@ def plan_releases(
     plans: dict[LockedRelease, ReleasePlan] = {}
     installations: defaultdict[LockedRelease, list[Installation]] = defaultdict(list)
     for lock_file, context in pairs:
-        # Most roots are not initialised. One lookup here spares each of their releases its own.
+        # Most roots have no `.terraform/providers`, so look for it once per root instead of once per release.
         initialised = list(filter(os.path.lexists, context.installed_providers))
         for entry in lock_file.entries:
             if skipped and entry.address in skipped[lock_file.path]:

@@ -76,7 +76,7 @@ class PackageMetadataCache:
         self._purpose = f"package facts, rules {FORMAT_VERSION}, limits {limit_values}"
 
     def has_file(self, zh: Hash) -> bool:
-        """Return whether `find` has anything to read. The file is not authenticated."""
+        """Return whether the package has a metadata file, without reading or authenticating it."""
         return os.path.lexists(self._directory / zh.value)
 
     def find(self, zh: Hash) -> InspectedPackage | None:

@@ -183,7 +183,7 @@ class PackageStore:
         """Return whether the archive was hashed before, so that it probably needs no download. Verifies nothing."""
         if zh in self._seen or zh in self._with_metadata:
             return True
-        # An audit asks about every platform, and most have no entry. Those are not worth a thread.
+        # Most platforms have no cache entry. Checking for the file is much faster than reading it in a thread.
         if self._metadata is None or not zh.usable or not self._metadata.has_file(zh):
             return False
         if await asyncio.to_thread(self._metadata.find, zh) is None:

@@ -1,4 +1,7 @@
-"""What is known about a Terragrunt unit. `terragrunt.py` reads it, and is imported only if there is one."""
+"""Data types for a Terragrunt unit's configuration.
+
+They are separate from the reader in `terragrunt.py`, so that a check without Terragrunt does not import that module.
+"""
 
 from collections.abc import Callable, Mapping
 from pathlib import Path

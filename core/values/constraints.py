@@ -12,7 +12,7 @@ from lockwarden.core.values.errors import InvalidVersionError
 from lockwarden.core.values.versions import MAX_NUMBER, Version, parse_number
 
 _MAX_CACHED_LENGTH: Final = 200
-"""Keeps the cache small, whatever a repository contains."""
+"""Longer constraint strings are not cached, so that untrusted input cannot fill the memory."""
 MAX_LENGTH: Final = 64 * 1024
 """Maximum length of a constraint string. Terraform and OpenTofu have no limit."""
 

@@ -73,12 +73,11 @@ class ProviderPattern(Struct, frozen=True, eq=False):
         return self.hostname, self.namespace, self.type
 
     def matches(self, address: ProviderAddress) -> bool:
-        pairs = (
-            (self.hostname, address.hostname.ascii),
-            (self.namespace, address.namespace),
-            (self.type, address.type),
+        return (
+            self.hostname in (WILDCARD, address.hostname.ascii)
+            and self.namespace in (WILDCARD, address.namespace)
+            and self.type in (WILDCARD, address.type)
         )
-        return all(expected in (WILDCARD, actual) for expected, actual in pairs)
 
     def includes(self, other: "ProviderPattern") -> bool:
         """Return whether this pattern matches every address that the other one matches."""

@@ -105,7 +105,7 @@ def make_open_reason(
     return Reason(kind=kind, tone=Tone.OPEN, text=text, source=source, platform=platform, cause=cause)
 
 
-@lru_cache(maxsize=64)  # Every signed hash names its key.
+@lru_cache(maxsize=64)  # Called once per signed hash, with the same few keys.
 def format_fingerprint(fingerprint: str) -> str:
     """Split a fingerprint into groups of four digits, as GnuPG does."""
     return " ".join(fingerprint[start : start + 4] for start in range(0, len(fingerprint), 4))
