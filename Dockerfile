@@ -18,6 +18,7 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/* \
   && useradd --create-home --uid 10001 lockwarden
 COPY --from=build /opt/lockwarden /opt/lockwarden
+RUN ln -s /opt/lockwarden/bin/lockwarden /usr/local/bin/lockwarden
 USER 10001
 WORKDIR /work
 # Isolated mode (-I) prevents imports from the directory being checked.

@@ -11,14 +11,14 @@ PYTEST := python -m pytest
 # Tests often wait for I/O, so run more workers than cores. The integration tests wait most.
 # Alphabetical order starts the slowest directories first. Each file runs on one worker, so its fixtures are built once.
 PROCESSORS := $(shell "$(PYTHON)" -I -c 'import os; print(min(16, os.cpu_count() or 1))')
-WORKER_COUNT := $(if $(INTEGRATION),2 * $(PROCESSORS),(3 * $(PROCESSORS) + 1) / 2)
+WORKER_COUNT = $(if $(INTEGRATION),2 * $(PROCESSORS),(3 * $(PROCESSORS) + 1) / 2)
 WORKERS ?= -n $(shell echo $$(($(WORKER_COUNT)))) --dist loadfile --no-loadscope-reorder
 # Cache bytecode, or every command that a test starts would be compiled again.
 unexport PYTHONDONTWRITEBYTECODE
 # These tests alone must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.
 COVERAGE_TESTS := tests/unit tests/end_to_end/fix tests/end_to_end/check/test_limited_claims.py
 
-.PHONY: help demo test test-thorough bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
+.PHONY: help demo test test-integration test-thorough bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
@@ -39,6 +39,7 @@ demo: $(or $(wildcard $(VENV)/.installed),$(VENV)/.runtime-installed) ## open th
 
 # Fill pytest's bytecode cache and Hypothesis's Unicode cache once, instead of in every worker.
 build/.tests-compiled: $(VENV)/.installed
+	@mkdir -p build
 	@$(BIN)/python -I -c 'from hypothesis import strategies; strategies.text().validate()' &\
 	for part in tests/unit --ignore=tests/unit; do $(BIN)/$(PYTEST) --collect-only -qq $$part >/dev/null & done; wait
 	@touch $@
@@ -47,13 +48,14 @@ RUN_WORKERS = $(BIN)/$(PYTEST) $(WORKERS) $(if $(INTEGRATION),,-m "not integrati
 NEED_TEST_PROGRAMS := sh scripts/need.sh git=git tmux=tmux ssh-keygen=openssh-client
 
 # The unit tests get a process of their own. They are so short that running them on workers almost doubles their cost.
-test: build/.tests-compiled ## run the tests; INTEGRATION=1 adds the slow runs of the whole program, as CI does
+test: build/.tests-compiled ## run the tests; INTEGRATION=1 adds those of test-integration
 	$(NEED_TEST_PROGRAMS)
-ifdef AFTER_COVERAGE
-	$(RUN_WORKERS) $(addprefix --ignore=,$(COVERAGE_TESTS))
-else
 	sh scripts/in_parallel.sh "$(BIN)/$(PYTEST) -q tests/unit" $(RUN_WORKERS) --ignore=tests/unit
-endif
+
+test-integration: INTEGRATION = 1
+test-integration: build/.tests-compiled ## run only the slow runs of the whole program
+	$(NEED_TEST_PROGRAMS)
+	$(RUN_WORKERS) -m integration
 
 test-thorough: build/.tests-compiled ## run all test variations and 100 times as many generated inputs (takes hours)
 	$(NEED_TEST_PROGRAMS)
@@ -74,7 +76,7 @@ lint: $(VENV)/.installed
 SITE := import sysconfig; print(sysconfig.get_path("purelib"))
 
 # The wheel's environment shares the dependencies in .venv, but not the editable install.
-$(WHEEL_VENV)/.installed: $(VENV)/.installed $(shell git ls-files cli core demo src tui)
+$(WHEEL_VENV)/.installed: $(VENV)/.installed $(shell find cli core demo src/lockwarden tui -type f ! -name '*.pyc')
 	rm -rf build/lib build/bdist.* dist $(WHEEL_VENV)
 	sh scripts/need.sh gpg=gnupg
 	$(BIN)/python -I -m venv --without-pip $(WHEEL_VENV)
@@ -91,9 +93,10 @@ contracts: $(VENV)/.installed
 
 # Use two plain processes, because workers start slowly under coverage.
 coverage: build/.tests-compiled ## require full branch coverage of the verdict and repair rules
+	$(NEED_TEST_PROGRAMS)
 	$(BIN)/coverage erase
 	sh scripts/in_parallel.sh "$(BIN)/coverage run -m pytest -q tests/unit" \
-		$(BIN)/coverage run -m pytest -q $(filter-out tests/unit,$(COVERAGE_TESTS))
+		$(BIN)/coverage run -m pytest -q -m "not integration" $(filter-out tests/unit,$(COVERAGE_TESTS))
 	$(BIN)/coverage combine --quiet
 	$(BIN)/coverage report
 
@@ -177,4 +180,4 @@ release: $(VENV)/.installed sbom ## build a release in build/release; KEY=FILE s
 	$(if $(KEY),ssh-keygen -Y sign -q -f "$(KEY)" -n lockwarden-release build/release/SHA256SUMS)
 
 clean: ## remove the virtual environment and build output
-	rm -rf $(VENV) build dist src/*.egg-info
+	rm -rf $(VENV) build dist *.egg-info

@@ -14,6 +14,12 @@ import sys
 def main() -> int:
     if sys.platform == "win32":
         sys.stderr.write("error: Lockwarden does not run natively on Windows. Install and run it in WSL.\n")
+        runs_as_hook = "--names-follow" in sys.argv
+        if runs_as_hook:
+            sys.stderr.write(
+                "hint: to commit from Windows, set the environment variable "
+                "SKIP=lockwarden,lockwarden-modules,lockwarden-fix. CI still checks your change.\n"
+            )
         return 2
     sys.path[:] = [entry for entry in sys.path if not _depends_on_cwd(entry)]
     from lockwarden.cli.shared.process_tuning import disable_gc, tune_gc

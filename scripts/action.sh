@@ -56,6 +56,12 @@ done <<<"${CHECK_PATHS:-.}"
 
 scripts=$(CDPATH="" cd -- "${BASH_SOURCE[0]%/*}" && pwd)
 CDPATH="" cd -- "$CHECK_FOLDER"
+
+# In a container job, root runs this step and the runner's user owns the workspace. Trust that one directory.
+index=${GIT_CONFIG_COUNT:-0}
+[[ $index =~ ^[1-9][0-9]*$ ]] || index=0
+export "GIT_CONFIG_KEY_$index=safe.directory" "GIT_CONFIG_VALUE_$index=$(pwd -P)" GIT_CONFIG_COUNT=$((index + 1))
+
 code=0
 if [ -n "${GITHUB_EVENT_PATH:-}" ]; then
   "$HOME_OF_TOOL/bin/python" -I "$scripts/action_head.py" "$GITHUB_EVENT_PATH" "${paths[@]:-.}" || code=2

@@ -3,7 +3,7 @@
 # This works only as root on Debian, and is meant for CI machines.
 set -u
 scripts=$(dirname "$0")
-sh "$scripts/need.sh" minisign=minisign signify-openbsd=signify-openbsd chromium=chromium ||
+sh "$scripts/need.sh" minisign=minisign signify-openbsd=signify-openbsd chromium=chromium zsh=zsh ||
   echo "Tests that need these programs will be skipped." >&2
 
 # Installing the docker-registry package would start a network service, so unpack only its program.

@@ -12,7 +12,7 @@ from typing import Final
 from command_docs import format_usage, list_shared_options, split_options, walk_commands
 from program_facts import EXIT_CODES, FILES, VARIABLES
 
-from lockwarden.cli.definitions.examples import format_examples
+from lockwarden.cli.definitions.examples import list_examples
 
 _WIDTH: Final = 100
 _HEAD: Final = """# Reference
@@ -38,7 +38,9 @@ def _render_lines() -> Iterator[str]:
         own, shared = split_options(command)
         yield from (f"\n## {name}\n", "```text", f"{name} {format_usage(command)}", "```\n")
         yield from _format_prose(command.help or "")
-        yield from ("```text", *format_examples(command.name), "```\n")
+        for example, purpose in list_examples(command.name):
+            yield f"- {purpose}: `{example}`"
+        yield ""
         yield from _format_definitions("Option", own)
         if shared:
             yield f"\n[Shared options](#shared-options): {_format_code(', '.join(shared))}."

@@ -89,12 +89,10 @@ def _build(kind: str, sources: Path, folder: Path, timestamp: int) -> list[Path]
 
 
 def _restore_symlinks(tree: Path, unpacked: Path) -> None:
-    """Give the source archive the repository's layout. setuptools replaces each symlink with a copy of its target."""
+    """Give the source archive the repository's layout. setuptools cannot pack a symlink."""
     for link in (tree / _PACKAGE).iterdir():
         if link.is_symlink():
-            copy = unpacked / _PACKAGE / link.name
-            copy.rename(copy.parent / link.readlink())
-            copy.symlink_to(link.readlink())
+            (unpacked / _PACKAGE / link.name).symlink_to(link.readlink())
 
 
 def pack_reproducibly(directory: Path, target: Path, timestamp: int) -> Path:

@@ -31,7 +31,7 @@ jobs:
         with:
           python-version: ${{ matrix.python }}
       - if: runner.os == 'Linux'
-        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnupg tmux minisign signify-openbsd
+        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnupg tmux minisign signify-openbsd zsh
       - if: runner.os == 'macOS'
         run: brew install gnupg tmux
       - run: ${{ matrix.command }}

@@ -1,13 +1,13 @@
 """`lockwarden explain`: describe a problem code."""
 
 import difflib
-import shlex
 import textwrap
 
 from lockwarden.cli.shared.output import write_stdout
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.shell_words import quote_word
 
 
 def run_explain(name: str | None) -> int:
@@ -35,7 +35,7 @@ def _parse_code(name: str) -> ProblemCode:
         return ProblemCode(normalized)
     except ValueError:
         if "/" in name:
-            hint = f"to see how a provider's hashes are verified, run `lockwarden check --explain {shlex.quote(name)}`"
+            hint = f"to see how a provider's hashes are verified, run `lockwarden check --explain {quote_word(name)}`"
         elif matches := difflib.get_close_matches(normalized, list(ProblemCode), n=1, cutoff=0.75):
             hint = f"did you mean `lockwarden explain {matches[0]}`?"
         else:

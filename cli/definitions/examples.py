@@ -68,7 +68,12 @@ _EXAMPLES: Final = {
 }
 
 
-def format_examples(name: str | None) -> list[str]:
-    """Return a command's examples as shell lines, each preceded by a comment."""
+def list_examples(name: str | None) -> list[tuple[str, str]]:
+    """Return the command line and the purpose of each of a command's examples."""
     examples = _EXAMPLES[name or "review"].items()
-    return [line for arguments, purpose in examples for line in (f"# {purpose}", f"lockwarden {arguments}")]
+    return [(f"lockwarden {arguments}", purpose) for arguments, purpose in examples]
+
+
+def format_examples(name: str | None) -> list[str]:
+    """Return a command's examples as lines. The purpose is a heading, because interactive zsh has no comments."""
+    return [line for command, purpose in list_examples(name) for line in (f"{purpose}:", f"  {command}")]

@@ -13,6 +13,7 @@ from lockwarden.core.signing.ssh.ssh_signature import read_ssh_signature
 from lockwarden.core.signing.ssh.verification import has_user_presence, is_good_ssh
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.shell_words import quote_word
 
 NAMESPACE: Final = "evidence@lockwarden"
 """The ssh-keygen namespace. Prevents reuse of signatures made for Git commits or approvals."""
@@ -47,7 +48,7 @@ def authenticate_bundle(
         raise InputError(
             f"{name}{SUFFIX} is not a bundle signature: it was made for SSH namespace "
             f"“{parsed.namespace[:80]}”, expected {NAMESPACE}",
-            hint=f"sign the bundle with `ssh-keygen -Y sign -n {NAMESPACE} -f KEY {name}`",
+            hint=f"sign the bundle with `ssh-keygen -Y sign -n {NAMESPACE} -f KEY {quote_word(name)}`",
         )
     if not is_good_ssh(parsed, data):
         raise InputError(

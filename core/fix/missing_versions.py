@@ -1,6 +1,5 @@
 """Explain why no version can be locked, and name the way forward."""
 
-import shlex
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Final
@@ -27,6 +26,7 @@ from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hints import suggest_fill_mirror, suggest_unhiding, suggest_version
+from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.values.source_redaction import redact_source
 
 _MODULES_HINT: Final = "run `terraform init` or `tofu init` in the root module to create the lock file"
@@ -188,7 +188,7 @@ async def blame_lagging_mirror(
 def _suggest_lock_and_fill(address: ProviderAddress, upgrade: Upgrade | None, mirror: SourceSpec) -> str:
     lock = Hint("run `lockwarden fix --source direct`", Action.ADD_DIRECT_SOURCE)
     if upgrade is not None:
-        release = shlex.quote(str(address) if upgrade.version is None else f"{address}={upgrade.version}")
+        release = quote_word(str(address) if upgrade.version is None else f"{address}={upgrade.version}")
         lock = Hint(f"run `lockwarden fix --source direct --upgrade {release}`", Action.ADD_DIRECT_SOURCE)
     is_directory = mirror.kind is SourceKind.FILESYSTEM_MIRROR
     fill = suggest_fill_mirror(mirror.location) if is_directory else suggest_fill_mirror()

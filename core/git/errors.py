@@ -1,6 +1,5 @@
 """Convert Git failures into errors with hints."""
 
-import shlex
 from pathlib import Path
 from typing import Final
 
@@ -8,6 +7,7 @@ from lockwarden.core.git.process import GitOutput
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.shell_words import quote_word
 
 MAX_STDERR_LENGTH: Final = 200
 """Maximum number of characters quoted from Git's error output."""
@@ -29,7 +29,7 @@ def build_git_error(result: GitOutput, *, operation: str, directory: Path) -> Gi
             f"git does not trust the repository {display_path} because another user owns it",
             code="untrusted-repository",
             hint="if you trust the owner, run `git config --global --add safe.directory "
-            f"{escape_controls(shlex.quote(str(directory)))}`",
+            f"{escape_controls(quote_word(str(directory)))}`",
         )
     if _NO_REPOSITORY in stderr:
         return GitError(
@@ -42,7 +42,7 @@ def build_git_error(result: GitOutput, *, operation: str, directory: Path) -> Gi
             f"git could not {operation} in {display_path}: {extract_git_message(result)}",
             code="bad-configuration",
             hint="fix the Git configuration, then check it with `git -C "
-            f"{escape_controls(shlex.quote(str(directory)))} "
+            f"{escape_controls(quote_word(str(directory)))} "
             "config --list`",
         )
     if any(marker in stderr for marker in _NOT_FETCHED):

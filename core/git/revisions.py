@@ -1,7 +1,6 @@
 """Resolve revisions and list the commits that changed a file."""
 
 import os
-import shlex
 from collections.abc import Sequence
 from datetime import UTC, datetime
 from typing import Final
@@ -17,6 +16,7 @@ from lockwarden.core.git.ref_names import build_ambiguous_id_error, qualify_revi
 from lockwarden.core.values.errors import GitError, UnknownRevisionError
 from lockwarden.core.values.late_patterns import LazyPattern
 from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.shell_words import quote_word
 
 _MAX_NAME_LENGTH: Final = 1024
 _MAX_SUBJECT: Final = 500
@@ -195,7 +195,7 @@ def _build_unknown_error(git: Git, name: str) -> UnknownRevisionError:
     shallow = is_shallow(git)
     branch = _BRANCH_OF_ORIGIN.fullmatch(name)
     if branch is not None:
-        spec = shlex.quote(f"+refs/heads/{branch[1]}:refs/remotes/origin/{branch[1]}")
+        spec = quote_word(f"+refs/heads/{branch[1]}:refs/remotes/origin/{branch[1]}")
         fetch = f"git fetch {'--depth=1 ' if shallow else ''}origin {spec}"
     elif OBJECT_ID.fullmatch(name):
         fetch = f"git fetch {'--depth=1 ' if shallow else ''}origin {name}"

@@ -242,5 +242,8 @@ def _collect_arguments(
 def _report_unknown_name(item: HclItem, message: str, allowed: Iterable[str], diagnostics: BlockDiagnostics) -> None:
     names = tuple(allowed)
     suggestion = suggest_name(item.name, names)
-    hint = f"did you mean `{suggestion}`?" if suggestion else f"valid names: {join_names(names)}"
+    if suggestion:
+        hint = f"did you mean `{suggestion}`? If not, the file may need a newer version of Lockwarden"
+    else:
+        hint = f"valid names: {join_names(names)}. The file may need a newer version of Lockwarden"
     diagnostics.add(item.line, message, hint=hint)

@@ -3,7 +3,6 @@
 Sides come from conflict markers, the Git index or duplicate provider blocks. The merge base is never a side.
 """
 
-import shlex
 from bisect import bisect_right
 from collections import Counter
 from collections.abc import Iterable, Iterator
@@ -24,6 +23,7 @@ from lockwarden.core.values import Client, ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import LockFileInvalidError
 from lockwarden.core.values.labels import LabelledEnum
+from lockwarden.core.values.shell_words import quote_word
 
 OURS: Final = "ours"
 THEIRS: Final = "theirs"
@@ -204,7 +204,7 @@ def build_markers_error(error: BrokenMarkersError, path: str) -> LockFileInvalid
         summary=LockFileSummary.UNRESOLVED_MERGE_CONFLICT,
         message=f"malformed merge conflict markers: {error.reason}",
         line=error.line,
-        hint=f"if the merge is in progress, run `git checkout --merge -- {shlex.quote(path)}` to restore the markers",
+        hint=f"if the merge is in progress, run `git checkout --merge -- {quote_word(path)}` to restore the markers",
     )
     return LockFileInvalidError(path=path, diagnostics=(diagnostic,))
 

@@ -1,6 +1,5 @@
 """Say how to lock a package that a mirror has for a platform that the publisher does not build."""
 
-import shlex
 from collections.abc import Iterable, Iterator
 
 from msgspec.structs import replace
@@ -13,6 +12,7 @@ from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hint, Platform
+from lockwarden.core.values.shell_words import quote_word
 
 
 def advise_on_own_builds(rows: Iterable[HashRow], evidence: Evidence, policy: Policy) -> Iterator[HashRow]:
@@ -56,7 +56,7 @@ def _choose_hint(row: HashRow, mirror: SourceRef, platform: Platform, evidence: 
     # The origin registry would overrule the mirror, so it must not be a source. `init` skips it for an implied mirror.
     source = ""
     if mirror.id not in evidence.audit.hiding_mirrors:
-        source = f" --source {shlex.quote(mirror.location)}"
+        source = f" --source {quote_word(mirror.location)}"
     hint = Hint(
         f"if you built this package yourself, run `lockwarden lock --platform {platform} --accept-unmatched-mirror"
         f"{source}`",

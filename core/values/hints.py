@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterable
 from enum import Enum, auto
 from typing import Self
 
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.values.versions import Version
 
 
@@ -136,8 +136,8 @@ def add_fix_arguments(hint: str, arguments: str) -> str:
 def suggest_fill_mirror(directory: str = "DIR", platform: Platform | None = None) -> Hint:
     """Recommend copying the locked packages to a mirror's directory."""
     if platform is None:
-        return Hint(f"run `lockwarden fill-mirror --output {shlex.quote(directory)}`")
-    return Hint(f"run `lockwarden fill-mirror --output {shlex.quote(directory)} --platform {platform}`")
+        return Hint(f"run `lockwarden fill-mirror --output {quote_word(directory)}`")
+    return Hint(f"run `lockwarden fill-mirror --output {quote_word(directory)} --platform {platform}`")
 
 
 def suggest_version(address: ProviderAddress, version: Version) -> Hint:

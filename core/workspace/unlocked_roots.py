@@ -1,7 +1,6 @@
 """Find root modules and Terragrunt units whose lock file is missing or ignored by Git."""
 
 import os
-import shlex
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import suppress
@@ -22,6 +21,7 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.values.hints import suggest_fix
+from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.tracked_lock_files import filter_ignored_paths
@@ -199,7 +199,7 @@ def report_unlocked_root(root: UnlockedRoot, policy: Policy, ignores: Ignores = 
         hint = suggest_fix("create the lock file") + f", then {next_step}"
     if root.is_untracked:
         state = "not tracked by Git"
-        hint = f"review the lock file, then run `git add -- {shlex.quote(str(root.file.with_name(LOCK_FILE_NAME)))}`"
+        hint = f"review the lock file, then run `git add -- {quote_word(str(root.file.with_name(LOCK_FILE_NAME)))}`"
     message = (
         f"the lock file of this root module is {state}, so `init` in a fresh checkout cannot check "
         "providers against locked hashes"

@@ -97,3 +97,15 @@ def test_action_starts_python_with_its_library_directory(step: Step, inherited: 
 
     assert result.returncode == 0, result.stdout + result.stderr
     assert set(log.read_text().splitlines()) == {":".join([str(prefix / "lib"), *inherited])}
+
+
+def test_gitlab_examples_chain_no_commands() -> None:
+    """`set -e` ignores a failure before `&&`, so the job would go on with an old installation."""
+    assert [example for example in GITLAB_EXAMPLES if "&&" in example] == []
+
+
+def test_read_only_workflows_do_not_keep_the_token_in_the_checkout() -> None:
+    for workflow in map(load_workflow, GITHUB_EXAMPLES):
+        if workflow.get("permissions", {}).get("contents") == "read":
+            for inputs in find_inputs(workflow, "actions/checkout@"):
+                assert inputs.get("persist-credentials") is False

@@ -13,6 +13,7 @@ from importlib import metadata
 from pathlib import Path
 
 import pytest
+import yaml
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
@@ -140,3 +141,13 @@ def test_windows_gets_one_line_that_points_to_wsl(capsys: pytest.CaptureFixture[
     (line,) = capsys.readouterr().err.splitlines()
     assert exit_code == 2
     assert "WSL" in line
+
+
+def test_hook_on_windows_says_how_to_skip_every_hook(capsys: pytest.CaptureFixture[str]) -> None:
+    hooks = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text(encoding="utf-8"))
+    for hook in hooks:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(sys, "platform", "win32")
+            patch.setattr(sys, "argv", hook["entry"].split())
+            assert main() == 2
+        assert f"SKIP={','.join(hook['id'] for hook in hooks)}" in capsys.readouterr().err

@@ -22,7 +22,7 @@ import site_pages
 from lockwarden.core import __version__
 
 ROOT: Final = Path(__file__).parents[2]
-GENERATED_FILES: Final = re.compile(r"PKG-INFO|setup\.cfg|src/lockwarden\.egg-info/.*")
+GENERATED_FILES: Final = re.compile(r"PKG-INFO|setup\.cfg|lockwarden\.egg-info/.*")
 
 
 @pytest.fixture(scope="module")
@@ -45,7 +45,7 @@ def test_manifest_names_every_top_level_path() -> None:
     if listing.returncode:
         pytest.skip("not a Git checkout")
     patterns = [*(ROOT / "MANIFEST.in").read_text(encoding="utf-8").split(), "MANIFEST.in", "pyproject.toml"]
-    patterns += [path.name for path in (ROOT / "src/lockwarden").iterdir() if path.is_symlink()]
+    patterns = [pattern.partition("/")[0] for pattern in patterns if not pattern.startswith("**")]
     tracked = {path.partition("/")[0] for path in listing.stdout.splitlines()}
     assert {name for name in tracked if not any(fnmatch(name, pattern) for pattern in patterns)} == set()
 
@@ -97,6 +97,26 @@ def test_installed_wheel_is_complete_and_runs_outside_the_checkout(release_dir: 
     )
     assert demo.returncode == 1, demo.stderr
     assert "error[disowned]" in demo.stdout
+
+
+@pytest.mark.integration
+def test_checkout_without_symlinks_builds_the_same_wheel(release_dir: Path, tmp_path: Path) -> None:
+    """These are the defaults of Git for Windows. A zip archive also has text files in place of the symlinks."""
+    clone = tmp_path / "clone"
+    settings = ["--config=core.symlinks=false", "--config=core.autocrlf=true"]
+    subprocess.run(["git", "clone", "--quiet", *settings, ROOT, clone], check=True)
+    assert (clone / "src/lockwarden/core").is_file()
+    assert b"\r" not in (clone / "scripts/venv.sh").read_bytes()
+
+    build = [sys.executable, "-I", "-m", "build", "--wheel", "--no-isolation", "--outdir", tmp_path, clone]
+    subprocess.run(build, check=True, capture_output=True)
+
+    def read_files(directory: Path) -> dict[str, int]:
+        (wheel,) = directory.glob("*.whl")
+        with zipfile.ZipFile(wheel) as packed:
+            return {info.filename: info.CRC for info in packed.infolist() if info.filename.startswith("lockwarden/")}
+
+    assert read_files(tmp_path) == read_files(release_dir)
 
 
 @pytest.mark.integration

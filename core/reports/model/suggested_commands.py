@@ -2,7 +2,6 @@
 
 import os
 import re
-import shlex
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Sequence
 from pathlib import Path
@@ -11,6 +10,7 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.values.shell_words import quote_word
 
 _COMMAND: Final = re.compile(
     r"`lockwarden(?: (?P<name>bundle|check|compare-registries|fill-mirror|fix|keys|lock|resolve)"
@@ -61,7 +61,7 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
         # A named version would also be locked in the other roots under a common directory, even as a downgrade.
         paths = _select_paths(files, lists_all=_NAMED_VERSION.search(arguments) is not None)
         command = match[0].strip("`")
-        return f"`{' '.join([command, *map(shlex.quote, [*added, *paths])])}`"
+        return f"`{' '.join([command, *map(quote_word, [*added, *paths])])}`"
 
     return _COMMAND.sub(complete, hint)
 

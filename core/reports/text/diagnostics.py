@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
 from pathlib import Path
@@ -25,6 +24,7 @@ from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODE
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.shell_words import quote_word
 
 _MAX_EXAMPLES: Final = 3
 _MAX_ROOTS: Final = 10
@@ -331,7 +331,7 @@ class _DiagnosticBuilder:
         if located.finding.approval is None:
             yield from (reason.text for reason in located.finding.all_reasons if reason.tone is Tone.ADVICE)
         if located.finding.severity is Severity.ERROR and located.provider is not None:
-            name = shlex.quote(self._names[located.provider.address])
+            name = quote_word(self._names[located.provider.address])
             yield f"for the evidence, run `lockwarden check --explain {name}`"
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import shlex
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
@@ -17,6 +16,7 @@ from lockwarden.core.git.model import Commit
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.values.errors import UnknownRevisionError
 from lockwarden.core.values.printable import escape_controls
+from lockwarden.core.values.shell_words import quote_word
 
 HEAD: Final = "HEAD"
 
@@ -81,7 +81,7 @@ class Baseline(Struct, frozen=True, kw_only=True):
                 f"{self.describe_revision(revision)} pins the submodule {display_path} to "
                 f"commit {id_[:12]}, which has not been fetched",
                 code=error.code,
-                hint=f"run `git -C {shlex.quote(display_path)} fetch origin {id_}`",
+                hint=f"run `git -C {quote_word(display_path)} fetch origin {id_}`",
             ) from error
 
     def find_moved_submodule(self, inner: Repository) -> tuple[bytes, Commit | None]:

@@ -1,7 +1,6 @@
 """Load the working tree's policy and approvals, which apply when there is no base revision."""
 
 import hashlib
-import shlex
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -14,6 +13,7 @@ from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.context import ContextFile
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
+from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.workspace.files.approvals_files import locate_approvals, read_approvals_file, read_signature_file
 from lockwarden.core.workspace.files.policy_files import (
     FoundPolicy,
@@ -110,7 +110,7 @@ def _report_skipped(result: PolicySearchResult) -> Iterator[Problem]:
             severity=Severity.WARNING,
             message=f"the policy {path} was not enforced because another user owns it",
             hint=Hint(
-                f"if you trust the policy, make yourself its owner or use `--policy {shlex.quote(str(path))}`",
+                f"if you trust the policy, make yourself its owner or use `--policy {quote_word(str(path))}`",
                 Action.SELECT_POLICY,
             ),
         )

@@ -1,6 +1,8 @@
 """The action refuses to check anything but the push that the event is about."""
 
 import json
+import os
+import subprocess
 from dataclasses import replace
 from pathlib import Path
 
@@ -90,3 +92,16 @@ def test_shallow_clone_of_the_merge_commit_in_a_subdirectory(project: Project, c
 def test_other_events_are_not_compared(project: Project, event: object) -> None:
     project.commit()
     assert run_action(project, project.directory, event) == 0
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can give the workspace to another user")
+def test_container_job_trusts_exactly_the_workspace(project: Project, commits, tmp_path: Path) -> None:
+    project.write({".lockwarden.hcl": ""})
+    project.commit()
+    git(tmp_path, "clone", str(project.directory), str(tmp_path / "other"))
+    subprocess.run(["chown", "-R", "1001:1001", project.directory, tmp_path / "other"], check=True)
+
+    assert run_action(project, project.directory, push(commits["second"]), base="HEAD") == 0
+    assert run_action(project, project.directory, {}) == 0
+    assert run_action(project, project.directory, {}, base="HEAD", paths=str(tmp_path / "other")) == 2
+    project.lockwarden.run("check", "--base=HEAD", folder=project.directory, expected=2)

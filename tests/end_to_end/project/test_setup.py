@@ -102,3 +102,9 @@ def test_killing_an_exited_process_group_on_macos_is_not_an_error(monkeypatch) -
     with subprocess.Popen([SHELL, "-c", "read line"], stdin=subprocess.PIPE) as process:
         kill_group(process)
     assert attempts == [process.pid]
+
+
+def test_ci_starts_with_plain_make_test() -> None:
+    lines = (ROOT / ".ci/run").read_text(encoding="utf-8").splitlines()
+    steps = [line for line in lines if line and not line.startswith(("#", "set ", "cd "))]
+    assert steps[0] == "make test"
