@@ -12,7 +12,7 @@ from command_docs import walk_commands
 from servers.in_process import run_in_process
 
 from lockwarden.cli.definitions import short_help
-from lockwarden.cli.definitions.examples import format_examples
+from lockwarden.cli.definitions.examples import list_examples
 from lockwarden.cli.definitions.review import review_
 from lockwarden.cli.main import lockwarden, main
 from lockwarden.core import __version__
@@ -35,7 +35,7 @@ def test_help_lists_every_option_and_valid_examples(name: str, tmp_path: Path) -
     for param in command.params:
         if isinstance(param, click.Option):
             assert (param.opts[-1] in stdout) is not param.hidden
-    examples = format_examples(command.name)[1::2]
+    examples = [example for example, _ in list_examples(command.name)]
     assert examples
     for example in examples:
         assert example in stdout
