@@ -18,7 +18,7 @@ unexport PYTHONDONTWRITEBYTECODE
 # These tests alone must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.
 COVERAGE_TESTS := tests/unit tests/end_to_end/fix tests/end_to_end/check/test_limited_claims.py
 
-.PHONY: help demo test test-integration test-thorough bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
+.PHONY: help demo test test-integration test-thorough simulate bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
@@ -60,6 +60,10 @@ test-integration: build/.tests-compiled ## run only the slow runs of the whole p
 test-thorough: build/.tests-compiled ## run all test variations and 100 times as many generated inputs (takes hours)
 	$(NEED_TEST_PROGRAMS)
 	HYPOTHESIS_PROFILE=thorough $(BIN)/$(PYTEST) $(WORKERS)
+
+simulate: $(VENV)/.installed ## simulate a team's pull requests; pass options as SIMULATE="--pull-requests 2000"
+	$(NEED_TEST_PROGRAMS)
+	PYTHONPATH=tests $(BIN)/python -m simulation $(SIMULATE)
 
 # Benchmark the wheel, because an editable install starts more slowly.
 bench: $(WHEEL_VENV)/.installed ## benchmark against terraform and tofu; pass options as BENCH="--quick --json FILE"

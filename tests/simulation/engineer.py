@@ -1,0 +1,143 @@
+"""An engineer who knows only what the output says, and follows one hint at a time."""
+
+import re
+import shlex
+import subprocess
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from simulation.files import POLICY, REQUIREMENT, join
+from simulation.judge import judge_fix
+from simulation.team import BrokenPromiseError, Run, Team
+
+_DIAGNOSTIC = re.compile(r"^(?:error|warning)\[([\w-]+)\].*(?:\n .*)*", re.MULTILINE)
+_HELP = re.compile(r"= help: (.*)")
+_NEXT_STEP = re.compile(r"\. Then |, then ")
+_ROOT = re.compile(r"\b(?:dev|prod)/\w+")
+
+
+class AbandonedError(Exception):
+    """The engineer closes the pull request, for a reason that is not Lockwarden's fault."""
+
+
+def run_command(team: Team, arguments: Sequence[str], *, has_cache: bool = True) -> Run:
+    before = team.read()
+    run = team.run(*arguments, has_cache=has_cache)
+    after = team.read()
+    if arguments[0] == "fix" and after != before:
+        judge_fix(team, before, run)
+        team.run(*arguments, has_cache=has_cache)
+        if team.read() != after:
+            raise BrokenPromiseError(6, "a second `fix` changed a file", arguments)
+        team.transcript.pop()
+    return run
+
+
+@dataclass
+class Engineer:
+    team: Team
+    merge_separately: Callable[[Callable[[], None]], None]
+    """Makes an edit on another branch, and takes it through CI."""
+    _code: str = ""
+    _diagnostic: str = ""
+
+    def follow(self, report: Run) -> Run | None:
+        """Follow the first hint that names an action. Return the run of its command if that did not succeed."""
+        for diagnostic in _DIAGNOSTIC.finditer(report.text):
+            self._diagnostic, self._code = diagnostic[0], diagnostic[1]
+            for hint in _HELP.findall(diagnostic[0]):
+                if steps := list(filter(None, map(self._understand, _NEXT_STEP.split(hint)))):
+                    self.team.transcript.append(f"Following: {hint}")
+                    return self._take(steps)
+        raise BrokenPromiseError(4, "no hint names an action", sorted(report.alerts))
+
+    def _understand(self, text: str) -> tuple[Callable, re.Match] | None:
+        """Of several alternatives, take the first."""
+        actions = {
+            r"`lockwarden ((?:fix|lock|fill-mirror)\b[^`]*)`": self._run_lockwarden,
+            r"`git ((?:mv|restore|rm) [^`]*)`": self._run_git,
+            r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|\S+\.hcl)': self._pin,
+            r"update this branch from": self._update_branch,
+            r"merge the (?:pin|policy) .*pull request of its own": self._split_off_policy,
+            r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
+            r"add `--with-origin`": self._add_origin,
+            r"remove the provider from the configuration|use an allowed ": self._give_up,
+        }
+        matches = [(action, match) for pattern, action in actions.items() if (match := re.search(pattern, text))]
+        return min(matches, key=lambda pair: pair[1].start(), default=None)
+
+    def _take(self, steps: Sequence[tuple[Callable, re.Match]]) -> Run | None:
+        failed = None
+        for action, match in steps:
+            failed = action(match)
+            if failed is not None:
+                break
+        return failed
+
+    def _require_progress(self, has_progress: object, request: str) -> None:
+        if not has_progress:
+            raise BrokenPromiseError(4, f"a hint asks for {request} that changes nothing", self._code)
+
+    def _run_lockwarden(self, match: re.Match) -> Run | None:
+        team, mirror = self.team, self.team.outside.mirror
+        before = team.read(), sorted(mirror.rglob("*"))
+        run = run_command(team, [str(mirror) if word == "DIR" else word for word in shlex.split(match[1])])
+        if (team.read(), sorted(mirror.rglob("*"))) != before:
+            return None
+        self._require_progress(run.code != 0, "a command")
+        return run
+
+    def _run_git(self, match: re.Match) -> None:
+        try:
+            self.team.git(*shlex.split(match[1]))
+        except subprocess.CalledProcessError as error:
+            raise BrokenPromiseError(4, "a hint's Git command fails", error.stderr) from None
+
+    def _pin(self, match: re.Match) -> None:
+        team = self.team
+        block, fingerprint, address, policy = match.groups()
+        if fingerprint not in team.outside.list_fingerprints(address.split("/")[1]):
+            raise AbandonedError("the publisher does not confirm the key")
+        if policy == "the policy":
+            root = next(iter(_ROOT.findall(self._diagnostic)), ".")
+            policy = next(iter(team.read().list_enclosing_policies(root)), POLICY)
+        for tree in (team.read(), team.main):
+            pinned = {pin.label for pin in tree.read_blocks(policy, "signing_key", address)}
+            self._require_progress(fingerprint not in pinned, "a pin")
+        if "pull request of its own" in match.string:
+            team.commit()
+            self.merge_separately(lambda: team.append(policy, f"{block}\n"))
+        else:
+            team.append(policy, f"{block}\n")
+
+    def _split_off_policy(self, match: re.Match) -> None:
+        team, tree = self.team, self.team.read()
+        self._require_progress(any(tree.files[path] != team.main.files.get(path) for path in tree.policies), "a merge")
+
+        def copy_policies() -> None:
+            for path in tree.policies:
+                team.write(path, tree.files[path])
+
+        team.commit()
+        self.merge_separately(copy_policies)
+
+    def _update_branch(self, match: re.Match) -> None:
+        self._require_progress(self.team.is_behind(), "an update")
+        self.team.commit()
+        if not self.team.merge_main():
+            raise AbandonedError("the branch conflicts with main")
+        self.team.commit()
+
+    def _relax_constraint(self, match: re.Match) -> None:
+        path, index = join(match[2]), int(match[3]) - 1
+        lines = self.team.read().files[path].splitlines(keepends=True)
+        relaxed = REQUIREMENT.sub(r'source = "\1", version = ">= 1.0.0"', lines[index])
+        self._require_progress(relaxed != lines[index], "an edit")
+        self.team.write(path, "".join([*lines[:index], relaxed, *lines[index + 1 :]]))
+
+    def _add_origin(self, match: re.Match) -> None:
+        self._require_progress(not self.team.options, "an option")
+        self.team.options = ["--with-origin"]
+
+    def _give_up(self, match: re.Match) -> None:
+        raise AbandonedError("the rules forbid the provider")

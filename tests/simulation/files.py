@@ -1,0 +1,131 @@
+"""Read the simulated repository without Lockwarden's parsers. It contains only the syntax that the team writes."""
+
+import posixpath
+import re
+from dataclasses import dataclass
+from fnmatch import fnmatch
+from pathlib import Path, PurePosixPath
+
+from builders.versioned_releases import LOCK_FILE
+
+from lockwarden.demo.lockfile import LockEntry
+from simulation.setups import SetUp
+
+POLICY = ".lockwarden.hcl"
+CLONE = ".external_modules"
+REQUIREMENT = re.compile(r'source = "([^"]+)", version = "([^"]+)"')
+_MODULE_SOURCE = re.compile(r'source = "(\.[^"]+)"')
+_ENTRY = re.compile(r'^provider "([^"]+)" \{\n  version += "([^"]+)"\n(.*?)^\}', re.DOTALL | re.MULTILINE)
+_BLOCK = re.compile(r'^(\w+) (?:"(\w+)" )?\{(.*?)\}$', re.DOTALL | re.MULTILINE)
+
+
+def parse_version(text: str) -> tuple[int, ...]:
+    return tuple(map(int, text.split(".")))
+
+
+def allows(constraint: str, version: str) -> bool:
+    operator, _, text = constraint.rpartition(" ")
+    boundary, actual = parse_version(text), parse_version(version)
+    if operator == ">=":
+        return actual >= boundary
+    if operator == "~>":
+        return actual >= boundary and actual[: len(boundary) - 1] == boundary[:-1]
+    return actual == boundary
+
+
+def join(*parts: str) -> str:
+    return posixpath.normpath(posixpath.join(*parts))
+
+
+@dataclass(frozen=True)
+class Block:
+    """A block of a policy."""
+
+    kind: str
+    label: str
+    body: str
+
+    def read(self, setting: str) -> list[str]:
+        match = re.search(rf'\b{setting} *= (\[.*?\]|"[^"]*")', self.body, re.DOTALL)
+        return re.findall(r'"([^"]*)"', match[1]) if match else []
+
+    def covers(self, address: str) -> bool:
+        return any(fnmatch(address, pattern) for pattern in self.read("providers") or ["*"])
+
+    def denies(self, version: str, signer: str) -> bool:
+        return self.read("versions") in ([], [version]) and self.read("signing_key") in ([], [signer])
+
+
+@dataclass(frozen=True)
+class Tree:
+    """The text of the repository's files at one moment."""
+
+    setup: SetUp
+    files: dict[str, str]
+
+    @classmethod
+    def read(cls, setup: SetUp, top: Path) -> "Tree":
+        paths = (path for pattern in ("*", "[!.]*/**/*") for path in top.glob(pattern) if path.is_file())
+        return cls(setup, {str(path.relative_to(top)): path.read_text() for path in sorted(paths)})
+
+    @property
+    def roots(self) -> list[str]:
+        configurations = (path for path in self.files if path.endswith(("main.tf", "terragrunt.hcl")))
+        return [join(path, "..") for path in configurations if not path.startswith("modules/")]
+
+    @property
+    def policies(self) -> list[str]:
+        return [path for path in self.files if path.endswith(POLICY)]
+
+    def list_configuration(self, root: str) -> list[str]:
+        """Return the root's own file, and that of the module that it uses."""
+        (own,) = {join(root, "main.tf"), join(root, "terragrunt.hcl")} & self.files.keys()
+        return [own, *(join(root, source, "main.tf") for source in _MODULE_SOURCE.findall(self.files[own]))]
+
+    def read_constraints(self, root: str) -> dict[str, str]:
+        found = (pair for path in self.list_configuration(root) for pair in REQUIREMENT.findall(self.files[path]))
+        return {self.setup.qualify(source): constraint for source, constraint in found}
+
+    def has_lock_file(self, root: str) -> bool:
+        return join(root, LOCK_FILE) in self.files
+
+    def read_entries(self, root: str) -> dict[str, LockEntry]:
+        entries = {}
+        for address, version, rest in _ENTRY.findall(self.files.get(join(root, LOCK_FILE), "")):
+            hashes = tuple(re.findall(r'"((?:h1|zh):[^"]+)"', rest))
+            constraints = "".join(re.findall(r'constraints = "(.*)"', rest))
+            entries[address] = LockEntry(address=address, version=version, hashes=hashes, constraints=constraints)
+        return entries
+
+    def list_enclosing_policies(self, root: str) -> list[str]:
+        """The nearest one comes first. It governs the root."""
+        candidates = (str(directory / POLICY) for directory in PurePosixPath(root, LOCK_FILE).parents)
+        return [path for path in candidates if path in self.files]
+
+    def read_blocks(self, policy: str, kind: str, address: str) -> list[Block]:
+        blocks = (Block(*parts) for parts in _BLOCK.findall(self.files.get(policy, "")))
+        return [block for block in blocks if block.kind == kind and block.covers(address)]
+
+    def read_rules(self, root: str, kind: str, address: str) -> list[Block]:
+        """Return the blocks that govern a root's provider."""
+        nearest = self.list_enclosing_policies(root)[:1]
+        return [block for policy in nearest for block in self.read_blocks(policy, kind, address)]
+
+    def list_pins(self, root: str, address: str) -> set[str]:
+        return {block.label for block in self.read_rules(root, "signing_key", address)}
+
+    def list_touched_roots(self, base: "Tree") -> list[str]:
+        def is_touched(root: str) -> bool:
+            inputs = [*self.list_configuration(root), join(root, LOCK_FILE)]
+            return any(self.files.get(path) != base.files.get(path) for path in inputs)
+
+        return list(filter(is_touched, self.roots))
+
+    def find_earlier_root(self, root: str, base: "Tree") -> str | None:
+        """Return where a root was at the base. Its own file names its state, so no two roots have the same."""
+        if root in base.roots:
+            return root
+        return next((old for old in base.roots if base.read_state(old) == self.read_state(root)), None)
+
+    def read_state(self, root: str) -> str:
+        return re.findall(r"\w+\.tfstate", self.files[self.list_configuration(root)[0]])[0]
