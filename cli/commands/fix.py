@@ -21,9 +21,11 @@ from lockwarden.core.fix.summary import (
     describe_next_steps,
     describe_skipped_versions,
     summarize_fixes,
+    summarize_warnings,
 )
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.model.grouping import abbreviate_providers
+from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.amounts import format_count
@@ -104,12 +106,13 @@ def _list_written(result: FixResult, planned: FixResult, *, is_interrupted: bool
 def _print_result(result: FixResult, *, dry_run: bool, quiet: bool, verbose: bool) -> None:
     """Print the changes, then the check of the fixed files, then what happened."""
     changed, names = result.changed, abbreviate_providers(result.run)
+    warnings = list(summarize_warnings(changed, names, result.run.options))
     if quiet:
-        lines = []
+        lines = warnings
     elif dry_run or verbose or len(changed) == 1:
-        lines = [line for file in changed for line in _format_file(file)]
+        lines = [line for file in changed for line in _format_file(file, result.run.options)]
     else:
-        lines = [*summarize_fixes(changed, names), ""] if changed else []
+        lines = [*summarize_fixes(changed, names), *warnings, ""] if changed else []
     if holds := [
         *describe_skipped_versions(result.files, names),
         *describe_holds(result.files, names, verbose=verbose),
@@ -139,10 +142,10 @@ def _describe_outcome(result: FixResult, *, dry_run: bool) -> str:
     return status
 
 
-def _format_file(file: FixedFile) -> Iterator[str]:
+def _format_file(file: FixedFile, options: RepeatedOptions) -> Iterator[str]:
     yield f"{file.result.path}{' (new file)' if file.before is None else ''}"
     for line in compute_diff(file.before or b"", file.after or b""):
         yield line.text if line.sign is Sign.HUNK else f"{line.sign}{line.text}"
     yield ""
-    yield from describe_fixes(file)
+    yield from describe_fixes(file, options)
     yield ""

@@ -42,7 +42,7 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
     """
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
-    finder = create_context_loader(options, runtime)
+    finder = create_context_loader(options, runtime).for_writing(is_recursion_implied=options.is_recursion_implied)
     loaded = _load(paths, finder, recursive=recursive)
     print_load_errors(loaded, options.repeated)
     if not _get_lock_files(loaded):

@@ -47,7 +47,8 @@ def run_lock(
     """
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
-    loaded = load_lock_files(paths, create_context_loader(options, runtime), recursive=recursive, client=options.client)
+    finder = create_context_loader(options, runtime).for_writing(is_recursion_implied=options.is_recursion_implied)
+    loaded = load_lock_files(paths, finder, recursive=recursive, client=options.client)
     print_load_errors(loaded.files, options.repeated)
     print_skipped_paths(loaded.skipped)
     with show_progress() as report:
@@ -56,7 +57,7 @@ def run_lock(
                 loaded.files, options, runtime, report, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
             )
         )
-    result = replace(result, run=replace(result.run, left_out=loaded.skipped))
+    result = replace(result, run=result.run.with_left_out(loaded.skipped))
     if quiet:
         _print_failed_updates(result.files)
     else:

@@ -101,7 +101,8 @@ def _find_conflicts(
     paths: tuple[str, ...], options: AuditOptions, runtime: Runtime, *, recursive: bool
 ) -> Iterator[_File]:
     """Yield each lock file with its conflict, if any. Report unreadable files and continue."""
-    discovered = search_lock_files(paths, create_context_loader(options, runtime), None, recursive=recursive)
+    finder = create_context_loader(options, runtime).for_writing(is_recursion_implied=options.is_recursion_implied)
+    discovered = search_lock_files(paths, finder, None, recursive=recursive)
     print_skipped_paths(discovered.skipped)
     seen: set[str] = set()
     for entry in discovered.present:

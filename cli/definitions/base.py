@@ -77,8 +77,8 @@ class Command(click.Command):
         # Commands compare the paths with those that a search finds, so both need the same spelling.
         if "paths" in ctx.params:
             ctx.params["paths"] = tuple(map(spell_as_on_disk, ctx.params["paths"]))
-        if "recursive" in ctx.params:
-            ctx.params["recursive"] = ctx.params["recursive"] or self.implies_recursion(ctx)
+        if ctx.params.get("recursive") is False and self.implies_recursion(ctx):
+            ctx.params.update(recursive=True, is_recursion_implied=True)
         return super().invoke(ctx)
 
     def implies_recursion(self, ctx: click.Context) -> bool:

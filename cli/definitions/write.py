@@ -92,8 +92,7 @@ def fix(
     if quiet and verbose:
         raise click.UsageError("`--quiet` cannot be combined with `--verbose`")
     context = click.get_current_context()
-    is_recursion_implied = recursive and context.get_parameter_source("recursive") is ParameterSource.DEFAULT
-    if is_recursion_implied:
+    if raw_options.get("is_recursion_implied"):
         paths = add_own_lock_files(paths)
     if is_hook_run() and raw_options["base"] is None:
         from lockwarden.cli.shared.hook_base import find_range_base

@@ -39,7 +39,7 @@ from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import combine_exit_codes, select_exit_code
 from lockwarden.core.system.environment import get_environ, get_utc_now
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 
@@ -63,7 +63,7 @@ def run_modules(
         raise InputError(
             "`--lock` cannot be combined with `--base`", hint="omit `--base` to lock the modules in the working tree"
         )
-    listings = select_listings(paths, recursive=recursive)
+    listings = select_listings(paths, recursive=recursive, stays_in_repository=lock and options.is_recursion_implied)
     needs_network = resolve or lock or compare or diff
     runtime = build_command_runtime(options, paths) if needs_network or options.base else None
     finder = _build_offline_finder() if runtime is None else create_context_loader(options, runtime)
@@ -91,9 +91,9 @@ def run_modules(
     return int(code)
 
 
-def select_listings(paths: Sequence[str], *, recursive: bool) -> tuple[ModuleListing, ...]:
+def select_listings(paths: Sequence[str], *, recursive: bool, stays_in_repository: bool) -> tuple[ModuleListing, ...]:
     if recursive:
-        return search_root_modules(paths, _build_offline_finder())
+        return search_root_modules(paths, _build_offline_finder().for_writing(is_recursion_implied=stays_in_repository))
     return list_modules(paths, _build_offline_finder())
 
 
@@ -128,7 +128,9 @@ def _lock(listings: Sequence[ModuleListing], finder: ContextFinder, options: Aud
         if update.entries:
             save_module_lock(module_lock, update_module_lock(lock, update.entries))
         for entry in update.entries:
-            print_diagnostic(f"{module_lock.path}: added {redact_source(entry.source)}", prefix="lockwarden: note: ")
+            print_diagnostic(
+                f"{module_lock.path}: added {redact_committed_source(entry.source)}", prefix="lockwarden: note: "
+            )
         for listed, reason in update.skipped:
             print_diagnostic(f"module not locked: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
         skipped += len(update.skipped)

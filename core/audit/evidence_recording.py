@@ -44,12 +44,13 @@ class RecordedPlan:
         for ref in refs:
             name = self._get_redacted_id(ref)
             mirror = specs[ref.id].method
+            location = self._recorder.register_mirror(ref.location)
             self._recorder.sources.setdefault(
                 name,
                 SourceRecord(
                     id=name,
                     kind=ref.kind,
-                    location=strip_url_secrets(ref.location) if ref.kind.traits.is_remote else name,
+                    location=strip_url_secrets(location) if ref.kind.traits.is_remote else name,
                     trusted=isinstance(mirror, NetworkMirror) and mirror.trust_all_hashes,
                     unproxied_host=specs[ref.id].unproxied_host,
                 ),

@@ -70,6 +70,8 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     """Whether to skip authenticating entries that are the same at the base."""
     affected_only: bool = False
     """Whether to also leave out the roots that the change since the base does not affect."""
+    is_recursion_implied: bool = False
+    """Whether subdirectories are searched although the user did not pass `--recursive`."""
     is_hook: bool = False
     """Whether a pre-commit hook has selected the paths. It compares the rules for the whole repository."""
     client: Client | None = None
@@ -87,6 +89,7 @@ class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     with_origin: bool = False
     trust_registry_hashes: bool = False
     offline: bool = False
+    is_recursion_implied: bool = False
     no_config: bool = False
     fetch_modules: bool = False
     allow_removal: tuple[str, ...] = ()
@@ -155,6 +158,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         base=_parse_base(raw_options.base),
         changed_only=raw_options.changed_only or raw_options.affected_only,
         affected_only=raw_options.affected_only,
+        is_recursion_implied=raw_options.is_recursion_implied,
         repeated=_list_repeated_options(raw_options),
         client=raw_options.client,
     )

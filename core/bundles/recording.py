@@ -7,6 +7,7 @@ import hashlib
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from http import HTTPStatus
 from typing import Final, TypeVar
 
 import msgspec
@@ -35,7 +36,7 @@ from lockwarden.core.bundles.redaction import (
     redact_body,
     redact_local_paths,
     redact_reference,
-    strip_url_secrets,
+    redact_request_url,
 )
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.package_metadata import PackageRecord as PackageMetadataRecord
@@ -43,6 +44,8 @@ from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.interceptor import DocumentRequest
 from lockwarden.core.values import Client, ProblemCode
 from lockwarden.core.values.errors import InputError, NoAnswerError, SourceError, Stage
+from lockwarden.core.values.token_aliases import list_aliases, replace_segments
+from lockwarden.core.values.url_tokens import hide_quoted_tokens
 
 _RECORDED_HEADERS: Final = ("content-length", "docker-content-digest", "link")
 """The headers that response parsers need, besides the content type."""
@@ -70,6 +73,22 @@ class Recorder:
     )
     _packages: dict[str, InspectedPackage | SourceError] = field(default_factory=dict)
     _secrets: set[str] = field(default_factory=set)
+    _aliases: dict[str, str] = field(default_factory=dict)
+
+    def register_mirror(self, location: str) -> str:
+        """Give the tokens in a mirror's URL an alias in all later records. Return the URL to record."""
+        self._aliases |= list_aliases(location)
+        return replace_segments(location, self._aliases)
+
+    def _name_request(self, url: str) -> str:
+        return replace_segments(normalize_request_url(url), self._aliases)
+
+    def _apply_aliases(self, document: HttpDocument) -> HttpDocument:
+        body = document.body
+        for token, alias in self._aliases.items():
+            for end in ("/", "\\/"):  # JSON may escape a slash.
+                body = body.replace(f"/{token}{end}".encode(), f"/{alias}{end}".encode())
+        return replace(document, url=replace_segments(document.url, self._aliases), body=body)
 
     async def get_document(self, request: DocumentRequest, send: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:
         self._secrets |= request.secrets
@@ -82,7 +101,7 @@ class Recorder:
         return document
 
     def _record_outcome(self, request: DocumentRequest, outcome: DocumentOutcome) -> None:
-        key = (normalize_request_url(request.url), request.method, request.accept, request.client)
+        key = (self._name_request(request.url), request.method, request.accept, request.client)
         _, outcomes = self._documents.setdefault(key, (request, []))
         if len(outcomes) < _MAX_OUTCOMES_PER_REQUEST and (
             not outcomes or _get_outcome_key(outcomes[-1]) != _get_outcome_key(outcome)
@@ -98,9 +117,9 @@ class Recorder:
         try:
             package = await fetch()
         except SourceError as error:
-            self._packages[normalize_request_url(url)] = error
+            self._packages[self._name_request(url)] = error
             raise
-        self._packages[normalize_request_url(url)] = package
+        self._packages[self._name_request(url)] = package
         return package
 
     def record_release(self, client: Client, release: ReleaseRecord) -> None:
@@ -207,10 +226,14 @@ class Recorder:
         if isinstance(outcome, SourceError):
             record, body = OutcomeRecord(error=self.build_error_record(outcome)), b""
         else:
-            body = redact_body(outcome.body, outcome.url, names)
             exact = request.stage in _VERBATIM_STAGES or "docker-content-digest" in outcome.headers
+            if not exact:
+                outcome = self._apply_aliases(outcome)
+            body = redact_body(outcome.body, outcome.url, names, has_links=not exact)
             if exact and body != outcome.body:
                 return self._build_omitted_record(request)
+            if outcome.status != HTTPStatus.OK:  # An error page often repeats the path.
+                body = hide_quoted_tokens(body.decode("latin-1")).encode("latin-1")
             record = OutcomeRecord(answer=self._build_response_record(outcome, body, names))
         if secrets.matches(body) or secrets.matches(msgspec.json.encode(record)):
             return self._build_omitted_record(request)
@@ -224,12 +247,12 @@ class Recorder:
             headers["link"] = _redact_link_header(headers["link"], document.url, names)
         return ResponseRecord(
             status=document.status,
-            url=strip_url_secrets(document.url),
+            url=redact_request_url(document.url),
             body=hashlib.sha256(body).hexdigest(),
             sha256=document.sha256,
             content_type=document.content_type,
             headers=headers,
-            redirects=[strip_url_secrets(redirect) for redirect in document.redirects],
+            redirects=[redact_request_url(redirect) for redirect in document.redirects],
             credentials_sent=document.credentials_sent,
             said=document.server_message,
         )
@@ -248,7 +271,7 @@ def _get_outcome_key(outcome: DocumentOutcome) -> tuple[Hashable, ...]:
         outcome.status,
         outcome.sha256,
         outcome.content_type,
-        strip_url_secrets(outcome.url),
+        redact_request_url(outcome.url),
         headers,
         outcome.server_message,
     )
@@ -265,7 +288,7 @@ def _redact_link_header(header: str, base: str, names: Mapping[str, str]) -> str
 
 def _redact_services(services: Mapping[str, Mapping[str, str | None]]) -> dict[str, dict[str, str | None]]:
     return {
-        host: {name: None if url is None else strip_url_secrets(url) for name, url in urls.items()}
+        host: {name: None if url is None else redact_request_url(url) for name, url in urls.items()}
         for host, urls in services.items()
     }
 

@@ -9,13 +9,15 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Hashable, Iterable, Mapping
 from typing import Final
-from urllib.parse import parse_qsl
+from urllib.parse import parse_qsl, unquote
 
 import httpx
 
 from lockwarden.core.http.server_messages import quote_server_message
 from lockwarden.core.values.errors import SourceError, Stage
-from lockwarden.core.values.path_secrets import find_object_secrets, hide_path_secrets
+from lockwarden.core.values.path_secrets import PLACEHOLDER, find_object_secrets, hide_path_secrets
+from lockwarden.core.values.token_aliases import is_alias
+from lockwarden.core.values.url_tokens import list_url_tokens
 from lockwarden.core.values.urls import RELEASE_DATES_QUERY, resolve_url
 
 _MIN_SECRET_LENGTH: Final = 8
@@ -26,6 +28,8 @@ _MAX_LINEAR_SEARCHES: Final = 32
 _LITERAL: Final = re.compile(r'"(?>[^"\\]|\\[\s\S])*+(?:"|\\?\Z)')
 _EMBEDDED: Final = re.compile(r"(?:[A-Za-z][A-Za-z0-9+.-]{0,62}|[0-9+.-])://[^\s\"'<>\\]+")
 _REFERENCE: Final = re.compile(r"(?=[^\s?#]*[./@])[^\s?#]*+(?:[?#]\S*)?\Z")
+_LINK_KEY: Final = re.compile(r'"(?:\w{0,30}url|[\w-]{1,30}\.v\d[\d.]{0,9})"\s*:\s*', re.IGNORECASE)
+"""Matches keys such as `download_url` and `providers.v1`."""
 _USER: Final = re.compile(r"(?<=://)[^/?#@\s]*@")
 _SECRET_NAME: Final = re.compile(r"sig|token|secret|pass|key|cred|auth|policy|session|code|jwt", re.IGNORECASE)
 _RANDOM: Final = re.compile(r"[A-Za-z0-9+/=_-]{20,}")
@@ -49,11 +53,23 @@ def strip_url_secrets(url: str) -> str:
     return hide_path_secrets(_USER.sub("user@", head))
 
 
+def redact_request_url(url: str) -> str:
+    """Like `strip_url_secrets`, for a URL that may be requested. Any part of its path may be a token."""
+    head = strip_url_secrets(url)
+    return _hide_tokens_of(head, head)
+
+
+def _hide_tokens_of(url: str, reference: str) -> str:
+    """Hide the possible tokens of an absolute URL in a reference to it."""
+    tokens = {unquote(token) for token in list_url_tokens(url) if not is_alias(token)}
+    return "/".join(PLACEHOLDER if unquote(segment) in tokens else segment for segment in reference.split("/"))
+
+
 def assign_redacted_urls(outcomes: Mapping[str, Hashable]) -> dict[str, str]:
     """Map each URL to its redacted form, adding a number where equal forms had different outcomes."""
     groups: defaultdict[str, defaultdict[str, list[str]]] = defaultdict(lambda: defaultdict(list))
     for url, outcome in outcomes.items():
-        groups[strip_url_secrets(url)][repr(outcome)].append(url)
+        groups[redact_request_url(url)][repr(outcome)].append(url)
     names: dict[str, str] = {}
     for head, by_outcome in groups.items():
         for number, outcome in enumerate(sorted(by_outcome), start=1):
@@ -62,12 +78,13 @@ def assign_redacted_urls(outcomes: Mapping[str, Hashable]) -> dict[str, str]:
     return names
 
 
-def redact_body(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
+def redact_body(body: bytes, base: str, names: Mapping[str, str], *, has_links: bool = False) -> bytes:
     """Remove queries and path tokens from the URLs in a body, leaving all other bytes unchanged.
 
     Relative URLs resolve against `base`. `names` comes from `assign_redacted_urls`.
+    `has_links` says that the body is a document of a registry or mirror protocol, which names the next URLs to request.
     """
-    redacted = _redact_urls(body, base, names)
+    redacted = _redact_urls(body, base, names, has_links=has_links)
     return hide_path_secrets(redacted.decode("latin-1")).encode("latin-1")
 
 
@@ -76,21 +93,43 @@ def _may_need_redaction(text: str) -> bool:
     return any(char in text for char in "?#@") or bool(find_object_secrets(text.replace("\\/", "/")))
 
 
-def _redact_urls(body: bytes, base: str, names: Mapping[str, str]) -> bytes:
+def _redact_urls(body: bytes, base: str, names: Mapping[str, str], *, has_links: bool) -> bytes:
     text = body.decode("latin-1")
+    is_json = text.lstrip("\xef\xbb\xbf \t\r\n")[:1] in {"{", "["}
+    if is_json and has_links:
+        return _redact_document(text, base, names).encode("latin-1")
     if not _may_need_redaction(text):
         return body
-    if text.lstrip("\xef\xbb\xbf \t\r\n")[:1] in {"{", "["}:
+    if is_json:
         return _LITERAL.sub(lambda match: _redact_literal(match[0], base, names), text).encode("latin-1")
     return _EMBEDDED.sub(lambda match: names.get(match[0]) or strip_url_secrets(match[0]), text).encode("latin-1")
 
 
-def _redact_literal(literal: str, base: str, names: Mapping[str, str]) -> str:
+def _redact_document(text: str, base: str, names: Mapping[str, str]) -> str:
+    """Only its key tells a relative URL from a hash or a file name, which must stay as they are."""
+    link_start = -1
+
+    def redact(match: re.Match[str]) -> str:
+        nonlocal link_start
+        is_link = match.start() == link_start
+        if key := _LINK_KEY.match(text, match.start()):
+            link_start = key.end()
+        if not is_link and not _may_need_redaction(match[0]):
+            return match[0]
+        return _redact_literal(match[0], base, names, is_link=is_link)
+
+    return _LITERAL.sub(redact, text)
+
+
+def _redact_literal(literal: str, base: str, names: Mapping[str, str], *, is_link: bool = False) -> str:
     try:
         value = json.loads(literal.encode("latin-1").decode())
     except ValueError:
         return literal
-    redacted_value = redact_reference(value, base, names)
+    if is_link:
+        redacted_value = _redact_link(value, base, names)
+    else:
+        redacted_value = redact_reference(value, base, names)
     return literal if redacted_value == value else json.dumps(redacted_value)
 
 
@@ -100,13 +139,24 @@ def redact_reference(value: str, base: str, names: Mapping[str, str]) -> str:
         return value
     if not _REFERENCE.match(value):
         return _EMBEDDED.sub(lambda match: names.get(match[0]) or strip_url_secrets(match[0]), value)
+    return strip_url_secrets(value) + _get_number(_resolve(base, value), names)
+
+
+def _redact_link(value: str, base: str, names: Mapping[str, str]) -> str:
+    url = _resolve(base, value)
+    return _hide_tokens_of(strip_url_secrets(url), strip_url_secrets(value)) + _get_number(url, names)
+
+
+def _resolve(base: str, reference: str) -> str:
     try:
-        assigned_url = names.get(resolve_url(base, value, stage=Stage.METADATA, by_operator=True), "")
+        return resolve_url(base, reference, stage=Stage.METADATA, by_operator=True)
     except SourceError:
-        assigned_url = ""
-    head = strip_url_secrets(value)
-    _, mark, number = assigned_url.partition("?")
-    return head + mark + number
+        return reference
+
+
+def _get_number(url: str, names: Mapping[str, str]) -> str:
+    _, mark, number = names.get(url, "").partition("?")
+    return mark + number
 
 
 def redact_local_paths(text: str, roots: Iterable[str], server_message: str = "") -> str:

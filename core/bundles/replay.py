@@ -13,7 +13,7 @@ from msgspec import Struct
 
 from lockwarden.core.bundles.directories import ReplayedDirectory, decode_package_record
 from lockwarden.core.bundles.model import Bundle, OutcomeRecord, PlanRecord, ReleaseRecord, ResponseRecord, SourceRecord
-from lockwarden.core.bundles.redaction import normalize_request_url
+from lockwarden.core.bundles.redaction import normalize_request_url, redact_request_url
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.http.documents import HttpDocument, parse_media_type
 from lockwarden.core.http.interceptor import DocumentRequest
@@ -121,6 +121,9 @@ class Replayer:
     async def get_document(self, request: DocumentRequest, send: Callable[[], Awaitable[HttpDocument]]) -> HttpDocument:  # noqa: ARG002
         """Return the recorded response. Raises NoAnswerError if there is none."""
         key = (normalize_request_url(request.url), request.method, request.accept, request.client)
+        if key not in self._responses and "?" not in key[0]:
+            # Lockwarden builds some URLs from a provider's name, which can look like a token.
+            key = (redact_request_url(key[0]), *key[1:])
         outcomes = self._responses.get(key)
         if outcomes is None:
             raise _build_missing_error(request.url, request.stage)

@@ -115,7 +115,7 @@ def run_check(
     # 4. Compare each lock file with its configuration, and look for roots that have none.
     state = compare_configurations()
     files = tuple(map(partial(_apply_context, state), result.files, state.files))
-    result = replace(result, files=files, unlocked_roots=state.unlocked_roots, left_out=state.skipped)
+    result = replace(result, files=files, unlocked_roots=state.unlocked_roots).with_left_out(state.skipped)
     if state.affected is not None:
         skipped_roots = len(state.affected.skipped)
         result = replace(result, skipped_roots=skipped_roots, is_partial=skipped_roots > 0)

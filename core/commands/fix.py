@@ -76,6 +76,7 @@ async def fix_lock_files(
     dropped = frozenset(map(Platform.parse, split_lists(drop_platforms)))
     options = replace(options, read_configuration=True)
     finder = create_checking_loader(options, runtime, fetches_by_default=not requires_modules)
+    finder = finder.for_writing(is_recursion_implied=options.is_recursion_implied)
     checker = finder.configurations
     assert checker is not None  # noqa: S101 - `fix` always reads the configuration
     fetches_modules = options.fetch_modules and not options.offline
@@ -129,7 +130,7 @@ async def fix_lock_files(
         failing = (root for root in unlocked if root.exit_code is ExitCode.FINDINGS)
         selected = (root for root in failing if is_selected(Path(root.path).with_name(LOCK_FILE_NAME)))
         run = replace(run, unlocked_roots=tuple(selected))
-    run = replace(run, left_out=(*skipped, *affected.describe_skipped(), *unchanged.describe_skipped()))
+    run = run.with_left_out((*skipped, *affected.describe_skipped(), *unchanged.describe_skipped()))
     run = replace(run, is_partial=bool(affected.skipped or unchanged.skipped))
 
     # 5. Write.

@@ -23,6 +23,7 @@ from lockwarden.core.workspace.files.tracked_lock_files import TrackedLockFiles,
 from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 from lockwarden.core.workspace.removed_lock_files import BaseFiles
 from lockwarden.core.workspace.roots import RepositoryModel, format_path_from, resolve_path
+from lockwarden.core.workspace.search_boundary import SearchBoundary
 from lockwarden.core.workspace.unlocked_roots import UnlockedRoot, check_unlocked_root, find_unlocked_roots
 
 _TOP = Path()
@@ -47,8 +48,10 @@ def select_for_check(names: Sequence[str], finder: ContextFinder, *, with_module
 
 def select_for_fix(names: Sequence[str], finder: ContextFinder) -> tuple[str, ...]:
     """Return the lock files that the commit edits or gives other requirements, and those that its roots lack."""
-    affected = open_commit(names, finder)
-    present = [path for path in search_tree(_TOP, finder.open_repository).files if isinstance(path, str)]
+    finder = finder.for_writing(is_recursion_implied=True)
+    affected, boundary = open_commit(names, finder), SearchBoundary([_TOP], finder)
+    found = (path for path in search_tree(_TOP, finder.open_repository).files if isinstance(path, str))
+    present = [path for path in found if not boundary.excludes(Path(path))]
     selected = [name for name in names if _is_lock_file(name)]
     selected += (path for path in present if _may_need_repair(path, affected, finder))
     edited = AffectedRoots(finder, finder.base)

@@ -71,6 +71,7 @@ async def list_providers(
             for target in members:
                 for entry in _select_entries(target, search):
                     row = await describe_release(entry, target, releases)
+                    row = search.mark_pinned(row, target.context.list_pins(entry.address))
                     rows.append(replace(row, uses=tuple(_iter_uses(entry, target, checker.model))))
 
     # 3. Keep the rows that the search selects, and name the roots that no row covers.

@@ -5,7 +5,8 @@ Nothing here is predicted. Each governed root gets the check that the base branc
 
 import asyncio
 import os
-from collections.abc import Iterable, Iterator, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from pathlib import Path
 
@@ -17,20 +18,24 @@ from lockwarden.core.audit.plan import SourceGroup, plan_audit
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import LoadedState, Selection, list_roots_needing_modules, load_state
-from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.evidence.source_answers import Problem, SourceKind
+from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
+from lockwarden.core.reports.model.findings import format_release
+from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.reports.model.summary import summarize_root
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.rule_comparison import RootOutcome, RuleComparison
+from lockwarden.core.review.rule_comparison import RootOutcome, RuleComparison, RuleEdit
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
 from lockwarden.core.values.provider_patterns import is_provider_selected
 from lockwarden.core.workspace.affected_roots import AffectedRoots, Impact
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.roots import resolve_path
 
 
 async def add_outcomes(
@@ -41,7 +46,8 @@ async def add_outcomes(
         return comparison
     finder = finder.with_base(comparison.base)
     affected = AffectedRoots(finder, comparison.base, with_rules=True)
-    governed = Selection(paths=selection.paths, recursive=selection.recursive, includes=affected.edits_rules)
+    reach = _EditReach(comparison, affected)
+    governed = Selection(paths=selection.paths, recursive=selection.recursive, includes=reach.may_concern)
     checker = _Checker(governed, options, runtime)
 
     # 1. Load the roots as a check without a base would. Unreadable rules make that check exit 2.
@@ -63,6 +69,8 @@ async def add_outcomes(
     summarizer = EntrySummarizer()
     outcomes = []
     for path in sorted({*after, *unqueried}):
+        if not reach.governs(Path(path).parent):
+            continue
         old_code = ExitCode.UNUSABLE_INPUT
         if path in before:
             old_code = before[path].exit_code
@@ -72,7 +80,39 @@ async def add_outcomes(
         else:
             reasons = tuple(dict.fromkeys(_iter_reasons(after[path], summarizer)))
             outcomes.append(RootOutcome(path=path, before=old_code, after=after[path].exit_code, reasons=reasons))
-    return replace(comparison, outcomes=tuple(outcomes))
+    missed_bans = (problem for edit in comparison.edits for problem in _report_missed_bans(edit, after))
+    return replace(comparison, outcomes=tuple(outcomes), missed_bans=tuple(dict.fromkeys(missed_bans)))
+
+
+class _EditReach:
+    def __init__(self, comparison: RuleComparison, affected: AffectedRoots) -> None:
+        self._affected = affected
+        self._compared = {resolve_path(Path(path).parent) for edit in comparison.edits for path in edit.lock_files}
+        self._with_new_bans = {resolve_path(Path(edit.path).parent) for edit in comparison.edits if edit.new_bans}
+
+    def governs(self, root: Path) -> bool:
+        """A root that has moved can have other rules although no file was edited."""
+        return self._affected.edits_rules(root) or resolve_path(root) in self._compared
+
+    def may_concern(self, root: Path) -> bool:
+        """The author of a ban expects it to reach the roots that have a nearer policy too."""
+        return self.governs(root) or not self._with_new_bans.isdisjoint(resolve_path(root).parents)
+
+
+def _report_missed_bans(edit: RuleEdit, results: Mapping[str, FileResult]) -> Iterator[Problem]:
+    """Repeat the warnings that roots will get about the edit's new bans. They do not show in an exit code."""
+    paths: defaultdict[Problem, list[str]] = defaultdict(list)
+    for path, file in results.items():
+        problems = list(file.problems)
+        for provider in file.review.providers if file.review else ():
+            name = format_release(provider)
+            problems += (replace(problem, message=f"{name}: {problem.message}") for problem in provider.problems)
+        for problem in problems:
+            if problem.subject in edit.new_bans and problem.ignored_by is None:
+                paths[problem].append(path)
+    for problem, lock_files in paths.items():
+        hint = complete_commands(problem.hint, lock_files)
+        yield replace(problem, path=edit.path, details=(f"in {summarize_roots(lock_files, None)}",), hint=hint)
 
 
 class _Checker:
@@ -93,7 +133,7 @@ class _Checker:
 
     async def check(self, state: LoadedState) -> dict[str, FileResult]:
         """Return the result of each root by the path of its lock file."""
-        results = {str(Path(root.path).with_name(LOCK_FILE_NAME)): root for root in state.unlocked_roots}
+        results = {root.lock_path: root for root in state.unlocked_roots}
         if state.files:
             run = await audit_files(state.files, self._options, self._runtime, self._runtime.report)
             results |= {file.path: file for file in run.files}

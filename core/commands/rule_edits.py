@@ -74,7 +74,7 @@ def find_rule_edits(
     candidates = list(lock_files)
     for top in filter(is_directory, searched):
         candidates += (str(directory / LOCK_FILE_NAME) for directory in _iter_directories(Path(top), find_files))
-    governed = [path for path in dict.fromkeys(candidates) if _is_governed(Path(path), find_files, finder)]
+    governed = [path for path in dict.fromkeys(candidates) if _may_have_other_rules(Path(path), find_files, finder)]
     if not governed:
         return None
     from lockwarden.core.workspace.rule_edits import compare_rule_files
@@ -83,17 +83,21 @@ def find_rule_edits(
 
 
 def _iter_directories(top: Path, find_files: _FindFiles) -> Iterator[Path]:
-    """A policy that governs no root yet needs a review too, because the next change can add a root there."""
+    """A policy that governs no root yet needs a review too, because the next change can add a root there.
+
+    So does a root that moves without a lock file.
+    """
     yield top
     with suppress(GitError):
         if files := find_files(top):
-            yield from (path for path in files.list_policy_directories() if path.is_relative_to(resolve_path(top)))
+            yield from (path for path in files.directories_to_compare if path.is_relative_to(resolve_path(top)))
 
 
-def _is_governed(lock_file: Path, find_files: _FindFiles, finder: ContextFinder) -> bool:
+def _may_have_other_rules(lock_file: Path, find_files: _FindFiles, finder: ContextFinder) -> bool:
     with suppress(GitError):
         files = find_files(lock_file.parent)
-        if files is None or not files.have_rules_changed(finder.get_model().files.resolve(lock_file.parent)):
+        directory = finder.get_model().files.resolve(lock_file.parent)
+        if files is None or not (files.have_rules_changed(directory) or directory in files.possibly_moved):
             return False
         # A directory that is deleted or moved together with its policy has not become weaker.
         return is_directory(str(lock_file.parent))

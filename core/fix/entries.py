@@ -50,6 +50,7 @@ from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform, ProviderAddress
 from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.hints import suggest_version
 from lockwarden.core.values.platforms import current_platform
 
 _NO_PLATFORMS: Final = frozenset[Platform]()
@@ -87,6 +88,9 @@ async def plan_entry(
         # The hashes of a release that lacks a pin are not bad themselves, and the warning already names the key.
         blocking = (row for row in current.rows if row.is_blocking and not row.awaits_pin)
         removed = {row.hash: _explain_removal(row, current.entry, previous.entry) for row in blocking}
+    if selection.same_major is not None:
+        stay = suggest_version(address, selection.same_major)
+        warnings.append(f"this is a new major version. To stay on {selection.same_major.major}.x, " + stay)
     if entry is not None and selection.version == entry.version:
         draft = replace(draft, hashes=tuple(locked for locked in entry.hashes if locked.hash not in removed))
     elif old is not None and old.address != address:
@@ -315,7 +319,10 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
         )
         warnings = (*warnings, kept)
         replaces = None
-    return EntryFix(before=before, after=after, removed=removed, notes=warnings, replaces=replaces)
+    previous = before
+    if before is None and plan.previous is not None:
+        previous = plan.previous.entry
+    return EntryFix(before=before, after=after, previous=previous, removed=removed, notes=warnings, replaces=replaces)
 
 
 def _find_superseded_entry(plan: EntryPlan, target: FixTarget) -> ProviderAddress | None:

@@ -25,8 +25,7 @@ from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.changes.move_rules import check_lapsed_pins
-from lockwarden.core.review.changes.signer_rules import list_signers
+from lockwarden.core.review.changes.signer_rules import list_signers, report_lapsed_pin
 from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.review.lock_hints import explain_withheld
 from lockwarden.core.review.outgoing_entries import count_unknown_h1, has_only_origin
@@ -44,7 +43,6 @@ from lockwarden.core.review.repair_rules import (
     FIXED_BY_VERSION,
     find_h1_platforms,
     find_unfixable_error,
-    find_unmatched_package,
     may_be_unmirrored,
 )
 from lockwarden.core.review.verdicts.pending_checks import suggest_origin_check
@@ -110,9 +108,10 @@ async def inspect_outgoing_entry(
     if any(row.verdict is Verdict.UNCHECKED for row in current.rows) and _has_missing_response(current):
         faults.append(f"its hashes could not be verified ({_describe_missing_response(current)})")
 
-    # 4. A mirror's package that matches no locked hash while a locked hash is left over. It may be swapped.
-    if restriction := find_unmatched_package(current):
-        faults.append(restriction.reason)
+    # 4. A mirror's package that matches no locked hash while a locked hash is left over. It may be swapped,
+    #    so the guard takes no new version from that mirror alone.
+    if reason := guard.note_swapped_package(current, target):
+        faults.append(reason)
 
     # The later faults usually follow from the first.
     return previous, [f"the old version {current.entry.version} had a problem: {fault}" for fault in faults[:1]]
@@ -142,7 +141,7 @@ def check_proposal(
 
     # 2. No locked hash vouches for a relocked entry, so every source must have responded. The release must not
     #    contradict another root's lock file, or have another signer than an earlier run saw. If the policy denies a
-    #    key, the signer must be known.
+    #    key, the signer must be known. A mirror that has swapped a package needs the origin registry's confirmation.
     if plan.is_relocked:
         _require_responses(draft_review)
         _require_known_signer(draft_review)
@@ -315,11 +314,12 @@ def _warn_about_lost_zh_hashes(previous: ProviderReview, proposed: ProviderRevie
 
 
 def _warn_about_lapsed_pins(plan: EntryPlan, target: FixTarget) -> Iterator[str]:
-    if plan.previous is None:
+    address = plan.draft.address
+    if target.lock_file.provider(address) is not None:
         return
-    old, new = plan.previous.entry, plan.draft
-    old_pins, new_pins = target.context.list_pins(old.address), target.context.list_pins(new.address)
-    for change in check_lapsed_pins(old, new, old_pins=old_pins, new_pins=new_pins):
+    files = (target.lock_file, target.committed)
+    for namesake in dict.fromkeys(old for file in files for old in target.context.find_pinned_namesakes(address, file)):
+        change = report_lapsed_pin(namesake, address)
         yield f"{change.message}. To keep that protection, {change.hint}"
 
 

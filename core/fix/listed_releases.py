@@ -12,7 +12,7 @@ from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.versions import select_version
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
-from lockwarden.core.review.checks.denials import DENIAL_CODES, check_denials
+from lockwarden.core.review.checks.denials import DENIAL_CODES, check_denials, check_enclosing_denials
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.listing.model import Column, ListedRelease, ListingNote
 from lockwarden.core.review.listing.signers import identify_signers
@@ -33,6 +33,9 @@ async def query_sources(entries: Collection[LockedProvider], releases: Releases)
 async def describe_release(entry: LockedProvider, target: FixTarget, releases: Releases) -> ListedRelease:
     """Return the entry's row, without its roots. Call `query_sources` first."""
     row = _describe_signature(entry, target, releases)
+    if not row.denials:
+        for problem in check_enclosing_denials(entry, releases.get_audit(entry), target.context.policy):
+            row = _add_note(row, Column.ALLOWED, problem.message, problem.hint, ExitCode.OK)
     try:
         row = await _add_latest(row, target, releases)
     except FixIncompleteError as error:

@@ -129,9 +129,15 @@ class EntryFix(Struct, frozen=True, kw_only=True):
     after: LockedProvider
     removed: Mapping[Hash, str]
     """The reason for each removal, except for the valid hashes of a version that is no longer locked."""
+    previous: LockedProvider | None = None
+    """Like `before`, but also a committed entry that was deleted, or the entry for the other default registry."""
     notes: tuple[str, ...] = ()
     replaces: ProviderAddress | None = None
     """The entry for the other default registry that is removed in favour of this one."""
+
+    @property
+    def is_major(self) -> bool:
+        return self.previous is not None and self.previous.version.major != self.after.version.major
 
     @property
     def locks_new_release(self) -> bool:

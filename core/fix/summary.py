@@ -8,6 +8,7 @@ from typing import Final
 from lockwarden.core.fix.model import EntryFix, FixedFile, Hold
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.release_groups import summarize_roots
+from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions, complete_commands
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -33,7 +34,7 @@ class _Outcome(StrEnum):
     REVIEW = "need review"
 
 
-def describe_fixes(file: FixedFile) -> Iterator[str]:
+def describe_fixes(file: FixedFile, options: RepeatedOptions = NO_OPTIONS) -> Iterator[str]:
     if _is_only_reformatted(file):
         yield "reformatted the lock file; no versions or hashes changed"
     for entry in file.pruned:
@@ -42,7 +43,7 @@ def describe_fixes(file: FixedFile) -> Iterator[str]:
     for fix in file.fixes:
         yield f"{fix.after.address}: {', '.join(_list_changes(fix))}"
         yield from (f"  removed {hash_} ({reason})" for hash_, reason in fix.removed.items())
-        yield from (f"  warning: {note}" for note in fix.notes)
+        yield from (f"  warning: {complete_commands(note, [file.result.path], options)}" for note in fix.notes)
 
 
 def summarize_fixes(files: Iterable[FixedFile], names: ProviderNames) -> Iterator[str]:
@@ -54,21 +55,31 @@ def summarize_fixes(files: Iterable[FixedFile], names: ProviderNames) -> Iterato
             paths["reformatted"].append(file.result.path)
         for entry in file.pruned:
             paths[f"{entry.address}: {_PRUNED}"].append(file.result.path)
-            paths[f"warning: {entry.address}: {_STATE_NOT_READ}"].append(file.result.path)
         for fix in file.fixes:
             name = names[fix.after.address]
-            if fix.before is not None and _is_upgrade(fix):
-                change = f"{name}: upgraded to {fix.after.version}"
-                old_versions[change].add(fix.before.version)
+            if fix.previous is not None and _is_upgrade(fix) and not fix.replaces:
+                change = f"{name}: upgraded to {fix.after.version}{_mark_major(fix)}"
+                old_versions[change].add(fix.previous.version)
             else:
                 change = f"{name}: {', '.join(_list_changes(fix))}"
             removals = (f"{name}: removed {hash_} ({reason})" for hash_, reason in fix.removed.items())
-            warnings = (f"warning: {name}: {note}" for note in fix.notes)
-            for line in (change, *removals, *warnings):
+            for line in (change, *removals):
                 paths[line].append(file.result.path)
-    for line in sorted(paths, key=lambda line: line.startswith("warning: ")):
+    for line in paths:
         old = f" from {summarize_names(sorted(old_versions[line]), _MAX_EXAMPLES)}" if line in old_versions else ""
         yield f"{line}{old} ({_format_roots(paths[line])})"
+
+
+def summarize_warnings(files: Iterable[FixedFile], names: ProviderNames, options: RepeatedOptions) -> Iterator[str]:
+    """Give each distinct warning once, with the roots that it applies to."""
+    paths: defaultdict[str, list[str]] = defaultdict(list)
+    for file in files:
+        warnings = [f"{entry.address}: {_STATE_NOT_READ}" for entry in file.pruned]
+        warnings += (f"{names[fix.after.address]}: {note}" for fix in file.fixes for note in fix.notes)
+        for warning in warnings:
+            paths[warning].append(file.result.path)
+    for warning, lock_files in paths.items():
+        yield f"warning: {complete_commands(warning, lock_files, options)} ({_format_roots(lock_files)})"
 
 
 def describe_holds(files: Iterable[FixedFile], names: ProviderNames, *, verbose: bool = False) -> Iterator[str]:
@@ -145,7 +156,13 @@ def _is_only_reformatted(file: FixedFile) -> bool:
 
 
 def _is_upgrade(fix: EntryFix) -> bool:
-    return fix.before is not None and fix.before.version < fix.after.version
+    return fix.previous is not None and fix.previous.version < fix.after.version
+
+
+def _mark_major(fix: EntryFix) -> str:
+    if fix.is_major:
+        return " (major)"
+    return ""
 
 
 def _format_roots(paths: Sequence[str]) -> str:
@@ -155,12 +172,11 @@ def _format_roots(paths: Sequence[str]) -> str:
 
 def _list_changes(fix: EntryFix) -> Iterator[str]:
     before, after = fix.before, fix.after
-    if before is None:
+    if fix.previous is not None and fix.previous.version != after.version:
+        verb = "upgraded" if _is_upgrade(fix) else "downgraded"
+        yield f"{verb} {fix.previous.version} → {after.version}{_mark_major(fix)}"
+    elif before is None:
         yield f"added at {after.version}"
-        if fix.replaces:
-            yield f"replacing {fix.replaces}"
-    elif before.version != after.version:
-        yield f"{'upgraded' if before.version < after.version else 'downgraded'} {before.version} → {after.version}"
     else:
         if added := after.hash_set - before.hash_set:
             yield f"{format_count(len(added), 'hash', 'hashes')} added"
@@ -168,3 +184,5 @@ def _list_changes(fix: EntryFix) -> Iterator[str]:
             yield f"{format_count(len(fix.removed), 'hash', 'hashes')} removed"
         if before.constraints != after.constraints:
             yield "constraints updated"
+    if fix.replaces and before is None:
+        yield f"replacing {fix.replaces}"

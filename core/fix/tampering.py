@@ -14,17 +14,20 @@ from lockwarden.core.fix.hints import REVIEW_HINT, suggest_key_review
 from lockwarden.core.fix.model import EntryPlan, FixRefusedError, FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.broken_releases import SIGNATURE_ERRORS, list_release_faults, list_revoked_signers
+from lockwarden.core.policy.model import combine_policies
+from lockwarden.core.review.broken_releases import list_release_faults, list_revoked_signers
 from lockwarden.core.review.changes.other_versions import collect_origin_hashes, collect_origin_signers
+from lockwarden.core.review.changes.signer_rules import is_official_build, is_unsigned, list_signers
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import (
     find_missing_witness,
     find_replaced_platforms,
     find_suspect_hashes,
+    find_unmatched_package,
     may_be_unmirrored,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Version
+from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.workspace.baseline.baselines import HEAD
@@ -51,6 +54,7 @@ class TamperingGuard:
         self._history = history
         self._replaced = replaced
         self._commits = HistoryCache()
+        self._swapped: dict[ProviderAddress, FixRefusedError] = {}
         self._states: dict[LockedRelease, tuple[CachedRelease, ...]] = {}
 
     async def check_and_identify_release(self, provider: ProviderReview, target: FixTarget) -> ProviderReview:
@@ -103,6 +107,20 @@ class TamperingGuard:
                 hint=f"make the release available on {source} again, or " + REVIEW_HINT,
             )
 
+    def note_swapped_package(self, provider: ProviderReview, target: FixTarget) -> str:
+        """Remember if a mirror may have swapped one of the entry's packages, and return the reason."""
+        # A denial restricts every hash of the release, which would hide the mirror's restriction.
+        policy = combine_policies(replace(layer, denials=()) for layer in target.context.policy.layers)
+        review = self._releases.review(provider.entry, replace(target.context, policy=policy))
+        restriction = find_unmatched_package(review)
+        if restriction is None:
+            return ""
+        self._swapped[provider.address] = FixRefusedError(
+            f"the mirror may have swapped version {provider.entry.version} ({restriction.reason})",
+            hint=restriction.hint,
+        )
+        return restriction.reason
+
     def check_new_release(self, plan: EntryPlan, target: FixTarget) -> list[str]:
         """Raise FixRefusedError if a release that is about to be locked was replaced. Return warnings.
 
@@ -114,6 +132,8 @@ class TamperingGuard:
                 f"version {entry.version} may have been republished: it does not match the hashes in {path}",
                 hint=f"review this provider's findings in {path} before you lock this version",
             )
+        if entry.address in self._swapped and not self._is_at_origin(entry):
+            raise self._swapped[entry.address]
         self._check_same_signer(entry, target)
         old = plan.previous.entry if plan.previous else None
         is_bump = old is not None and old.version != entry.version
@@ -125,7 +145,7 @@ class TamperingGuard:
             for old_signers in known:
                 if old_signers.isdisjoint(signers):
                     raise _build_signer_error(entry, old_signers, signers)
-            if known or self._has_accepted_checksums(old):
+            if known or self._needs_no_warning(old, entry):
                 return []
         return [f"the signing keys of {old.version} and {entry.version} could not be compared"]
 
@@ -140,10 +160,12 @@ class TamperingGuard:
             known.append(list_revoked_signers(audit))
         return [signers for signers in known if signers and signers != accepted]
 
-    def _has_accepted_checksums(self, entry: LockedProvider) -> bool:
-        """Return whether the gate knows the release's signer, or knows that it has none."""
-        errors = {problem.code for problem in list_release_faults(self._releases.get_audit(entry))}
-        return self._is_at_origin(entry) and errors.isdisjoint(SIGNATURE_ERRORS)
+    def _needs_no_warning(self, old: LockedProvider, new: LockedProvider) -> bool:
+        earlier, later = self._releases.get_audit(old), self._releases.get_audit(new)
+        is_compared_by_gate = bool(list_signers(earlier))
+        # The report warns about every release of a provider whose registry has no key.
+        has_no_key = is_unsigned(earlier) and is_unsigned(later) and not list_release_faults(earlier)
+        return is_compared_by_gate or has_no_key or is_official_build(later)
 
     def _is_at_origin(self, entry: LockedProvider) -> bool:
         origin = self._releases.get_audit(entry).origin

@@ -6,6 +6,7 @@ security fix, and the state may already need the locked version.
 """
 
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from typing import NamedTuple
 
 from lockwarden.core.fix.candidates import MAX_SKIPPED, DeniedVersions, select_candidate
@@ -35,6 +36,8 @@ class Selection(NamedTuple):
     constraints: str
     too_new: tuple[Version, ...] = ()
     """The versions that would have been selected if they were old enough."""
+    same_major: Version | None = None
+    """If leaving a denied version changes the major version, the best version that would not."""
 
     def create_draft(self, address: ProviderAddress) -> LockedProvider:
         """Return an entry that has no hashes yet."""
@@ -67,7 +70,18 @@ async def select_version(
         version, too_new = await select_candidate(address, selector.choose, selector.previous, denied, target, releases)
     except NoMatchingVersionError as error:
         raise await blame_lagging_mirror(error, address, upgrade, selector.choose, releases) from None
-    return Selection(version, selector.format_constraints(version), too_new)
+    selection = Selection(version, selector.format_constraints(version), too_new)
+
+    # 5. The user did not ask for a major upgrade, so name the way to avoid it.
+    if is_denied and upgrade is None and entry is not None and version.major != entry.version.major:
+
+        def choose_same_major(listed: Sequence[Version]) -> Version:
+            return selector.choose([other for other in listed if other.major == entry.version.major])
+
+        with suppress(FixRefusedError):
+            candidate = await select_candidate(address, choose_same_major, entry, denied, target, releases)
+            return selection._replace(same_major=candidate.version)
+    return selection
 
 
 class _Selector:

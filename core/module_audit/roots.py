@@ -20,6 +20,7 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.lock_files import LoadedFiles
 from lockwarden.core.workspace.roots import RepositoryModel
+from lockwarden.core.workspace.search_boundary import SearchBoundary
 from lockwarden.core.workspace.unlocked_roots import find_ignored
 
 MAX_CONFIGURATION_DIRECTORIES: Final = 5_000
@@ -176,6 +177,8 @@ def _search_configurations(top: Path, model: RepositoryModel, finder: ContextFin
             hint="check fewer directories at a time",
         )
     ignored = find_ignored((directory.file for directory in directories.values()), finder)
+    boundary = SearchBoundary([top], finder)
+    ignored.update(directory.file for directory in directories.values() if boundary.excludes(directory.file))
     return [model.format_path(top, path) for path, directory in directories.items() if directory.file not in ignored]
 
 

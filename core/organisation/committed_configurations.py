@@ -68,7 +68,7 @@ class CommittedConfigurations:
             # Git ignores no committed file.
             for root in iter_unlocked_roots([_TOP], map(Path, lock_paths), self._checker.model, lambda _: ()):
                 context = contexts.load(os.fsencode(root.file.with_name(LOCK_FILE_NAME)))
-                result = report_unlocked_root(root, context.policy)
+                result = report_unlocked_root(root, context.policy, self._checker.model)
                 # A policy that cannot be read may require the lock file.
                 unreadable = (
                     Problem(code=problem.code, severity=problem.severity, message=problem.message, hint=problem.hint)

@@ -101,6 +101,7 @@ class RepositoryContextLoader:
                 policy = self._organisation.combine_with(
                     policy_blob[1], name=name, directory=directory, files=read_sibling
                 )
+                policy = self._add_enclosing_denials(policy, name)
                 files = (*files, self._describe_file(name, policy_blob[1]))
         except GitError as error:
             problems = (self._build_problem(error),)
@@ -117,8 +118,24 @@ class RepositoryContextLoader:
             approvals=approvals,
             policy_files=files,
             approval_files=approval_files,
-            problems=(*problems, *approval_problems, *unsigned),
+            problems=(
+                *problems,
+                *approval_problems,
+                *unsigned,
+                *(item for layer in policy.layers for item in layer.warnings),
+            ),
         )
+
+    def _add_enclosing_denials(self, policy: Policy, name: str) -> Policy:
+        """`name` is the path of the repository's own policy, which is the last layer."""
+        directory = name.rpartition("/")[0]
+        if not directory:
+            return policy
+        enclosing = self.load(os.fsencode(directory)).policy
+        if enclosing is self._organisation.policy:
+            return policy
+        *others, own = policy.layers
+        return combine_policies((*others, own.inside(enclosing.layers[-1])))
 
     def _get_approvals(self) -> tuple[Approvals, tuple[ContextFile, ...], tuple[Problem, ...]]:
         if self._approvals is None:

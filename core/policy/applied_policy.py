@@ -22,6 +22,7 @@ from lockwarden.core.policy.signature_problems import report_other_signatures
 from lockwarden.core.policy.signed_otherwise import OtherRules, evaluate_other_signatures
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.mirror_locations import comparable_location
+from lockwarden.core.values.token_aliases import alias_location
 
 NO_TIME: Final = datetime(1970, 1, 1, tzinfo=UTC)
 
@@ -91,11 +92,17 @@ def _apply_non_gpg_rules(policy: Policy, audit: Audit, now: datetime) -> tuple[A
 def _classify_mirrors(policy: Policy, audit: Audit) -> tuple[dict[str, Rule], frozenset[str], tuple[str, ...]]:
     """Return the trusted, distrusted, and trusted but unqueried mirrors. The first matching rule wins."""
     rules: dict[str, tuple[bool, Rule]] = {}
+
+    def identify(location: str) -> str:
+        if audit.recorded is not None:
+            location = alias_location(location)
+        return comparable_location(location)
+
     for mirror in policy.mirrors_for(audit.address):
-        rules.setdefault(comparable_location(mirror.location), (mirror.trusted, mirror.rule))
+        rules.setdefault(identify(mirror.location), (mirror.trusted, mirror.rule))
     mirrors = [result.source for result in audit.source_answers if not result.source.is_origin]
     # Several sources can share a location.
-    locations = {mirror.id: comparable_location(mirror.location) for mirror in mirrors}
+    locations = {mirror.id: identify(mirror.location) for mirror in mirrors}
     matched = {id_: rules[location] for id_, location in locations.items() if location in rules}
     trusted = {id_: rule for id_, (is_trusted, rule) in matched.items() if is_trusted}
     distrusted = frozenset(id_ for id_, (is_trusted, _) in matched.items() if not is_trusted)

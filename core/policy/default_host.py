@@ -38,13 +38,13 @@ def find_default_host_misses(policy: Policy, address: ProviderAddress) -> Iterat
             yield _report_miss(block.rule, missed, address, meaning=f'"{missed.hostname}/{missed}"')
 
     # In a `deny` block such a pattern matches both default registries, but no private one.
-    applied_denials = [denial for denial in policy.denials if denial.covers_provider(address)]
+    applied_denials = {
+        (denial.versions, denial.signing_key) for denial in policy.denials if denial.covers_provider(address)
+    }
     for denial in policy.denials:
         missed = _find_hostless_match(denial.providers, address)
         is_excepted = any(pattern.matches(address) for pattern in denial.exceptions)
-        is_covered = any(
-            (other.versions, other.signing_key) == (denial.versions, denial.signing_key) for other in applied_denials
-        )
+        is_covered = (denial.versions, denial.signing_key) in applied_denials
         if missed and not is_excepted and not is_covered:
             yield _report_miss(denial.rule, missed, address, meaning="only the Terraform and OpenTofu registries")
 

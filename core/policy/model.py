@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterable
+from collections.abc import Collection, Hashable, Iterable, Iterator
 from datetime import date, datetime
 from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.signing.ssh.allowed_signers import NO_SIGNERS, AllowedSigners
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.signature_schemes import SignatureScheme
@@ -177,7 +178,10 @@ class DenyRule(Struct, frozen=True, kw_only=True):
 
     def covers(self, address: ProviderAddress, version: Version) -> bool:
         """Return whether the rule applies to the release, ignoring `signing_key`."""
-        return self.covers_provider(address) and (self.versions is None or self.versions.covers(version))
+        return self.covers_provider(address) and self.covers_version(version)
+
+    def covers_version(self, version: Version) -> bool:
+        return self.versions is None or self.versions.covers(version)
 
 
 class IgnoreRule(Struct, frozen=True, kw_only=True):
@@ -244,6 +248,29 @@ class Policy(Struct, frozen=True, kw_only=True):
     """Keys that may no longer sign approvals, even if another rule lists them."""
     also: tuple[Policy, ...] = ()
     """Other policies that apply equally. Their own `also` is empty."""
+    enclosing_denials: tuple[DenyRule, ...] = ()
+    """The bans in the policies of parent directories. They do not apply, but a release that breaks one is reported."""
+    warnings: tuple[Problem, ...] = ()
+    """Mistakes that leave the file valid."""
+    revision_suffix: str = ""
+    """The end of `path` that names a commit, if any."""
+
+    @property
+    def file_name(self) -> str:
+        """The file to edit."""
+        return self.path.removesuffix(self.revision_suffix)
+
+    def inside(self, enclosing: Policy) -> Policy:
+        """Return a copy that knows the bans of the nearest policy above this one."""
+        return replace(self, enclosing_denials=(*enclosing.denials, *enclosing.enclosing_denials))
+
+    def iter_patterns(self) -> Iterator[tuple[Rule, ProviderPattern]]:
+        """Yield the patterns of the rules that decide a result."""
+        for group in (self.keys, self.other_keys, self.identities, self.mirrors, self.requirements, self.sources):
+            for block in group:
+                yield from ((block.rule, pattern) for pattern in block.providers)
+        for denial in self.denials:
+            yield from ((denial.rule, pattern) for pattern in (*denial.providers, *denial.exceptions))
 
     @property
     def layers(self) -> tuple[Policy, ...]:

@@ -10,11 +10,14 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, LocatedString, read_blocks
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
 from lockwarden.core.policy.approval_rules import SETTINGS, ApprovalRules
 from lockwarden.core.policy.deny_blocks import DENY_SETTINGS, read_deny_block
 from lockwarden.core.policy.ignore_blocks import IGNORE_SETTINGS, read_ignore_block
+from lockwarden.core.policy.impossible_patterns import find_impossible_patterns
 from lockwarden.core.policy.model import (
     MAX_BYTES,
     DenyRule,
@@ -101,7 +104,7 @@ def read_policy(
         pass
     if diagnostics.diagnostics:
         raise PolicyError(path=path, diagnostics=diagnostics.sorted_diagnostics)
-    return Policy(
+    policy = Policy(
         path=path,
         data=data,
         keys=tuple(reader.keys),
@@ -117,6 +120,7 @@ def read_policy(
         allowed_signers=reader.approvals.allowed_signers,
         revoked_signers=reader.approvals.revoked,
     )
+    return replace(policy, warnings=tuple(find_impossible_patterns(policy)))
 
 
 class _PolicyParser:

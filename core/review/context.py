@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals, DocumentVerdict
 from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.policy.applied_policy import NO_TIME, AppliedPolicy, apply_policy
 from lockwarden.core.policy.key_expiry import merge_policy_keys
 from lockwarden.core.policy.model import NO_POLICY, Policy
@@ -197,6 +197,7 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
                     evidence=evidence,
                     pinned=self.list_pins(entry.address),
                     pinned_before=self.list_pins(*iter_equivalent_addresses(entry.address)),
+                    pinned_namesakes=self.find_pinned_namesakes(entry.address, side_change.side.lock_file),
                     approved_before=self._find_approved_builds(side_change.side.find_counterpart(entry.address)),
                     previously_locked=self._find_previously_locked(entry),
                     other_versions=self._find_removed_foreign_hashes(side_change.change, entry),
@@ -217,6 +218,13 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     def list_pins(self, *addresses: ProviderAddress) -> frozenset[str]:
         """Return the fingerprints that the policy pins for any of the addresses."""
         return frozenset(key.fingerprint for address in addresses for key in self.policy.keys_for(address))
+
+    def find_pinned_namesakes(self, address: ProviderAddress, old: LockFile | None) -> tuple[ProviderAddress, ...]:
+        """If a provider is new and has no pin, return the pinned ones of the same name that it may replace."""
+        if old is None or old.provider(address) is not None or self.list_pins(address):
+            return ()
+        namesakes = (entry.address for entry in old.providers if entry.address.type == address.type)
+        return tuple(filter(self.list_pins, namesakes))
 
     def find_foreign_hashes(self, entry: LockedProvider) -> dict[Hash, VersionHashes]:
         """Return the entry's hashes that are known to belong to another version."""

@@ -21,7 +21,13 @@ from lockwarden.core.review.changes.other_versions import (
 )
 from lockwarden.core.review.changes.registry_moves import check_implicit_migration
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
-from lockwarden.core.review.checks.denials import check_denied_release, check_denied_signers, remove_advice_to_pin
+from lockwarden.core.review.checks.denials import (
+    DENIAL_CODES,
+    check_denied_release,
+    check_denied_signers,
+    check_enclosing_denials,
+    remove_advice_to_pin,
+)
 from lockwarden.core.review.checks.install_rules import check_required_platforms
 from lockwarden.core.review.checks.mirror_checks import (
     check_manifest_only,
@@ -174,6 +180,8 @@ def _evaluate_with_policy(
         if key_changed:
             hint = next(problem.hint for problem in problems if problem.code is ProblemCode.KEY_CHANGED)
             rows = attribute_to_key_change(rows, Evidence(audit), hint)
+    if DENIAL_CODES.isdisjoint(denial.code for denial in denials):
+        problems = (*problems, *check_enclosing_denials(entry, audit, context.policy))
     rows = annotate_rows(rows, entry, context, foreign)
     counts = MappingProxyType(dict(Counter(row.verdict for row in rows)))
     return ProviderReview(

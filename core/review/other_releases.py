@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.pins import has_checksum_documents
-from lockwarden.core.review.broken_releases import is_broken, list_release_faults, may_be_republished
-from lockwarden.core.review.changes.signer_rules import list_signers
+from lockwarden.core.review.broken_releases import SIGNATURE_ERRORS, is_broken, list_release_faults, may_be_republished
+from lockwarden.core.review.changes.signer_rules import has_other_signer, list_signers
 from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.constraint_conflicts import select_allowed, suggest_editing
@@ -24,7 +24,7 @@ from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.hints import suggest_version
+from lockwarden.core.values.hints import suggest_pin, suggest_version
 
 _MAX_ALLOWED: Final = 8
 _MAX_EXCLUDED: Final = 2
@@ -79,18 +79,32 @@ class ReleaseSearch:
         return None
 
     def _is_usable(self, other: Audit) -> bool:
+        if not self._is_intact(other):
+            return False
+        # The hint for a denied release is plain `fix`, which leads to the pin of a new key.
+        is_left_by_fix = self.is_denied and not self._is_broken and other.version in self.allowed
+        return is_left_by_fix or not self._needs_pin(other)
+
+    def _needs_pin(self, other: Audit) -> bool:
+        """Return whether the release has a signer that the user would have to confirm first."""
+        if self._context.list_pins(other.address):
+            return any(problem.code is ProblemCode.KEY_CHANGED for problem in _iter_pin_problems(other, self._context))
+        return has_other_signer(self._audit, other)
+
+    def _is_intact(self, other: Audit) -> bool:
         if other.origin is None or not has_checksum_documents(other.origin) or list_release_faults(other):
             return False
         policy = self._context.policy
         # Some publishers sign nothing. But an unsigned release must not replace a signed one.
-        needs_signature = bool(list_signers(self._audit)) or policy.requires_signed_hashes(other.address)
+        has_rejected_signature = any(fault.code in SIGNATURE_ERRORS for fault in list_release_faults(self._audit))
+        was_signed = bool(list_signers(self._audit)) or has_rejected_signature
+        needs_signature = was_signed or policy.requires_signed_hashes(other.address)
         if needs_signature and not list_signers(other):
             return False
         problems = [*check_denials(other, policy), *check_release_age(other, policy, self._context.now)]
-        # `fix` leads from a denied key to the pin of the new one, so a missing pin does not rule that release out.
-        if not self.is_denied:
-            problems += _iter_pin_problems(other, self._context)
-        return all(problem.severity is not Severity.ERROR for problem in problems)
+        problems += _iter_pin_problems(other, self._context)
+        errors = {problem.code for problem in problems if problem.severity is Severity.ERROR}
+        return errors <= {ProblemCode.KEY_CHANGED}
 
     def find_usable(self) -> Audit | None:
         """Return the best of the audited alternatives."""
@@ -118,6 +132,10 @@ class ReleaseSearch:
             return ""
         audited = {other.version: other for other in self._audit.alternatives or ()}
         candidates = self._list_candidates()
+        for other in (audited[version] for version in candidates if version in audited):
+            if self._is_intact(other):
+                pin = suggest_pin(min(list_signers(other)), other.address, self._context.editable_policy.path)
+                return f"Version {other.version} is signed by another key. If the publisher confirms that key, " + pin
         if not all(version in audited and _is_conclusive(audited[version]) for version in candidates):
             return "The signatures of the other versions could not be checked"
         if len(candidates) < len(self.allowed) + len(self._excluded):

@@ -81,7 +81,8 @@ class HashRow(Struct, frozen=True, kw_only=True):
     @property
     def needs_consent(self) -> bool:
         """Whether the hash can be added once the user accepts a mirror package that matches no locked hash."""
-        return self.withheld and not self.violates_policy
+        is_unmatched = self.restriction is not None and self.restriction.kind is RestrictionKind.UNMATCHED_MIRROR
+        return self.withheld and is_unmatched
 
     @property
     def is_blocking(self) -> bool:

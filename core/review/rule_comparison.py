@@ -7,6 +7,7 @@ from typing import Final
 from msgspec import Struct
 
 from lockwarden.core.approvals.model import Approval, Approvals, normalize_approval
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.comparison.changes import RuleChange
 from lockwarden.core.policy.model import Rule
 from lockwarden.core.review.exit_codes import ExitCode
@@ -24,6 +25,12 @@ class RuleEdit(Struct, frozen=True, kw_only=True):
     old_path: str
     """Empty if no file applied at the base."""
     is_removed: bool = False
+    is_left: bool = False
+    """Whether the file still exists, but roots have moved away from it to where there is no policy."""
+    warnings: tuple[Problem, ...] = ()
+    """The mistakes that the edit adds to a policy."""
+    new_bans: frozenset[str] = frozenset()
+    """The locations of the `deny` blocks that deny more than before."""
     changes: tuple[RuleChange, ...] = ()
     old_error: str = ""
     """Why the old file could not be read. There are then no `changes`."""
@@ -83,6 +90,8 @@ class RuleComparison(Struct, frozen=True, kw_only=True):
     """Never empty."""
     outcomes: tuple[RootOutcome, ...] = ()
     """One for each governed root. Empty until they have been checked, and if no edit has an effect."""
+    missed_bans: tuple[Problem, ...] = ()
+    """A warning for each new ban that cannot be applied to some roots."""
 
     @property
     def has_effect(self) -> bool:

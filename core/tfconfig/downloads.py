@@ -17,7 +17,7 @@ from lockwarden.core.tfconfig.files import (
 )
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.values import Client
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 PackageFiles: TypeAlias = Mapping[str, bytes | None]
 """A package's configuration files by relative path. None marks a file that could not be read."""
@@ -41,7 +41,7 @@ class RemoteCall(Struct, frozen=True, kw_only=True):
     def __str__(self) -> str:
         if not self.source:
             return "a module with a computed `source`"
-        return f"{redact_source(self.source)} {self.version or ''}".rstrip()
+        return f"{redact_committed_source(self.source)} {self.version or ''}".rstrip()
 
 
 class UnreadCause(Enum):

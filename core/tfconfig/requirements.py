@@ -25,7 +25,7 @@ from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidAddressError, InvalidVersionError
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 _BUILTIN_NAME: Final = "terraform"
 """The built-in provider's local name, unless the configuration redeclares it."""
@@ -304,9 +304,11 @@ class Module(Struct, frozen=True, kw_only=True):
         if not all(child.source for child in self.children):
             gaps.append("a module's `source` is missing or not a literal string")
         if len(sources) == 1:
-            gaps.append(f"the remote module {redact_source(sources[0])} is not installed")
+            gaps.append(f"the remote module {redact_committed_source(sources[0])} is not installed")
         elif sources:
-            gaps.append(f"the remote module {redact_source(sources[0])} and {len(sources) - 1} more are not installed")
+            gaps.append(
+                f"the remote module {redact_committed_source(sources[0])} and {len(sources) - 1} more are not installed"
+            )
         return tuple(gaps)
 
 

@@ -17,7 +17,7 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Mod
 from lockwarden.core.tfconfig.terragrunt_unit import TerragruntSource, TerragruntUnit, identify_client
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.values import Client
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 if TYPE_CHECKING:
     from lockwarden.core.tfconfig.terragrunt import UnitReader
@@ -159,7 +159,7 @@ class RootReader:
         message = "the Terragrunt source {} is not in the repository, so it was not read"
         local = source.local_directory
         if local is None:
-            return UnreadPart(reason=message.format(redact_source(source.value)))
+            return UnreadPart(reason=message.format(redact_committed_source(source.value)))
         part = describe_unread_path(local, message.format(os.path.relpath(local, find_base(self._root, self._reader))))
         return replace(part, path=str(source.path), line=source.line, is_missing=True)
 

@@ -146,6 +146,12 @@ def suggest_version(address: ProviderAddress, version: Version) -> Hint:
     return Hint(f"run `lockwarden fix --upgrade {name}`", Action.UPGRADE, name=name)
 
 
+def suggest_pin(fingerprint: str, address: ProviderAddress, policy_path: str = "") -> Hint:
+    """Recommend a pin. CI reads the policy from the base, so the pin must be merged before the change that needs it."""
+    block = f'signing_key "{fingerprint}" {{ providers = ["{address}"] }}'
+    return Hint(f"add `{block}` to {policy_path or 'the policy'}, in a pull request of its own", Action.PIN_KEY)
+
+
 def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
     """Explain that directories such as `~/.terraform.d/plugins` replace the registry for the providers in them."""
     directories = " and ".join(f"{mirror}/{address}" for mirror in mirrors)

@@ -4,6 +4,7 @@ Any text is accepted. Ambiguous input is redacted more aggressively.
 """
 
 import re
+from collections.abc import Callable
 from typing import Final
 
 from lockwarden.core.values.go_addresses import percent_decode, split_forced_getter
@@ -23,14 +24,23 @@ _PLAIN_HOST: Final = re.compile(r"(?:[\w-]+(?:\.[\w-]+)+|localhost|\[[0-9A-Fa-f:
 
 
 def redact_source(text: str) -> str:
-    """Remove credentials and potentially secret query values from an address, and truncate it."""
+    """Remove credentials, possible path tokens and secret query values from an address, and truncate it."""
+    return _redact(text, _redact_path)
+
+
+def redact_committed_source(text: str) -> str:
+    """Like `redact_source`, for a `source` in a configuration. Everyone who can read that file knows its path."""
+    return _redact(text, hide_path_secrets)
+
+
+def _redact(text: str, redact_path: Callable[[str], str]) -> str:
     rest, hash_, _ = text.partition("#")
     address, mark, query = rest.partition("?")
     if "@" in query and not _has_plain_authority(address):
         address, mark, query = rest, "", ""  # the "?" may be part of a password
     if hash_ and "@" in text[len(rest) :] and not _has_plain_authority(address):
         address, hash_ = text, ""
-    redacted = _redact_path(_redact_userinfo(address))
+    redacted = redact_path(_redact_userinfo(address))
     if mark:
         redacted += f"?{'&'.join(map(_redact_parameter, query.split('&')))}"
     if hash_:

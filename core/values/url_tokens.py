@@ -33,6 +33,7 @@ _MAX_PROTOCOL_PATH_LENGTH: Final = 1024
 """Bounds the time that the search can take."""
 
 _MIN_TOKEN_LENGTH: Final = 8
+_MAX_ABBREVIATION_LENGTH: Final = 3
 _SEPARATORS: Final = r"[-_.+~:@, {}$]"
 _PLAIN_WORDS: Final = (
     r"[a-z]{0,15}|[a-z]{1,12}\d",
@@ -44,6 +45,13 @@ _PLAIN_WORDS: Final = (
 )
 _PLAIN_WORD: Final = LazyPattern("|".join(_PLAIN_WORDS))
 _SECRET_WORDS: Final = frozenset({"token", "secret"})
+_LONG_WORD: Final = LazyPattern(r"[A-Z]?[a-z]{1,30}|[A-Z]{1,30}")
+_ONSET: Final = r"(?:[bcfgp][lr]|[dt]r|[cpstw]h|s[chlmnpt]r?|[bcdfghklmnprstvwz])?"
+_CODA: Final = r"(?:[cnprs]t|[lnr]d|[clnr]k|n[cg]|m[bp]|r[mn]|t?ch|[st]h|ll|[bcdgklmnprstx])?s?"
+_VOWELS: Final = r"ai|au|ay|ea|ee|ey|ia|ie|io|oa|oo|ou|oy|ua|ue|ui|[aeiouy]"
+_FIRST_CONSONANTS: Final = LazyPattern(_ONSET)
+_INNER_CONSONANTS: Final = LazyPattern(rf"(?=.){_CODA}{_ONSET}")
+_LAST_CONSONANTS: Final = LazyPattern(_CODA)
 
 
 def hide_url_tokens(url: str) -> str:
@@ -63,11 +71,36 @@ def hide_quoted_tokens(text: str) -> str:
     return _PATH_IN_TEXT.sub(lambda match: hide_url_tokens(match[0]), hide_path_secrets(text))
 
 
+def list_url_tokens(url: str) -> set[str]:
+    """Return the segments that `hide_url_tokens` hides."""
+    return set(url.split("/")) - set(hide_url_tokens(url).split("/"))
+
+
 def _hide_segment(segment: str) -> str:
     if len(segment) < _MIN_TOKEN_LENGTH:
         return segment
     words = re.split(_SEPARATORS, unquote(segment))
-    is_plain = all(map(_PLAIN_WORD.fullmatch, words)) and _SECRET_WORDS.isdisjoint(map(str.lower, words))
-    if is_plain:
+    is_plain = all(_PLAIN_WORD.fullmatch(word) or _is_pronounceable(word) for word in words)
+    if is_plain and not _is_labelled_as_secret([word.lower() for word in words]):
         return segment
     return PLACEHOLDER
+
+
+def _is_labelled_as_secret(words: list[str]) -> bool:
+    """`read-token` and `token-kfjqhd` may be secrets. `secret-manager` and `terraform-aws-secret` are names."""
+    if _SECRET_WORDS.isdisjoint(words) or words[0] == "terraform":
+        return False
+    is_name = all(len(word) <= _MAX_ABBREVIATION_LENGTH or _is_pronounceable(word) for word in words)
+    return words[-1] in _SECRET_WORDS or not is_name
+
+
+def _is_pronounceable(word: str) -> bool:
+    """Return whether the word has English syllables, as `INFRASTRUCTURE` does. Random letters rarely do."""
+    if not _LONG_WORD.fullmatch(word):
+        return False
+    first, *others = re.split(_VOWELS, word.lower())
+    if not others:
+        return False
+    *inner, last = others
+    has_plain_ends = bool(_FIRST_CONSONANTS.fullmatch(first) and _LAST_CONSONANTS.fullmatch(last))
+    return has_plain_ends and all(map(_INNER_CONSONANTS.fullmatch, inner))

@@ -14,8 +14,10 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime
-from functools import cached_property
+from enum import Enum, auto
+from functools import cached_property, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
@@ -33,7 +35,7 @@ from lockwarden.core.review.checks.lock_file_names import check_lock_file_name, 
 from lockwarden.core.review.context import EMPTY_VERSION_INDEX, RequiredPlatforms, ReviewContext
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values import Client, ProviderAddress
-from lockwarden.core.values.errors import GitError
+from lockwarden.core.values.errors import GitError, PolicyError
 from lockwarden.core.workspace.files.approvals_files import (
     locate_approvals,
     read_approvals_file,
@@ -44,6 +46,7 @@ from lockwarden.core.workspace.files.client_lock_files import reinterpret_for_cl
 from lockwarden.core.workspace.files.effective_approvals import evaluate_local_approvals
 from lockwarden.core.workspace.files.policy_files import (
     FoundPolicy,
+    find_enclosing_policy,
     find_policy,
     get_explicit_policy,
     load_policy,
@@ -62,6 +65,14 @@ if TYPE_CHECKING:  # Imported lazily, because only runs that use Git need them.
     from lockwarden.core.workspace.baseline.policies import BaseFileCache
     from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
     from lockwarden.core.workspace.roots import RepositoryModel
+
+
+class Reach(Enum):
+    ALL = auto()
+    NOT_IGNORED = auto()
+    """A clone that Git ignores is not part of any change, and need not have the base revision."""
+    OWN = auto()
+    """Not even a submodule."""
 
 
 class ReleaseHistory(Protocol):
@@ -135,15 +146,26 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     """None to leave lock files unchecked against their configuration."""
     required_platforms: RequiredPlatforms | None = None
     allowed_removals: frozenset[ProviderAddress] = frozenset()
+    reach: Reach = Reach.ALL
+    """Which other repositories a search of subdirectories enters."""
     _caches: _Caches = msgspec.field(default_factory=_Caches)
 
     def with_base(self, base: str) -> ContextFinder:
         """Return a finder for another base revision. It shares the files that this one has read."""
+        # The comparison of the rules drops the base, and must still find the same roots.
+        if (base or self.base) and self.reach is Reach.ALL:
+            return replace(self, base=base, reach=Reach.NOT_IGNORED)
         return replace(self, base=base)
+
+    def for_writing(self, *, is_recursion_implied: bool) -> ContextFinder:
+        """Return a finder for a command that writes. Only `--recursive` takes it into other repositories."""
+        if is_recursion_implied:
+            return replace(self, reach=Reach.OWN)
+        return self
 
     def with_old_rules(self) -> ContextFinder:
         """Return a finder for a check without a base, under the rules that the change started from."""
-        return replace(self, base="", old_rules_base=self.base)
+        return replace(self.with_base(""), old_rules_base=self.base)
 
     def get_model(self) -> RepositoryModel:
         """`--no-config` turns off the comparison with lock files, but other steps may still need to know the roots."""
@@ -182,8 +204,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         if self.model is not None:
             context = _update_with_proposal(context, backend_host=self.model.find_backend_host(lock_file))
 
-        # 3. Report a name that a client may read by mistake.
-        context = replace(context, problems=(*check_lock_file_name(path.name), *context.problems))
+        # 3. Report a name that a client may read by mistake, and the mistakes in the policy.
+        problems = (*check_lock_file_name(path.name), *context.problems, *context.policy.warnings)
+        context = replace(context, problems=problems)
 
         # 4. Compare the lock file with the configurations of the roots that use it.
         return self.compare_with_configuration(lock_file, context)
@@ -275,13 +298,17 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         explicit_policy = get_explicit_policy(self.policy, self.environ)
         # With a base, a change may have deleted the `--policy` file. The base's version then still applies.
         return load_working_tree_context(
-            path, root, explicit_policy, self.directory, read=self._load_policy, lenient=has_base
+            path, root, explicit_policy, self.directory, read=partial(self._load_policy, root=root), lenient=has_base
         )
 
-    def _load_policy(self, policy_file: FoundPolicy) -> Policy:
+    def _load_policy(self, policy_file: FoundPolicy, root: Path | None) -> Policy:
         policies = self._caches.policies
         if policy_file not in policies:
-            policies[policy_file] = load_policy(policy_file)
+            policy = load_policy(policy_file)
+            with suppress(PolicyError):  # The enclosing policy does not apply, so it must not stop this check.
+                if enclosing := find_enclosing_policy(policy_file, root):
+                    policy = policy.inside(self._load_policy(enclosing, root))
+            policies[policy_file] = policy
         return policies[policy_file]
 
     def _compare_with_base(self, lock_file: LockFile, baseline: Baseline, context: ReviewContext) -> ReviewContext:

@@ -6,9 +6,11 @@ from pathlib import Path
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, SIGNATURE_FILES
 from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.names import MODULE_LOCK
 from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME
 from lockwarden.core.system.project_files import read_project_file
+from lockwarden.core.tfconfig.names import may_define_root
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
@@ -29,9 +31,23 @@ class GoverningFiles:
     def has_module_lock_changed(self) -> bool:
         return self._touches_at_top(MODULE_LOCK)
 
-    def list_policy_directories(self) -> list[Path]:
-        """Return the directories in which the change adds, edits or deletes a policy."""
-        return sorted(Path(path).parent for path in self._changed.found if path.endswith(f"/{POLICY_FILE_NAME}"))
+    @cached_property
+    def directories_to_compare(self) -> list[Path]:
+        """The directories in which the change adds, edits or deletes a policy, or to which it may move a root."""
+        policies = (Path(path).parent for path in self._changed.found if path.endswith(f"/{POLICY_FILE_NAME}"))
+        return sorted({*policies, *self.possibly_moved})
+
+    @cached_property
+    def possibly_moved(self) -> frozenset[Path]:
+        """The directories that may have a root from elsewhere, and so another policy without any edit to one."""
+        files = [
+            path for path in map(Path, self._changed.found) if path.name == LOCK_FILE_NAME or may_define_root(path.name)
+        ]
+        present = list(filter(os.path.lexists, files))
+        deletes_files = len(present) < len(files)
+        if not deletes_files:
+            return frozenset()
+        return frozenset(path.parent for path in present)
 
     def have_rules_changed(self, directory: Path) -> bool:
         """Return whether the change edits the directory's policy or the approvals."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -21,6 +21,7 @@ from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.system.lock_file_search import find_lookalike_lock_files
 from lockwarden.core.values import Action, Client, ProblemCode, Severity
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import GitError, InputError, LockFileError, LockFileInvalidError
 from lockwarden.core.values.hints import suggests
@@ -88,7 +89,10 @@ def search_lock_files(
     """
     by_path: dict[str, str | LockFileError | RemovedLockFile] = {}
     skipped: list[SkippedPaths] = []
-    for path in tuple(paths) or (".",):
+    paths = tuple(paths) or (".",)
+    if not recursive:
+        skipped += _note_roots_below(paths, finder)
+    for path in paths:
         for entry in _search_path(path, finder, base_files, skipped, recursive=recursive):
             by_path.setdefault(entry if isinstance(entry, str) else entry.path, entry)
     return SearchResult(
@@ -218,28 +222,60 @@ def _search_path(
     path: str, finder: ContextFinder, base_files: BaseFiles | None, skipped: list[SkippedPaths], *, recursive: bool
 ) -> Iterator[str | LockFileError | RemovedLockFile]:
     if recursive and is_directory(path):
-        from lockwarden.core.workspace.files.tracked_lock_files import search_tree
-
-        tree = search_tree(Path(path), finder.open_repository)
-        skipped += tree.skipped
-        hidden = () if base_files is None else tuple(base_files.find_removed(tree))
-        paths = {hidden_file.path for hidden_file in hidden}
-        yield from (file for file in tree.files if isinstance(file, LockFileError) or file not in paths)
-        yield from hidden
-        outside = []
-        if finder.model is not None:
-            from lockwarden.core.workspace.unlocked_roots import find_lock_files_used_from
-
-            outside = find_lock_files_used_from(Path(path), finder, finder.model)
-        yield from outside
-        if tree.empty_error is not None and not hidden and not outside:
-            yield _explain_empty_tree(tree.empty_error, finder)
+        yield from _search_directory(Path(path), finder, base_files, skipped)
         return
     removed = None if base_files is None else base_files.find_removed_file(path)
     missing = () if base_files is None or not recursive else base_files.find_in_deleted_directory(path)
     yield from missing or (removed or _follow_inheritance(path, finder),)
     if "\0" not in path:
         yield from map(str, find_lookalike_lock_files(Path(path)))
+
+
+def _search_directory(
+    top: Path, finder: ContextFinder, base_files: BaseFiles | None, skipped: list[SkippedPaths]
+) -> Iterator[str | LockFileError | RemovedLockFile]:
+    from lockwarden.core.workspace.files.tracked_lock_files import search_tree
+    from lockwarden.core.workspace.search_boundary import SearchBoundary
+    from lockwarden.core.workspace.unlocked_roots import find_lock_files_used_from
+
+    tree = search_tree(top, finder.open_repository)
+    skipped += tree.skipped
+    hidden = () if base_files is None else tuple(base_files.find_removed(tree))
+    hidden_paths = {hidden_file.path for hidden_file in hidden}
+    found: list[str | LockFileError | RemovedLockFile] = [file for file in tree.files if file not in hidden_paths]
+    found += hidden
+    if finder.model is not None:
+        found += find_lock_files_used_from(top, finder, finder.model)
+
+    boundary = SearchBoundary([top], finder)
+    reached = [entry for entry in found if not (isinstance(entry, str) and boundary.excludes(Path(entry)))]
+    if len(reached) < len(found):
+        skipped.append(boundary.describe_skipped(len(found) - len(reached)))
+    yield from reached
+    if reached:
+        return
+    if found:
+        message = f"every lock file under {top} is in another Git repository"
+        yield LockFileError(message, path=str(top), hint="run the command in that repository, or pass its path")
+    elif tree.empty_error is not None:
+        yield _explain_empty_tree(tree.empty_error, finder)
+
+
+def _note_roots_below(paths: Sequence[str], finder: ContextFinder) -> Iterator[SkippedPaths]:
+    """If the top of a repository is itself a root, its path means only that root. The user may expect all of them."""
+    tops = [Path(path) for path in paths if is_directory(path) and os.path.lexists(Path(path, ".git"))]
+    for top in tops:
+        from lockwarden.core.workspace.unlocked_roots import find_ignored
+
+        model = finder.get_model()
+        named = {model.files.resolve(Path(path.removesuffix(LOCK_FILE_NAME))) for path in paths if "\0" not in path}
+        directories = model.get_index(model.files.resolve(top)).directories
+        below = {path / LOCK_FILE_NAME for path, found in directories.items() if found.lock_file and path not in named}
+        if count := len(below - find_ignored(below, finder)):
+            roots = format_count(count, "root")
+            yield SkippedPaths(
+                count=count, message=f"left out {roots} in subdirectories. Add `-r` to include every root"
+            )
 
 
 def _explain_empty_tree(error: LockFileError, finder: ContextFinder) -> LockFileError:

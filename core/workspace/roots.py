@@ -316,24 +316,24 @@ class RepositoryModel:
         """Return the client that runs a root in the working tree, or None if only the guess of step 7 remains."""
         path = self.find_inherited_lock_file(directory) or directory / LOCK_FILE_NAME
         if not self.files.exists(path):
-            return self._find_named_client(directory)
+            return self.find_named_client(directory)
         try:
             return self.get_client(read_for_client(path, second_reader))
         except LockFileError:
-            return self._client or self.files.read_client(path) or self._find_named_client(directory)
+            return self._client or self.files.read_client(path) or self.find_named_client(directory)
 
     def choose_client(self, directory: Path) -> Client:
         """Return the client for a root in the working tree that has no lock file yet, so step 3 does not apply."""
         if directory not in self._chosen_clients:
             # 7. The only installed client, or else Terraform.
-            client = self._find_named_client(directory) or _get_only(self._list_installed_clients())
+            client = self.find_named_client(directory) or _get_only(self._list_installed_clients())
             self._chosen_clients[directory] = client or Client.TERRAFORM
         return self._chosen_clients[directory]
 
     def _list_installed_clients(self) -> set[Client]:
         return {client for client in Client if find_program(client.command, self._environ)}
 
-    def _find_named_client(self, directory: Path) -> Client | None:
+    def find_named_client(self, directory: Path) -> Client | None:
         # 1. and 2. `--client`, then the settings of Terragrunt or of a stack.
         if explicit := self._client or self.find_declared_client(directory / LOCK_FILE_NAME):
             return explicit

@@ -69,11 +69,17 @@ class _FileComparer:
         old_path = ""
         if old.policy_file is not None:
             old_path = self._format_path(old.policy_file.path)
+        is_left = new.policy_file is None and os.path.lexists(current.path)
+        old_mistakes = {warning.subject for warning in old.policy.warnings}
+        new_bans = {denial.rule for denial in new.policy.denials} & {change.new_rule for change in changes}
         return RuleEdit(
             is_policy=True,
             path=self._format_path(current.path),
             old_path=old_path,
-            is_removed=new.policy_file is None,
+            is_removed=new.policy_file is None and not is_left,
+            is_left=is_left,
+            warnings=tuple(warning for warning in new.policy.warnings if warning.subject not in old_mistakes),
+            new_bans=frozenset(map(str, new_bans)),
             changes=changes,
             has_effect=old.policy.rules != new.policy.rules,
         )

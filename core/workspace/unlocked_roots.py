@@ -14,8 +14,10 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.reports.model.result import NO_LOCK_FILE, FileResult
 from lockwarden.core.review.checks.requirement_hints import find_obstacle
+from lockwarden.core.review.checks.unlocked_denials import check_unlocked_providers, restricts_providers
+from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.ignores import NO_IGNORES, Ignores
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
@@ -26,6 +28,7 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.tracked_lock_files import filter_ignored_paths
 from lockwarden.core.workspace.roots import LIBRARY_DIRECTORIES, RepositoryModel, format_path_from, resolve_path
+from lockwarden.core.workspace.search_boundary import SearchBoundary
 
 
 class UnlockedRoot(Struct, frozen=True, kw_only=True):
@@ -59,8 +62,13 @@ def find_unlocked_roots(
     is_selected: Callable[[Path], bool] = _select_all,
 ) -> Iterator[UnlockedRoot]:
     """Yield the roots under `paths` in the working tree that may need providers and use none of `lock_files`."""
-    tops = map(Path, filter(is_directory, tuple(paths) or (".",)))
-    return iter_unlocked_roots(tops, map(Path, lock_files), model, partial(find_ignored, finder=finder), is_selected)
+    tops = list(map(Path, filter(is_directory, tuple(paths) or (".",))))
+    boundary = SearchBoundary(tops, finder)
+
+    def is_in_reach(directory: Path) -> bool:
+        return not boundary.excludes_root(directory) and is_selected(directory)
+
+    return iter_unlocked_roots(tops, map(Path, lock_files), model, partial(find_ignored, finder=finder), is_in_reach)
 
 
 def iter_unlocked_roots(
@@ -181,10 +189,12 @@ def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult
     path = str(root.file.with_name(LOCK_FILE_NAME))
     empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
     context = replace(finder, configurations=None).load_context(empty)
-    return report_unlocked_root(root, context.policy, context.ignores)
+    return report_unlocked_root(root, context.policy, finder.get_model(), context.ignores)
 
 
-def report_unlocked_root(root: UnlockedRoot, policy: Policy, ignores: Ignores = NO_IGNORES) -> FileResult:
+def report_unlocked_root(
+    root: UnlockedRoot, policy: Policy, model: RepositoryModel, ignores: Ignores = NO_IGNORES
+) -> FileResult:
     """Report the missing lock file as an error if the policy requires one, and otherwise as a warning."""
     addresses = {address for requirement in root.required.requirements for address in requirement.addresses}
     matching = {block for address in addresses for block in policy.requirements_for(address)}
@@ -216,7 +226,24 @@ def report_unlocked_root(root: UnlockedRoot, policy: Policy, ignores: Ignores = 
         hint=root.obstacle or hint,
         facts=(root.obstacle,) if root.obstacle else (),
     )
-    return FileResult(path=str(root.file), problems=(ignores.mark(problem, addresses),), checked="no lock file")
+    problems = [ignores.mark(problem, addresses)]
+    problems += (ignores.mark(denial, denial.unlocked_providers) for denial in _apply_bans(root, policy, model))
+    return FileResult(path=str(root.file), problems=tuple(problems), checked=NO_LOCK_FILE)
+
+
+def _apply_bans(root: UnlockedRoot, policy: Policy, model: RepositoryModel) -> Iterable[Problem]:
+    if not restricts_providers(policy):
+        return ()
+    directory = model.files.resolve(root.file.parent)
+    client = model.find_named_client(directory)
+    readings = [
+        RootConstraints(
+            required=model.read(directory, reader), client=reader, directory=root.file.parent, real_directory=directory
+        )
+        for reader in (Client.TERRAFORM, Client.OPENTOFU)
+        if client in (None, reader)
+    ]
+    return check_unlocked_providers(readings, policy)
 
 
 def find_ignored(paths: Iterable[Path], finder: ContextFinder) -> set[Path]:

@@ -10,7 +10,7 @@ from simulation.files import POLICY, REQUIREMENT, join
 from simulation.judge import judge_fix
 from simulation.team import BrokenPromiseError, Run, Team
 
-_DIAGNOSTIC = re.compile(r"^(?:error|warning)\[([\w-]+)\].*(?:\n .*)*", re.MULTILINE)
+_DIAGNOSTIC = re.compile(r"^(?:error|warning)\[([\w-]+)\].*(?:\n.+)*", re.MULTILINE)
 _HELP = re.compile(r"= help: (.*)")
 _NEXT_STEP = re.compile(r"\. Then |, then ")
 _ROOT = re.compile(r"\b(?:dev|prod)/\w+")
@@ -60,7 +60,7 @@ class Engineer:
             r"update this branch from": self._update_branch,
             r"merge the (?:pin|policy) .*pull request of its own": self._split_off_policy,
             r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
-            r"add `--with-origin`": self._add_origin,
+            r"(?:add|use) `--with-origin`": self._add_origin,
             r"remove the provider from the configuration|use an allowed ": self._give_up,
         }
         matches = [(action, match) for pattern, action in actions.items() if (match := re.search(pattern, text))]

@@ -20,7 +20,7 @@ from lockwarden.core.reports.model.module_lines import GLYPHS, format_call_name
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import QUIET, render_field, render_heading, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import TONES, WAITING, ColorRole, Indicator, render_glyph
@@ -137,7 +137,7 @@ def render_call_detail(listed: ListedCall, state: ModulesState, width: int) -> I
     indicator = PINNING_INDICATORS[classification.pinning]
     yield from render_field("Module call", render_plain(f"{format_call_name(listed)}  {call.path}:{call.line}"), width)
     if call.source:
-        yield from render_field("Source", redact_source(call.source), width)
+        yield from render_field("Source", redact_committed_source(call.source), width)
     if call.version:
         yield from render_field("Version", call.version, width)
     kind = f", {classification.kind}" if classification.kind and classification.kind != classification.pinning else ""
@@ -202,7 +202,7 @@ def _render_resolution(listed: ListedCall, state: ModulesState, width: int) -> I
                 yield from render_field("", render_plain(f"package {resolution.package}", QUIET), width)
             yield from render_field("", render_plain(render_hint_text(resolution.description), QUIET), width)
             if resolution.pinned:
-                yield from render_field("Source if pinned", redact_source(resolution.pinned), width)
+                yield from render_field("Source if pinned", redact_committed_source(resolution.pinned), width)
         case Unresolved():
             yield from render_field("Resolves to", "unknown", width)
         case None:

@@ -9,7 +9,7 @@ from lockwarden.core.tfconfig.editing import parse_body, replace_strings, splice
 from lockwarden.core.tfconfig.names import is_json
 from lockwarden.core.tfconfig.syntax import Body, Span, Text, UnreadableProblem
 from lockwarden.core.values.errors import FileChangedError
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 
 class PinnedFile(Struct, frozen=True, kw_only=True):
@@ -84,6 +84,6 @@ def _redact_sources(text: str, *, in_json: bool) -> bytes:
     replacements = {
         span: f'"{safe_source}"'
         for span, source in _collect_sources(parse_body(text, in_json=in_json)).items()
-        if (safe_source := redact_source(source)) != source
+        if (safe_source := redact_committed_source(source)) != source
     }
     return splice_spans(text, replacements).encode()

@@ -4,7 +4,7 @@ from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.values import Action, Hint
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 NOTHING_TO_PIN = frozenset({Pinning.LOCAL, Pinning.IMMUTABLE})
 """These calls are already fully pinned."""
@@ -45,7 +45,7 @@ def find_pin_blocker(listed: ListedCall) -> str:
             Hint(
                 "edit the Terragrunt `source` by hand. `lockwarden modules --resolve` shows the pinned address to use",
                 Action.PIN_MANUALLY,
-                source=redact_source(resolution.pinned),
+                source=redact_committed_source(resolution.pinned),
             )
             if listed.call.is_terragrunt
             else "`source` is not a literal string, so it cannot be edited automatically"

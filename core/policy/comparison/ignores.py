@@ -1,6 +1,6 @@
 """Compare the `ignore` blocks of two policies."""
 
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterator
 
 from lockwarden.core.policy.comparison.changes import RuleChange
 from lockwarden.core.policy.comparison.scopes import includes
@@ -8,11 +8,18 @@ from lockwarden.core.policy.model import IgnoreRule, Policy
 
 
 def compare_ignores(old: Policy, new: Policy) -> Iterator[RuleChange]:
+    unchanged = set(map(_list_settings, old.ignores))
     for rule in new.ignores:
+        if _list_settings(rule) in unchanged:
+            continue
         already_ignored = {code for before in old.ignores if _reaches_as_far(before, rule) for code in before.codes}
         if codes := sorted(rule.codes - already_ignored):
             text = f"ignores {', '.join(codes)}{_describe_limits(rule)}: {rule.reason}"
             yield RuleChange(text=text, is_weaker=True, new_rule=rule.rule)
+
+
+def _list_settings(rule: IgnoreRule) -> Hashable:
+    return rule.codes, rule.providers, rule.directory, rule.paths, rule.until
 
 
 def _reaches_as_far(rule: IgnoreRule, other: IgnoreRule) -> bool:

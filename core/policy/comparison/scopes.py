@@ -4,13 +4,14 @@ Two patterns are either disjoint, or one includes the other. Each pattern of eit
 stands for the providers that it matches and that no narrower pattern matches.
 """
 
-from collections.abc import Callable, Iterable, Iterator
-from typing import Final, Protocol, TypeVar
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from typing import Final, Generic, Protocol, TypeVar
 
 from msgspec.structs import replace
 
 from lockwarden.core.policy.comparison.changes import RuleChange
-from lockwarden.core.policy.model import DenyRule, Policy
+from lockwarden.core.policy.model import Policy
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
 
@@ -31,12 +32,19 @@ _Rule = TypeVar("_Rule", bound=_HasProviders)
 
 def compare_each_scope(old: Policy, new: Policy, compare: ScopeComparer) -> Iterator[RuleChange]:
     """Yield each change once, with the widest pattern that it is true for."""
-    scopes = dict.fromkeys((*_iter_patterns(old), *_iter_patterns(new), _ALL_PROVIDERS))
-    changes = {scope: _compare_scope(old, new, scope, compare) for scope in scopes}
+    patterns = (pattern for policy in (old, new) for _, pattern in policy.iter_patterns())
+    scopes = dict.fromkeys((*patterns, _ALL_PROVIDERS))
+    old_index, new_index = _PolicyIndex(old), _PolicyIndex(new)
+    changes = {
+        scope: _compare_scope(old_index.narrow(scope), new_index.narrow(scope), scope, compare) for scope in scopes
+    }
     parents = {scope: _find_parent(scope, scopes) for scope in scopes}
+    children: defaultdict[ProviderPattern | None, list[ProviderPattern]] = defaultdict(list)
+    for scope, parent in parents.items():
+        children[parent].append(scope)
 
     def iter_exceptions(scope: ProviderPattern, text: str) -> Iterator[str]:
-        for child in (other for other in scopes if parents[other] == scope):
+        for child in children[scope]:
             if text in changes[child]:
                 yield from iter_exceptions(child, text)
             else:
@@ -53,10 +61,9 @@ def compare_each_scope(old: Policy, new: Policy, compare: ScopeComparer) -> Iter
 
 
 def _compare_scope(old: Policy, new: Policy, scope: ProviderPattern, compare: ScopeComparer) -> dict[str, RuleChange]:
-    narrowed = _narrow(new, scope)
-    changes = compare(_narrow(old, scope), narrowed)
+    changes = compare(old, new)
     # No provider of an excluded registry passes, so removing its other rules accepts nothing more.
-    allowed_hosts = (rule.hosts for rule in narrowed.requirements if rule.hosts is not None)
+    allowed_hosts = (rule.hosts for rule in new.requirements if rule.hosts is not None)
     is_excluded = scope.hostname != WILDCARD and any(scope.hostname not in hosts for hosts in allowed_hosts)
     return {change.text: change for change in changes if not (is_excluded and change.is_weaker)}
 
@@ -65,41 +72,53 @@ def includes(patterns: Iterable[ProviderPattern], scope: ProviderPattern) -> boo
     return any(pattern.includes(scope) for pattern in patterns)
 
 
-def _iter_patterns(policy: Policy) -> Iterator[ProviderPattern]:
-    groups = (policy.keys, policy.other_keys, policy.identities, policy.mirrors, policy.requirements, policy.sources)
-    for group in groups:
-        for rule in group:
-            yield from rule.providers
-    for denial in policy.denials:
-        yield from (*denial.providers, *denial.exceptions)
+def _widen(scope: ProviderPattern) -> list[ProviderPattern]:
+    """Return every pattern that includes the scope, starting with the scope itself."""
+    namespace = replace(scope, type=WILDCARD)
+    return list(dict.fromkeys((scope, namespace, replace(namespace, namespace=WILDCARD), _ALL_PROVIDERS)))
 
 
-def _find_parent(scope: ProviderPattern, scopes: Iterable[ProviderPattern]) -> ProviderPattern | None:
-    wider = (other for other in scopes if other != scope and other.includes(scope))
-    return min(wider, key=_count_wildcards, default=None)
+def _find_parent(scope: ProviderPattern, scopes: Collection[ProviderPattern]) -> ProviderPattern | None:
+    return next((wider for wider in _widen(scope)[1:] if wider in scopes), None)
 
 
-def _count_wildcards(pattern: ProviderPattern) -> int:
-    return (pattern.hostname, pattern.namespace, pattern.type).count(WILDCARD)
+class _RuleIndex(Generic[_Rule]):
+    """Finds the rules of one kind for a scope, without looking at the others."""
+
+    def __init__(self, rules: Sequence[_Rule]) -> None:
+        self._rules = rules
+        self._positions: defaultdict[ProviderPattern, list[int]] = defaultdict(list)
+        for position, rule in enumerate(rules):
+            # A ban on a key need not name providers.
+            for pattern in rule.providers or (_ALL_PROVIDERS,):
+                self._positions[pattern].append(position)
+
+    def select(self, patterns: Iterable[ProviderPattern]) -> tuple[_Rule, ...]:
+        positions = {position for pattern in patterns for position in self._positions.get(pattern, ())}
+        return tuple(self._rules[position] for position in sorted(positions))
 
 
-def _narrow(policy: Policy, scope: ProviderPattern) -> Policy:
-    """Return the rules that apply to a scope."""
+class _PolicyIndex:
+    def __init__(self, policy: Policy) -> None:
+        self._keys = _RuleIndex(policy.keys)
+        self._other_keys = _RuleIndex(policy.other_keys)
+        self._identities = _RuleIndex(policy.identities)
+        self._mirrors = _RuleIndex(policy.mirrors)
+        self._requirements = _RuleIndex(policy.requirements)
+        self._sources = _RuleIndex(policy.sources)
+        self._denials = _RuleIndex(policy.denials)
+        self._exceptions = {id(denial): frozenset(denial.exceptions) for denial in policy.denials}
 
-    def select(rules: Iterable[_Rule]) -> tuple[_Rule, ...]:
-        return tuple(rule for rule in rules if includes(rule.providers, scope))
-
-    return Policy(
-        keys=select(policy.keys),
-        other_keys=select(policy.other_keys),
-        identities=select(policy.identities),
-        mirrors=select(policy.mirrors),
-        requirements=select(policy.requirements),
-        sources=select(policy.sources),
-        denials=tuple(rule for rule in policy.denials if _denies(rule, scope)),
-    )
-
-
-def _denies(rule: DenyRule, scope: ProviderPattern) -> bool:
-    is_named = not rule.providers or includes(rule.providers, scope)
-    return is_named and not includes(rule.exceptions, scope)
+    def narrow(self, scope: ProviderPattern) -> Policy:
+        """Return the rules that apply to a scope."""
+        patterns = _widen(scope)
+        denials = self._denials.select(patterns)
+        return Policy(
+            keys=self._keys.select(patterns),
+            other_keys=self._other_keys.select(patterns),
+            identities=self._identities.select(patterns),
+            mirrors=self._mirrors.select(patterns),
+            requirements=self._requirements.select(patterns),
+            sources=self._sources.select(patterns),
+            denials=tuple(denial for denial in denials if self._exceptions[id(denial)].isdisjoint(patterns)),
+        )

@@ -35,6 +35,12 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "patterns match only registry.opentofu.org. In a `deny` block, they also match registry.terraform.io.",
         "Add the hostname to the rule's `providers` pattern, for example `registry.terraform.io/acme/widget`.",
     ),
+    ProblemCode.PATTERN_MATCHES_NOTHING: ProblemDescription(
+        "pattern cannot match",
+        "A pattern in the policy names something that no provider can be called, such as the repository "
+        "`terraform-provider-widget`. The rule has no effect on the provider that it means.",
+        "Use the name from the provider's `source`, such as `acme/widget`.",
+    ),
     ProblemCode.NOT_SIGNED: ProblemDescription(
         "no signature",
         "The policy requires signatures, but some locked hashes have no accepted signature.",
@@ -108,6 +114,18 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "registry serves GPG signatures.",
         "Add `--with-origin`, or use an evidence bundle. If you built the provider yourself, add it to `except` in "
         "the `deny` block.",
+    ),
+    ProblemCode.DENIAL_NOT_APPLIED: ProblemDescription(
+        "ban does not reach this root",
+        "A policy in a parent directory denies this release. That ban does not apply, because only the nearest policy"
+        " governs a root.",
+        "Copy the `deny` block to the root's own policy.",
+    ),
+    ProblemCode.DENIAL_UNCHECKED: ProblemDescription(
+        "ban not checked",
+        "A root has no lock file, so the release that `init` selects can change at any time. It may be one that the "
+        "policy denies.",
+        "Run `lockwarden fix` to lock a release that is not denied, and commit the lock file.",
     ),
     ProblemCode.HOST_NOT_ALLOWED: ProblemDescription(
         "host not allowed",

@@ -80,6 +80,12 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "pinned is reported separately, as `key-changed`. It becomes an error if the provider moves to the other "
         "default registry, and the policy pins other keys for its old address.",
     ),
+    ProblemCode.CHANGE_SIGNER_UNKNOWN: ProblemDescription(
+        "signers not compared",
+        "The version changed, but the old version has no signature that verifies today. Lockwarden cannot tell "
+        "whether the same key signed both versions, and no pin or official key vouches for the new one.",
+        "Compare the new version's fingerprint with the one that the publisher documents. Then pin that key.",
+    ),
     ProblemCode.CHANGE_NEW_PROVIDER: ProblemDescription(
         "new provider",
         "The change adds a provider to the lock file.",

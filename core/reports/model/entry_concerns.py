@@ -26,7 +26,14 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode, Severity
 from lockwarden.core.values.hints import suggests
 
-KEY_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNOFFICIAL_KEY})
+KEY_CODES: Final = frozenset(
+    {
+        ProblemCode.KEY_CHANGED,
+        ProblemCode.CHANGE_NEW_SIGNER,
+        ProblemCode.CHANGE_SIGNER_UNKNOWN,
+        ProblemCode.UNOFFICIAL_KEY,
+    }
+)
 """The problems that pinning a key can solve."""
 _KEY_ID_DIGITS: Final = 16
 _ROTATION_OR_ATTACK: Final = "either the publisher rotated its key, or someone else published this release"
@@ -44,7 +51,7 @@ _PHRASES: Final = {
 """For codes whose titles are too terse to be read without their message."""
 _ENTRY_CODES: Final = frozenset(
     {
-        *(kind.code for kind in ChangeKind if kind is not ChangeKind.NEW_SIGNER),
+        *(kind.code for kind in ChangeKind if kind.code not in KEY_CODES),
         ProblemCode.ACCEPTS_ANY_PACKAGE,
         ProblemCode.HASHES_OF_ANOTHER_VERSION,
         ProblemCode.INSTALL_FAILS,

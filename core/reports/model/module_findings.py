@@ -15,7 +15,7 @@ from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 _PRIORITY_CODES: Final = (ProblemCode.MODULE_RELOCKED, ProblemCode.MODULE_LOCK_FALSE, ProblemCode.MODULE_MOVED)
 _SEVERITIES: Final = {severity: index for index, severity in enumerate(Severity)}
@@ -81,7 +81,7 @@ def _iter_listing_findings(listing: ModuleListing) -> Iterator[LocatedModuleFind
 
 def iter_call_findings(listed: ListedCall) -> Iterator[LocatedModuleFinding]:
     call = listed.call
-    source = redact_source(call.source) if call.source else ""
+    source = redact_committed_source(call.source) if call.source else ""
     # Rebuilt from the redacted address, because the line in the file may contain credentials.
     attribute = '"source":' if call.path.endswith(".json") else "source ="
     source_line = f'  {attribute} "{source}"' if source and not call.is_indirect else ""
@@ -93,7 +93,7 @@ def iter_call_findings(listed: ListedCall) -> Iterator[LocatedModuleFinding]:
 def iter_module_lock_findings(lock: LockReview) -> Iterator[LocatedModuleFinding]:
     """Yield the findings for lock entries that match none of the checked calls."""
     for line, change, finding in lock.findings:
-        source = redact_source(change.entry.source)
+        source = redact_committed_source(change.entry.source)
         yield LocatedModuleFinding(
             path=lock.path, finding=_convert_finding(finding, line, f"source {source}"), source=source
         )

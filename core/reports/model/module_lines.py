@@ -13,7 +13,7 @@ from lockwarden.core.modules.rules.findings import collect_module_findings
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 _MAX_LENGTH: Final = 200
 GLYPHS: Final = {
@@ -68,7 +68,7 @@ def _format_call(listed: ListedCall) -> Iterator[str]:
     yield f"  {GLYPHS[classified.pinning]} {location}  {format_call_name(listed)}  {classified.pinning.label}{kind}"
     if call.source:
         version = f"  version {truncate_text(call.version, _MAX_LENGTH)}" if call.version else ""
-        yield f"      {redact_source(call.source)}{version}"
+        yield f"      {redact_committed_source(call.source)}{version}"
     if classified.pinning not in {Pinning.UNKNOWN, Pinning.REFUSED}:  # their reason is a finding
         yield f"      {classified.reason}"
     if listed.installed is InstalledState.INSTALLED:
@@ -92,7 +92,7 @@ def _format_resolution(resolved: Resolved) -> Iterator[str]:
     package = f", package {resolved.package}" if resolved.package else ""
     yield f"      resolves to {resolved.revision}{package}: {truncate_text(resolved.description, _MAX_LENGTH)}"
     if resolved.pinned:
-        yield f"        pinned: {redact_source(resolved.pinned)}"
+        yield f"        pinned: {redact_committed_source(resolved.pinned)}"
 
 
 def format_call_name(listed: ListedCall) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from functools import cached_property
+from pathlib import PurePath
 from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
@@ -10,6 +11,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Problem, SourceRef
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions
 from lockwarden.core.review.checks.drift import (
     BothRegistries,
@@ -28,6 +30,8 @@ if TYPE_CHECKING:
     from lockwarden.core.modules.rules.review import ModuleReview
     from lockwarden.core.review.rule_comparison import RuleComparison
 
+NO_LOCK_FILE: Final = "no lock file"
+"""The value of `FileResult.checked` for a root that has none."""
 _EDIT_NOTE_CODES: Final = frozenset({ProblemCode.POLICY_PROPOSED, ProblemCode.APPROVALS_PROPOSED})
 
 
@@ -48,6 +52,13 @@ class FileResult(Struct, frozen=True, kw_only=True):
     @property
     def unreadable(self) -> bool:
         return self.review is None and not self.checked
+
+    @property
+    def lock_path(self) -> str:
+        """The lock file's path. For a root that has none, `path` is one of its configuration files."""
+        if self.checked == NO_LOCK_FILE:
+            return str(PurePath(self.path).with_name(LOCK_FILE_NAME))
+        return self.path
 
     @property
     def unwritten(self) -> bool:
@@ -95,6 +106,7 @@ class SkippedPaths(Struct, frozen=True, kw_only=True):
     count: int
     """The number of files or symlinks, or 0 for a general notice."""
     message: str
+    is_in_other_repository: bool = False
 
 
 class RunResult(Struct, frozen=True, kw_only=True, dict=True):
@@ -121,6 +133,11 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     options: RepeatedOptions = NO_OPTIONS
     rules: RuleComparison | None = None
     """None unless the change since the base edits a policy or the approvals."""
+
+    def with_left_out(self, left_out: tuple[SkippedPaths, ...]) -> RunResult:
+        # `-r` in a suggested command would write in the repositories that this run has skipped.
+        names_every_path = any(skipped.is_in_other_repository for skipped in left_out)
+        return replace(self, left_out=left_out, options=replace(self.options, names_every_path=names_every_path))
 
     def with_rules(self, rules: RuleComparison) -> RunResult:
         """Add the comparison of the rules. It replaces the note about the edit that each lock file has."""

@@ -86,6 +86,7 @@ def list_rule_problems(comparison: RuleComparison, edited: Mapping[str, ExitCode
     """Return the problems of a run, warnings first. `edited` has the run's result for each edited lock file."""
     problems = [problem for edit in comparison.edits for problem in describe_edit(edit, comparison.base)]
     problems += describe_outcomes(comparison, comparison.outcomes, edited)
+    problems += comparison.missed_bans
     return sorted(problems, key=lambda problem: problem.severity is Severity.NOTE)
 
 
@@ -100,6 +101,8 @@ def describe_edit(edit: RuleEdit, base: str) -> Iterator[Problem]:
             hint="review the whole file",
             path=edit.path,
         )
+    for warning in edit.warnings:
+        yield replace(warning, path=edit.path)
     if weaker := [change for change in edit.changes if change.is_weaker]:
         message = _describe_weakening(edit, base)
         yield _report_changes(ProblemCode.POLICY_WEAKENED, Severity.WARNING, message, edit, weaker)
@@ -112,6 +115,8 @@ def describe_edit(edit: RuleEdit, base: str) -> Iterator[Problem]:
 
 
 def _describe_weakening(edit: RuleEdit, base: str) -> str:
+    if edit.is_left:
+        return f"this change moves a root out from under {edit.path}, so its rules are weaker than at {base}"
     if edit.is_removed:
         return f"this change removes {edit.path}, so the rules are weaker than at {base}"
     if not edit.old_path:
@@ -125,6 +130,8 @@ def _name_edit(edit: RuleEdit) -> str:
     name = f"the approvals file {edit.path}"
     if edit.is_policy:
         name = f"the policy {edit.path}"
+    if edit.is_left:
+        return f"this change moves a root away from {name}"
     if edit.is_removed:
         return f"this change removes {name}"
     if not edit.old_path:

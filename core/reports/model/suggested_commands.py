@@ -29,6 +29,8 @@ class RepeatedOptions(Struct, frozen=True, kw_only=True):
     platforms: tuple[str, ...] = ()
     comparison: tuple[str, ...] = ()
     """They select the base revision and the evidence bundle. Only `check` and the TUI accept them."""
+    names_every_path: bool = False
+    """Whether a command must not search the common directory of many lock files."""
 
 
 NO_OPTIONS: Final = RepeatedOptions()
@@ -59,7 +61,7 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
         if match["name"] in {None, "check"}:
             added += options.comparison
         # A named version would also be locked in the other roots under a common directory, even as a downgrade.
-        paths = _select_paths(files, lists_all=_NAMED_VERSION.search(arguments) is not None)
+        paths = _select_paths(files, lists_all=options.names_every_path or _NAMED_VERSION.search(arguments) is not None)
         command = match[0].strip("`")
         return f"`{' '.join([command, *map(quote_word, [*added, *paths])])}`"
 

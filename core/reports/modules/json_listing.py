@@ -21,7 +21,7 @@ from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.reports.modules.json_package_diff import PackageDiffJson
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import Client, ProblemCode, Severity
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 _MAX_TEXT_LENGTH: Final = 200
 
@@ -81,7 +81,7 @@ class ResolvedJson(Struct, frozen=True, kw_only=True):
             revision=resolved.revision,
             package=resolved.package or None,
             how=truncate_text(resolved.description, _MAX_TEXT_LENGTH),
-            pinned=redact_source(resolved.pinned) if resolved.pinned else None,
+            pinned=redact_committed_source(resolved.pinned) if resolved.pinned else None,
         )
 
 
@@ -126,7 +126,7 @@ class LockChangeJson(Struct, frozen=True, kw_only=True):
     def from_model(cls, change: LockChange) -> Self:
         return cls(
             kind=change.kind,
-            source=redact_source(change.entry.source),
+            source=redact_committed_source(change.entry.source),
             before=None if change.before is None else LockedModuleJson.from_model(change.before),
             after=None if change.after is None else LockedModuleJson.from_model(change.after),
             counts=change.is_trusted,
@@ -174,7 +174,7 @@ class ModuleCallJson(Struct, frozen=True, kw_only=True):
             key=format_call_name(listed),
             path=call.path,
             line=call.line,
-            source=redact_source(call.source) if call.source else None,
+            source=redact_committed_source(call.source) if call.source else None,
             version=truncate_text(call.version, _MAX_TEXT_LENGTH) if call.version else None,
             kind=classification.kind or None,
             pinning=classification.pinning,

@@ -9,7 +9,7 @@ from lockwarden.core.modules.model.resolution import Unresolved
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.review.package_diff import FileChange, FileDiff, PackageDiff, PackageFile
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 _MAX_PATH_LENGTH: Final = 1_000
 
@@ -82,7 +82,7 @@ class PackageDiffJson(Struct, frozen=True, kw_only=True):
         available = diff if isinstance(diff, PackageDiff) else None
         return cls(
             key=format_call_name(diffed.listed),
-            source=redact_source(diffed.listed.call.source),
+            source=redact_committed_source(diffed.listed.call.source),
             before=None if available is None else available.before,
             after=None if available is None else available.after,
             unknown=diff.reason if isinstance(diff, Unresolved) else None,

@@ -9,7 +9,7 @@ from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.review.package_diff import FileDiff, PackageDiff, PackageFile
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source
 
 _MAX_PATH_LENGTH: Final = 200
 
@@ -23,7 +23,7 @@ def render_module_diffs(diffs: Iterable[DiffedCall] | None) -> Iterator[str]:
         count += 1
         call = diff.listed.call
         yield ""
-        yield f"{call.path}:{call.line}  {format_call_name(diff.listed)}  {redact_source(call.source)}"
+        yield f"{call.path}:{call.line}  {format_call_name(diff.listed)}  {redact_committed_source(call.source)}"
         if isinstance(diff.diff, Unresolved):
             yield f"  ? diff unavailable: {diff.diff.reason}"
             yield f"    → {diff.diff.hint}"

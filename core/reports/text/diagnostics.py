@@ -9,7 +9,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding, format_release_message
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames
 from lockwarden.core.reports.model.limits import shorten_source_line
@@ -122,10 +121,7 @@ def _hides_root(located: LocatedFinding) -> bool:
 
 
 def _get_lock_path(located: LocatedFinding) -> str:
-    """Return the lock file's path. A root that has none is identified by one of its configuration files."""
-    if located.finding.code is ProblemCode.LOCK_FILE_MISSING:
-        return str(Path(located.file.path).with_name(LOCK_FILE_NAME))
-    return located.file.path
+    return located.file.lock_path
 
 
 def _group_by_remedy(groups: Iterable[_Group]) -> Iterable[list[_Group]]:

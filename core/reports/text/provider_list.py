@@ -111,6 +111,8 @@ class _Report:
             sentences.append(f"No {self._describe_search()} in {files}.")
         if undecided:
             sentences.append(f"The signer of {self._count_releases(undecided)} is unknown.")
+        if self._search.keys:
+            sentences.append("These are today's signatures. A publisher can sign a release again with another key.")
         if listing.unreadable:
             sentences.append(f"{format_count(len(listing.unreadable), 'lock file')} could not be read.")
         if listing.exit_code in {ExitCode.INCOMPLETE, ExitCode.UNUSABLE_INPUT}:

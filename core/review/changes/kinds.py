@@ -11,7 +11,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values import Hash, ProblemCode, Severity
+from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.labels import LabelledEnum
 
 
@@ -22,6 +22,7 @@ class ChangeKind(LabelledEnum):
     PROTECTION_REMOVED = "protection removed", "protection removed"
     VERSION_DOWN = "version down", "downgrade"
     NEW_SIGNER = "new signer", "new signer"
+    SIGNER_UNKNOWN = "signer unknown", "signers not compared"
     NEW_PROVIDER = "new provider", "new provider"
     NEAR_NAME = "near name", "lookalike name"
     REGISTRY_MOVED = "registry moved", "registry changed"
@@ -46,6 +47,7 @@ _CODES: Final = {
     ChangeKind.PROTECTION_REMOVED: ProblemCode.CHANGE_PROTECTION_REMOVED,
     ChangeKind.VERSION_DOWN: ProblemCode.CHANGE_VERSION_DOWN,
     ChangeKind.NEW_SIGNER: ProblemCode.CHANGE_NEW_SIGNER,
+    ChangeKind.SIGNER_UNKNOWN: ProblemCode.CHANGE_SIGNER_UNKNOWN,
     ChangeKind.NEW_PROVIDER: ProblemCode.CHANGE_NEW_PROVIDER,
     ChangeKind.NEAR_NAME: ProblemCode.CHANGE_NEAR_NAME,
     ChangeKind.REGISTRY_MOVED: ProblemCode.CHANGE_REGISTRY_MOVED,
@@ -97,6 +99,8 @@ class ChangeContext(Struct, frozen=True, kw_only=True):
     """Fingerprints that the policy trusts for the provider."""
     pinned_before: frozenset[str] = frozenset()
     """Fingerprints that the policy trusts for the provider's address at the other default registry."""
+    pinned_namesakes: tuple[ProviderAddress, ...] = ()
+    """For a new entry, the pinned providers at the base that have the same name in another namespace or registry."""
     approved_before: frozenset[Hash] = frozenset()
     """Hashes of the base's entry for the other default registry that were approved as an own build."""
     previously_locked: frozenset[Hash] = frozenset()

@@ -13,9 +13,10 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.signer_rules import (
     COMPARE_KEYS_HINT,
+    check_unverified_signer,
     compare_with_keys,
-    find_new_signers,
     format_fingerprints,
+    is_official_build,
     is_unsigned,
     list_signers,
 )
@@ -30,14 +31,13 @@ from lockwarden.core.values.official_keys import find_official_key
 def compare_across_registries(
     before: LockedProvider, after: LockedProvider, context: ChangeContext
 ) -> Iterator[Change]:
-    """Report other packages, another signer and lost key pins. The entries are for different default registries."""
-    yield from check_lapsed_pins(before, after, old_pins=context.pinned_before, new_pins=context.pinned)
+    """Report other packages and another signer. The entries are for different default registries."""
     evidence = context.evidence
     if evidence is None:
         return
     earlier = context.side.find_audit(before)
     yield from _check_own_builds(before, after, earlier, evidence, context.approved_before)
-    if _is_official_build(evidence.before_policy):
+    if is_official_build(evidence.before_policy):
         return
     yield from _check_packages(before, after, earlier, evidence)
     yield from _check_signers(before, after, earlier, evidence.before_policy, context)
@@ -46,19 +46,6 @@ def compare_across_registries(
 def keeps_packages(before: LockedProvider, after: LockedProvider, earlier: Audit | None, evidence: Evidence) -> bool:
     """Return whether every package that `after` locks belongs to the release that `before` locked."""
     return before.version == after.version and not _find_other_packages(before, after, earlier, evidence)
-
-
-def check_lapsed_pins(
-    before: LockedProvider, after: LockedProvider, *, old_pins: frozenset[str], new_pins: frozenset[str]
-) -> Iterator[Change]:
-    """A policy pins keys by address. Once the move is merged, any key would be accepted at the new one."""
-    if old_pins and not new_pins:
-        yield Change(
-            kind=ChangeKind.PROTECTION_REMOVED,
-            severity=Severity.WARNING,
-            message=f"the policy pins a signing key for {before.address}, but none for {after.address}",
-            hint=f'add a `signing_key` block with `providers = ["{after.address}"]` to the policy',
-        )
 
 
 def _check_own_builds(
@@ -94,13 +81,6 @@ def _may_be_mirror_build(hash_: Hash, evidence: Evidence) -> bool:
     mirrors = {result.source.id for result in evidence.audit.source_answers if result.source.kind.traits.is_mirror}
     observations = evidence.get_observations(hash_)
     return any(isinstance(item, ComputedLocally) and item.source in mirrors for item in observations)
-
-
-def _is_official_build(audit: Audit) -> bool:
-    official = find_official_key(audit.address)
-    if official is None or not list_signers(audit):
-        return False
-    return not find_new_signers(frozenset({official.fingerprint}), audit)
 
 
 def _check_packages(
@@ -200,6 +180,10 @@ def _check_signers(
     else:
         expected, severity = list_signers(earlier), Severity.WARNING
         expectation = f"{before.address} {before.version} is signed by {format_fingerprints(expected)}"
+
+    # The same version is compared by its packages, but a new one has only its signer.
+    if not expected and earlier is not None and before.version != after.version:
+        yield from check_unverified_signer(earlier, later, is_pinned=bool(context.pinned))
 
     # `_check_packages` decides on a release without a signature.
     signers = compare_with_keys(expected, later)

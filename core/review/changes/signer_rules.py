@@ -9,7 +9,8 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
-from lockwarden.core.values import Severity
+from lockwarden.core.values import ProviderAddress, Severity
+from lockwarden.core.values.official_keys import find_official_key
 
 COMPARE_KEYS_HINT: Final = "compare the new fingerprint with the one that the publisher documents"
 
@@ -17,6 +18,9 @@ COMPARE_KEYS_HINT: Final = "compare the new fingerprint with the one that the pu
 def check_signers(before: LockedProvider, context: ChangeContext) -> Iterator[Change]:
     earlier = context.side.find_audit(before)
     if earlier is None or context.evidence is None:
+        return
+    if not list_signers(earlier):
+        yield from check_unverified_signer(earlier, context.evidence.before_policy, is_pinned=bool(context.pinned))
         return
     # Uses the signatures served today. The signer at the time of locking is not recorded.
     signers = compare_signers(earlier, context.evidence.before_policy)
@@ -41,6 +45,60 @@ def check_signers(before: LockedProvider, context: ChangeContext) -> Iterator[Ch
         f"{format_fingerprints(signers.old)}",
         hint="" if is_pinned else COMPARE_KEYS_HINT,
     )
+
+
+def check_unverified_signer(earlier: Audit, later: Audit, *, is_pinned: bool) -> Iterator[Change]:
+    """Compare a release with an earlier one that has no accepted signature."""
+    signers = list_signers(later)
+    # A pin decides by itself. A new release without a signer has its own finding, such as `mirror-only`.
+    if is_pinned or not signers:
+        return
+    signed = f"the new version is signed by {format_fingerprints(signers)}"
+
+    # Anyone can write an issuer into a signature. It can show a difference, but never that the signers are the same.
+    if has_other_signer(earlier, later):
+        issuers = format_fingerprints(_list_issuers(earlier))
+        yield Change(
+            kind=ChangeKind.NEW_SIGNER,
+            severity=Severity.WARNING,
+            message=f"{signed}, but the signature of {earlier.version} names key {issuers}",
+            hint=COMPARE_KEYS_HINT,
+        )
+    elif not is_official_build(later):
+        yield Change(
+            kind=ChangeKind.SIGNER_UNKNOWN,
+            severity=Severity.WARNING,
+            message=f"cannot compare the signers: {signed}, but {earlier.version} has no verified signature",
+            hint=COMPARE_KEYS_HINT,
+        )
+
+
+def has_other_signer(earlier: Audit, later: Audit) -> bool:
+    """Return whether a key signed the later release that the earlier one's signature does not name."""
+    if verified := list_signers(earlier):
+        return bool(find_new_signers(verified, later))
+    issuers = _list_issuers(earlier)
+    if not issuers or later.origin is None:
+        return False
+    # An issuer is the fingerprint or the ID of a key or of one of its subkeys.
+    named = set()
+    for key in later.origin.keys:
+        if any(fingerprint.endswith(issuers) for fingerprint in (key.fingerprint, *key.signing_subkeys)):
+            named.add(key.fingerprint)
+    return bool(find_new_signers(frozenset(named), later))
+
+
+def _list_issuers(audit: Audit) -> tuple[str, ...]:
+    if audit.origin is None:
+        return ()
+    return tuple({issuer for signature in audit.origin.signatures for issuer in signature.issuers})
+
+
+def is_official_build(audit: Audit) -> bool:
+    official = find_official_key(audit.address)
+    if official is None or not list_signers(audit):
+        return False
+    return not find_new_signers(frozenset({official.fingerprint}), audit)
 
 
 def format_fingerprints(fingerprints: Iterable[str]) -> str:
@@ -92,3 +150,13 @@ def list_signers(audit: Audit | None) -> frozenset[str]:
 
 def _get_origin_signers(audit: Audit | None) -> dict[str, frozenset[str]]:
     return {} if audit is None or audit.origin is None else signers_by_document(audit.origin)
+
+
+def report_lapsed_pin(old: ProviderAddress, new: ProviderAddress) -> Change:
+    """A policy pins keys by address. Once the change is merged, any key would be accepted at the new one."""
+    return Change(
+        kind=ChangeKind.PROTECTION_REMOVED,
+        severity=Severity.WARNING,
+        message=f"the policy pins a signing key for {old}, but none for {new}",
+        hint=f'add a `signing_key` block with `providers = ["{new}"]` to the policy',
+    )

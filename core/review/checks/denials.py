@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import DenyRule, Policy
 from lockwarden.core.policy.pins import has_checksum_documents
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, suggest_origin_check
@@ -34,9 +35,9 @@ def check_denied_release(address: ProviderAddress, version: Version, policy: Pol
         if rule.signing_key:
             continue
         if rule.versions is None:
-            yield _report_denial(ProblemCode.PROVIDER_DENIED, "this provider is denied", rule, REMOVE_HINT)
+            yield report_denial(ProblemCode.PROVIDER_DENIED, "this provider is denied", rule, REMOVE_HINT)
         else:
-            yield _report_denial(ProblemCode.VERSION_DENIED, f"version {version} is denied", rule, LEAVE_HINT)
+            yield report_denial(ProblemCode.VERSION_DENIED, f"version {version} is denied", rule, LEAVE_HINT)
 
 
 def check_denied_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
@@ -45,12 +46,11 @@ def check_denied_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
     if not rules:
         return
 
-    # A signature counts even if it is not accepted, for example because the key has since been revoked.
-    signers = {key for signature in _iter_signatures(audit) for key in _list_fingerprints(signature)}
+    signers = _list_all_signers(audit)
     broken = [rule for rule in rules if rule.signing_key in signers]
     for rule in broken:
         finding = f"the release is signed by key {rule.signing_key}, which is denied"
-        yield _report_denial(ProblemCode.KEY_DENIED, finding, rule, LEAVE_HINT)
+        yield report_denial(ProblemCode.KEY_DENIED, finding, rule, LEAVE_HINT)
     if broken:
         return
 
@@ -66,7 +66,31 @@ def check_denied_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
         )
 
 
-def _report_denial(code: ProblemCode, finding: str, rule: DenyRule, hint: str) -> Problem:
+def check_enclosing_denials(entry: LockedProvider, audit: Audit | None, policy: Policy) -> Iterator[Problem]:
+    """Warn about each ban on the release in a parent directory's policy. Call it only if `policy` has no such ban."""
+    for rule in policy.enclosing_denials:
+        if not rule.covers(entry.address, entry.version):
+            continue
+        if not rule.signing_key or (audit is not None and rule.signing_key in _list_all_signers(audit)):
+            yield report_enclosing_denial(rule, "this release", policy)
+
+
+def report_enclosing_denial(rule: DenyRule, denied: str, policy: Policy) -> Problem:
+    return Problem(
+        code=ProblemCode.DENIAL_NOT_APPLIED,
+        severity=Severity.WARNING,
+        message=f"{rule.rule} denies {denied} (“{rule.reason}”), but only the nearer policy {policy.file_name} applies",
+        hint=f"copy the `deny` block to {policy.file_name}",
+        subject=str(rule.rule),
+    )
+
+
+def _list_all_signers(audit: Audit) -> set[str]:
+    """A signature counts even if it is not accepted, for example because the key has since been revoked."""
+    return {key for signature in _iter_signatures(audit) for key in _list_fingerprints(signature)}
+
+
+def report_denial(code: ProblemCode, finding: str, rule: DenyRule, hint: str) -> Problem:
     return Problem(
         code=code,
         severity=Severity.ERROR,
@@ -88,11 +112,17 @@ def _list_fingerprints(signature: SignedBy) -> tuple[str, str]:
     return signature.fingerprint, signature.signing_fingerprint
 
 
+def has_no_registry(audit: Audit) -> bool:
+    """A host such as `corp.local` usually stands for own builds, but it can be a real private registry."""
+    has_responded = audit.origin is not None and has_checksum_documents(audit.origin)
+    return is_placeholder_host(audit.address.hostname.ascii) and not has_responded
+
+
 def _explain_unknown_signer(audit: Audit, policy: Policy, rule: DenyRule) -> tuple[str, str] | None:
     """Return the reason and a hint, or None if the release is known to be unsigned or signed by another key."""
     origin, host = audit.origin, audit.address.hostname.ascii
     add_exception = f"add it to `except` in {rule.rule}"
-    if is_placeholder_host(host):
+    if has_no_registry(audit):
         return "the provider has no registry", f"if you built this provider yourself, {add_exception}"
     if origin is None:
         return "mirrors serve no GPG signatures", suggest_origin_check(audit)

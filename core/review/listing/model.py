@@ -76,6 +76,8 @@ class ListedRelease(Struct, frozen=True, kw_only=True):
     signers: tuple[ReleaseSigner, ...] = ()
     is_signer_known: bool = False
     """If False, any key may have signed the release. If True without `signers`, the release is unsigned."""
+    is_pinned_to_key: bool = False
+    """In a search by key, whether the row is listed only because the policy pins that key for the provider."""
     denials: tuple[Problem, ...] = ()
     notes: tuple[ListingNote, ...] = ()
     uses: tuple[ProviderUse, ...] = ()

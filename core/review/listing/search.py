@@ -5,9 +5,10 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import Final, Self
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
-from lockwarden.core.review.listing.model import Column, ListedRelease
+from lockwarden.core.review.listing.model import Column, ListedRelease, ListingNote
 from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.argument_lists import split_lists, split_release
@@ -91,7 +92,16 @@ class Search(Struct, frozen=True, kw_only=True):
     def keeps(self, row: ListedRelease) -> bool:
         if self.outdated and not _may_be_outdated(row):
             return False
-        return not self.keys or not row.is_signer_known or self._is_signed_by_key(row)
+        return not self.keys or not row.is_signer_known or row.is_pinned_to_key or self._is_signed_by_key(row)
+
+    def mark_pinned(self, row: ListedRelease, pins: Iterable[str]) -> ListedRelease:
+        """After a leak, a publisher may sign its releases again. The pin still shows which key the root relied on."""
+        searched = sorted(pin for pin in pins if pin.endswith(self.keys))
+        if not searched or self._is_signed_by_key(row):
+            return row
+        message = f"the policy pins key {', '.join(searched)}, which may have signed the release when it was locked"
+        note = ListingNote(column=Column.SIGNERS, message=message)
+        return replace(row, is_pinned_to_key=True, notes=(*row.notes, note))
 
     def is_undecided(self, row: ListedRelease) -> bool:
         """Return whether a search by key keeps the row only because its signer is unknown."""

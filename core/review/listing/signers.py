@@ -6,11 +6,12 @@ from typing import NamedTuple
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.checks.denials import has_no_registry
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.listing.model import Column, ListingNote, ReleaseSigner
 from lockwarden.core.review.signers.trusted_keys import get_key_standing
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
-from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.signing_keys import ConclusionKind
 
 
@@ -25,7 +26,7 @@ def identify_signers(audit: Audit, policy: Policy) -> Signers:
     origin, host = audit.origin, audit.address.hostname.ascii
 
     # 1. Only the origin registry serves GPG signatures. Not querying it is a choice, not a failure.
-    if is_placeholder_host(host):
+    if has_no_registry(audit):
         return Signers(note=_build_note("the provider has no registry"))
     if origin is None:
         return Signers(note=_build_note("mirrors serve no GPG signatures", WITH_ORIGIN_HINT))

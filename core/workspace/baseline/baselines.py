@@ -148,7 +148,7 @@ def resolve_baselines(
         if not any(kinds) and not _enters_through_symlink(repository, inner, path):
             break
         chain.append(repository)
-    baselines = [cache.resolve(chain[-1], base)]
+    baselines = [_resolve_outermost(chain[-1], base, directory, cache)]
     for inner in reversed(chain[:-1]):
         outer = baselines[-1]
         pinned = (
@@ -158,6 +158,20 @@ def resolve_baselines(
             break
         baselines.append(pinned)
     return tuple(baselines)
+
+
+def _resolve_outermost(repository: Repository, base: str, directory: Path, cache: BaselineCache) -> Baseline:
+    """An error names the repository, unless it is the one in which the command runs."""
+    try:
+        return cache.resolve(repository, base)
+    except UnknownRevisionError as error:
+        if directory.is_relative_to(repository.root):
+            raise
+        name = os.path.relpath(repository.root, directory)
+        hint = f"in {name}: {error.hint}"
+        if repository.root.is_relative_to(directory):
+            hint += ". To skip that repository, add it to .gitignore"
+        raise UnknownRevisionError(f"{error.message} (in the repository {name})", code=error.code, hint=hint) from error
 
 
 def _enters_through_symlink(outer: Repository, inner: Repository, path: Path) -> bool:

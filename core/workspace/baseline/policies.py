@@ -7,25 +7,25 @@ either.
 
 import os
 from collections.abc import Hashable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, SIGNATURE_FILES, Approvals, normalize_approval
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.git.model import Commit
-from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.repository import Repository
-from lockwarden.core.git.trees import list_tree_directory
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.review.context import ContextFile
-from lockwarden.core.tfconfig.names import may_define_root
-from lockwarden.core.values.errors import ApprovalsError, GitError, InputError
+from lockwarden.core.values.errors import ApprovalsError, GitError, InputError, PolicyError
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.baseline.moved_roots import had_configuration
 from lockwarden.core.workspace.files.approvals_files import MAX_SIGNATURE_BYTES
 from lockwarden.core.workspace.files.policy_files import build_policy
 from lockwarden.core.workspace.files.policy_named_files import create_revision_reader
@@ -116,6 +116,13 @@ def find_nearest_policy(baseline: Baseline, revision: Commit, git_path: bytes) -
     return None if result is None else BaseFile(baseline=baseline, revision=revision, name=result[0], data=result[1])
 
 
+def _find_enclosing_policy(file: BaseFile) -> BaseFile | None:
+    directory, _, name = file.name.rpartition("/")
+    if not directory or name != POLICY_FILE_NAME:
+        return None
+    return find_nearest_policy(file.baseline, file.revision, os.fsencode(directory))
+
+
 def _list_candidate_paths(baseline: Baseline, revision: Commit, lock_file: LockFile) -> tuple[bytes, ...]:
     """Return the lock file's current paths and those it may have had at a revision.
 
@@ -145,12 +152,7 @@ def _list_candidate_paths(baseline: Baseline, revision: Commit, lock_file: LockF
 
 def _is_old_root_without_lock_file(repository: Repository, revision: Commit, lock_file: LockFile) -> bool:
     """No deleted lock file can have moved to a root that has none, and that was already there."""
-    if lock_file.data:
-        return False
-    directory = repository.to_git_path(resolve_parent(Path(lock_file.path)).parent) or b""
-    return any(
-        may_define_root(os.fsdecode(name)) for name in list_tree_directory(repository.git, revision.id, directory)
-    )
+    return not lock_file.data and had_configuration(Path(lock_file.path).parent, repository, revision.id)
 
 
 def read_explicit_base_policy(baselines: Sequence[Baseline], path: Path) -> tuple[BaseFile, ...]:
@@ -186,7 +188,14 @@ class BaseFileCache(Struct, frozen=True):
         key = (file.format_name(on_disk), directory, file.data, file.revision.id)
         if key not in self.policies:
             files = create_revision_reader(file.baseline.repository, file.revision, file.name)
-            self.policies[key] = build_policy(file.data, path=key[0], directory=directory, files=files)
+            policy = build_policy(file.data, path=key[0], directory=directory, files=files)
+            policy = replace(policy, revision_suffix=key[0].removeprefix(file.name))
+            with suppress(
+                GitError, PolicyError
+            ):  # The enclosing policy does not apply, so it must not stop this check.
+                if enclosing := _find_enclosing_policy(file):
+                    policy = policy.inside(self.load_policy(enclosing, on_disk=enclosing.version_key))
+            self.policies[key] = policy
         return self.policies[key]
 
     def load_approvals(self, file: BaseFile, *, on_disk: tuple[Path, bytes] | None) -> Approvals:

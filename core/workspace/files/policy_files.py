@@ -118,6 +118,16 @@ def search_policy(lock_file: Path, *, root: Path | None) -> PolicySearchResult:
     return PolicySearchResult(policy_file=None)
 
 
+def find_enclosing_policy(policy_file: FoundPolicy, root: Path | None) -> FoundPolicy | None:
+    """Return the policy that this one hides from the roots below it. Raises PolicyError."""
+    directory = policy_file.path.parent
+    if policy_file.chosen_by or directory == directory.parent:
+        return None
+    if root is not None and root.resolve() not in directory.resolve().parents:
+        return None
+    return search_policy(directory, root=root).policy_file
+
+
 def _search_ancestors(start: Path) -> PolicySearchResult:
     skipped: list[Path] = []
     for directory in walk_up(start):

@@ -222,11 +222,11 @@ def add_hashes(
     A file that cannot be written is reported in the result and does not stop the others. Raises as `check` does.
     """
     names = _to_paths(paths)
+    is_requested = options.recursive
     options = _imply_recursion(names, options)
     parsed, runtime, notices = _prepare(names, options)
-    loaded = load_lock_files(
-        names, create_context_loader(parsed, runtime), recursive=options.recursive, client=parsed.client
-    )
+    finder = create_context_loader(parsed, runtime).for_writing(is_recursion_implied=not is_requested)
+    loaded = load_lock_files(names, finder, recursive=options.recursive, client=parsed.client)
     update = asyncio.run(
         locking.add_hashes(
             loaded.files, parsed, runtime, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
@@ -262,7 +262,7 @@ def fix(
     parsed, runtime, notices = _prepare(names, options, base, fetch_modules=fetch_modules)
     work = fix_lock_files(
         names,
-        parsed,
+        replace(parsed, is_recursion_implied=not is_requested),
         runtime,
         recursive=options.recursive,
         changed_only=changed_only or affected_only,

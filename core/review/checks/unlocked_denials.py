@@ -1,0 +1,107 @@
+"""Apply bans and allow lists to a root that has no lock file.
+
+`init` selects the newest allowed version there, which changes with every release. A ban is therefore an error if it
+covers every version that the constraints allow, and a warning if it covers only some. This needs no source.
+"""
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.policy.comparison.denials import list_range_ends
+from lockwarden.core.policy.model import DenyRule, Policy
+from lockwarden.core.review.checks.denials import report_denial, report_enclosing_denial
+from lockwarden.core.review.checks.requirements import check_allowed_address
+from lockwarden.core.review.constraint_conflicts import LocatedConstraint, RootConstraints, suggest_editing
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.hints import suggest_fix
+
+_LOCK_HINT: Final = suggest_fix("lock a release that is not denied")
+
+
+def restricts_providers(policy: Policy) -> bool:
+    for layer in policy.layers:
+        has_allow_list = any(block.hosts is not None or block.namespaces is not None for block in layer.requirements)
+        if has_allow_list or layer.denials or layer.enclosing_denials:
+            return True
+    return False
+
+
+def check_unlocked_providers(readings: Sequence[RootConstraints], policy: Policy) -> list[Problem]:
+    """`readings` has the requirements for each client that may run the root. Each client has its own registry."""
+    results = [list(dict.fromkeys(_check_reading(reading, policy))) for reading in readings]
+    errors = [[problem for problem in problems if problem.severity is Severity.ERROR] for problems in results]
+    if all(errors) or not any(errors):
+        return max(results, key=len)
+    doubt = "could not determine which client runs this root. With one of them, "
+    return [
+        replace(
+            error,
+            code=ProblemCode.DENIAL_UNCHECKED,
+            severity=Severity.WARNING,
+            message=doubt + error.message,
+            hint=_LOCK_HINT,
+        )
+        for error in max(errors, key=len)
+    ]
+
+
+def _check_reading(constraints: RootConstraints, policy: Policy) -> Iterator[Problem]:
+    required = constraints.required
+    for layer in policy.layers:
+        for address in required.group_by_provider(constraints.client):
+            for problem in _check_provider(address, constraints.locate(address), layer):
+                yield replace(problem, message=f"{address}: {problem.message}", unlocked_providers=(address,))
+        # A part of the configuration that was not read may require any provider.
+        if required.gaps and layer.denials:
+            yield _report_unchecked(layer.denials[-1], required.gaps[0])
+
+
+def _check_provider(
+    address: ProviderAddress, constraints: Sequence[LocatedConstraint], policy: Policy
+) -> Iterator[Problem]:
+    yield from check_allowed_address(address, policy.requirements_for(address))
+    allowed = VersionConstraints.from_terms(term for located in constraints for term in located.constraints.terms)
+
+    rules = [rule for rule in policy.denials if _may_deny(rule, address, allowed)]
+    certain = next((rule for rule in rules if _denies_all(rule, allowed)), None)
+    if certain is not None and certain.versions is None:
+        hint = "remove the provider from the configuration"
+        yield report_denial(ProblemCode.PROVIDER_DENIED, "this provider is denied", certain, hint)
+    elif certain is not None:
+        hint = "replace the provider"
+        if constraints:
+            hint = suggest_editing([str(located) for located in constraints])
+        yield report_denial(ProblemCode.VERSION_DENIED, "every allowed version is denied", certain, hint)
+    else:
+        yield from (_report_unchecked(rule, "the root has no lock file") for rule in rules)
+        copied = {(rule.versions, rule.signing_key) for rule in rules}
+        for rule in policy.enclosing_denials:
+            if _may_deny(rule, address, allowed) and (rule.versions, rule.signing_key) not in copied:
+                yield report_enclosing_denial(rule, "a release that `init` may select", policy)
+
+
+def _may_deny(rule: DenyRule, address: ProviderAddress, allowed: VersionConstraints) -> bool:
+    return rule.covers_provider(address) and any(map(rule.covers_version, _list_samples(rule, allowed)))
+
+
+def _denies_all(rule: DenyRule, allowed: VersionConstraints) -> bool:
+    return not rule.signing_key and all(map(rule.covers_version, _list_samples(rule, allowed)))
+
+
+def _list_samples(rule: DenyRule, allowed: VersionConstraints) -> list[Version]:
+    """Return an allowed version from each range that the rule treats alike."""
+    return list(filter(allowed.allows, list_range_ends((rule.versions, allowed))))
+
+
+def _report_unchecked(rule: DenyRule, reason: str) -> Problem:
+    return Problem(
+        code=ProblemCode.DENIAL_UNCHECKED,
+        severity=Severity.WARNING,
+        message=f"could not determine whether `init` selects a release that {rule.rule} denies, because {reason}",
+        hint=_LOCK_HINT,
+        subject=str(rule.rule),
+    )
