@@ -144,7 +144,12 @@ def redact_reference(value: str, base: str, names: Mapping[str, str]) -> str:
 
 def _redact_link(value: str, base: str, names: Mapping[str, str]) -> str:
     url = _resolve(base, value)
-    return _hide_tokens_of(strip_url_secrets(url), strip_url_secrets(value)) + _get_number(url, names)
+    head = strip_url_secrets(value)
+    redacted = _hide_tokens_of(strip_url_secrets(url), head)
+    # A link that was not followed must not replay the response of one that differs only in a token.
+    if redacted != head and url not in names and redact_request_url(url) in names.values():
+        return f"{redacted}?0"
+    return redacted + _get_number(url, names)
 
 
 def _resolve(base: str, reference: str) -> str:

@@ -13,6 +13,7 @@ from end_to_end.cli_config_helpers import OCI_HOST, MakeLockFile
 from end_to_end.fix_project import Project, make_releases
 from end_to_end.oci_mirrors import create_locked_project, push_providers
 from end_to_end.registry_runs import RegistryRun, registry_run
+from end_to_end.rule_changes import Team
 from servers.authority import Authority
 from servers.https import ConnectionFault, FaultMode, HttpsServer, make_world_handler
 from servers.installed import Lockwarden
@@ -163,3 +164,11 @@ def project(widget_releases, https_server: HttpsServer, lockwarden: Lockwarden, 
     project.require("")
     project.lock_file.write_text(project.render("old"))
     return project
+
+
+@pytest.fixture
+def two_roots(project: Project) -> Team:
+    """A repository whose base has the roots `dev` and `prod/app`. Both lock acme/widget 1.0.0."""
+    team = Team.create(project, **{"dev": "old", "prod/app": "old"})
+    team.merge()
+    return team

@@ -114,8 +114,7 @@ def _list_fingerprints(signature: SignedBy) -> tuple[str, str]:
 
 def has_no_registry(audit: Audit) -> bool:
     """A host such as `corp.local` usually stands for own builds, but it can be a real private registry."""
-    has_responded = audit.origin is not None and has_checksum_documents(audit.origin)
-    return is_placeholder_host(audit.address.hostname.ascii) and not has_responded
+    return is_placeholder_host(audit.address.hostname.ascii) and not any(_iter_signatures(audit))
 
 
 def _explain_unknown_signer(audit: Audit, policy: Policy, rule: DenyRule) -> tuple[str, str] | None:

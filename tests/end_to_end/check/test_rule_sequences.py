@@ -65,8 +65,8 @@ class Generator:
 def check_each_root(team: Team) -> dict[str, int]:
     """Return the exit codes of real checks without a base."""
     codes = {root: team.run("check", root, expected=None).code for root in ROOTS}
-    (missing,) = team.run("check", "--recursive", *JSON, expected=None).report["unlocked_roots"]
-    return {**codes, "bare": int(missing["severity"] == "error")}
+    problems = team.run("check", "--recursive", *JSON, expected=None).report["unlocked_roots"]
+    return {**codes, "bare": int(any(problem["severity"] == "error" for problem in problems))}
 
 
 @pytest.mark.parametrize("seed", SEEDS)

@@ -92,7 +92,8 @@ def test_hint_leads_to_a_working_release_with_the_same_platforms(project: Projec
     # `fix` does not download the packages of an outgoing release if its checksums show the platforms.
     is_noticed = damage not in {withdraw, delete_one_package, upload_twice}
     assert ("the old version 1.0.0" in fixed) is is_noticed
-    assert list_problems(project, "--base=HEAD", expected=0) == {}
+    # CI passes. It warns if the old release has lost its signature, because the signers cannot be compared then.
+    assert set(list_problems(project, "--base=HEAD", expected=0)) <= {"change-signer-unknown"}
 
 
 def test_rejected_signature_is_reported_once(project: Project) -> None:

@@ -28,6 +28,7 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
+from end_to_end.incidents import POLICY, deny_versions
 from servers.https import make_world_handler
 
 from lockwarden.core.commands import fix as fix_command
@@ -83,11 +84,20 @@ def test_old_policy_gap_does_not_block_other_repairs(project: Project) -> None:
     assert project.lock_file.read_text() == project.render("new")
 
 
-def test_swapped_mirror_package_is_refused_but_can_be_left(project: Project) -> None:
+@pytest.mark.parametrize("arguments", [(), UPGRADE])
+def test_swapped_mirror_package_is_refused(project: Project, arguments: tuple[str, ...]) -> None:
     project.lock_file.write_text(project.render("old", platforms=[DARWIN]))
     project.publish("old", mirrored=["linux replaced", "new"])
-    assert "fix-refused" in list_codes(project.assert_unchanged(MIRROR))
-    assert "the old version 1.0.0" in project.run("fix", *UPGRADE, MIRROR).out
+    assert "fix-refused" in list_codes(project.assert_unchanged(*arguments, MIRROR))
+
+
+def test_denied_version_that_a_mirror_swapped_is_left_only_with_the_origin(project: Project) -> None:
+    project.write({POLICY: deny_versions("1.0.0")})
+    project.publish("old", "new", mirrored=["linux replaced", "new, rebuilt"])
+    project.assert_unchanged(MIRROR)
+    project.assert_unchanged(MIRROR, "--with-origin")
+    project.publish("old", "new", mirrored=["linux replaced", "new"])
+    project.assert_fixed(project.render("new"), MIRROR, "--with-origin")
 
 
 def test_swapped_package_of_an_unlocked_platform_is_found_whatever_is_cached(project: Project) -> None:

@@ -58,3 +58,8 @@ def test_unverified_signature_is_unchecked_unless_it_is_an_error_already() -> No
 )
 def test_proxy_for_a_public_registry_needs_a_pin(host: str, rules: str, expected: bool) -> None:
     assert is_unchecked(host, rules=rules, proxy="proxy.acme.com") is expected
+
+
+def test_pin_for_another_provider_does_not_identify_a_proxys_signer() -> None:
+    other_pin = PIN.replace("*/*/*", "registry.terraform.io/other/*")
+    assert is_unchecked(rules=DENY + other_pin, proxy="proxy.example.test")

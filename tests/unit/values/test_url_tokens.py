@@ -9,7 +9,7 @@ from lockwarden.core.audit.source_specs import build_mirror_spec, name_sources
 from lockwarden.core.http.server_messages import extract_server_message
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.mirror_locations import oci_mirror_location
-from lockwarden.core.values.source_redaction import redact_source
+from lockwarden.core.values.source_redaction import redact_committed_source, redact_source
 from lockwarden.core.values.urls import format_mirror_url, redact_url
 
 HOST = "https://files.example.test"
@@ -24,6 +24,8 @@ TOKENS = [
     "user:s3cr3t",
     "key=abcd",
     "read-Token",
+    "token-kfjqhd",
+    "QKZVHWXMTRPB",
 ]
 
 
@@ -67,6 +69,7 @@ def test_random_tokens_are_hidden() -> None:
         f"{HOST}/F5Networks/widget/releases/download/v1.0.0/SHA256SUMS",
         f"{HOST}/acme/net/archive/{HEX[:40]}.tar.gz",
         f"{HOST}/MyOrganization/AWSModules/eu-west-1/20240101/terraform-aws-route53-v1.2.0-rc1.zip",
+        f"{HOST}/INFRASTRUCTURE/terraform-google-secret-manager/terraform-aws-elasticbeanstalk/secret-manager.git",
         "https://github.com/0x4c6565/F5Networks.git",
     ],
 )
@@ -108,3 +111,20 @@ def test_rejected_oci_mirror_reveals_no_password(login: str) -> None:
         oci_mirror_location(f"{login}@oci.example.test/{{namespace}}/{{type}}")
     assert "oci.example.test" in raised.value.message
     assert "sesame" not in raised.value.message
+
+
+@pytest.mark.parametrize("host", ["notgithub.com", "files.github.com", "github.com.example.test"])
+def test_host_that_resembles_a_public_one_is_redacted(host: str) -> None:
+    assert redact_url(f"https://{host}/x7Kq2mZ9/net.zip") == f"https://{host}/REDACTED/net.zip"
+
+
+def test_random_letters_rarely_pass_as_a_word() -> None:
+    generator = random.Random(1)
+    tokens = ["".join(generator.choices("abcdefghijklmnopqrstuvwxyz", k=20)) for _ in range(2000)]
+    assert sum(token in redact_url(f"{HOST}/{token}/net.zip") for token in tokens) <= 2
+
+
+def test_committed_source_keeps_its_path_but_not_its_password() -> None:
+    redacted = redact_committed_source("git::https://ada:sesame@git.example.test/x7Kq2mZ9.git?sshkey=sesame")
+    assert "/x7Kq2mZ9.git" in redacted
+    assert "sesame" not in redacted

@@ -148,7 +148,8 @@ class TestMissingEvidence:
         ids=["unsigned", "mirror only"],
     )
     def test_no_signer_change_if_old_version_has_no_signer(self, before: SourceResult) -> None:
-        assert list_changes(review_bump(before, signed_by(STRANGER, downloaded=[LINUX]))) == []
+        (change,) = list_changes(review_bump(before, signed_by(STRANGER, downloaded=[LINUX])))
+        assert (change.kind, change.severity) == (ChangeKind.SIGNER_UNKNOWN, Severity.WARNING)
 
     def test_no_comparison_before_audit(self) -> None:
         context = ReviewContext(sides=(base(BEFORE, audit_old_version(self.SIGNED)),))

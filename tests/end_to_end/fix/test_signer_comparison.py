@@ -1,0 +1,98 @@
+"""An upgrade compares the signers even if the old release no longer verifies."""
+
+import json
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
+
+import pytest
+from builders.versioned_releases import LINUX, LOCK_FILE, make_release, render_configuration
+from end_to_end.fix_project import ADDRESS, MIRROR_URL, UPGRADE, Project, drop_zh
+from end_to_end.incidents import POLICY, find_named_versions, get_fingerprint, list_problems, pin, publish_without_files
+from servers.https import make_world_handler
+
+from lockwarden.demo.keys import SigningPart
+from lockwarden.demo.world import Response
+
+
+def serve_other_key_for_old_release(project: Project, new: str) -> None:
+    project.releases["old"] = replace(project.releases["old"], offered=project.releases["new, other key"].offered)
+    project.publish("old", new)
+    project.commit()
+
+
+def test_swapped_key_needs_a_pin(project: Project) -> None:
+    serve_other_key_for_old_release(project, "new, other key")
+    assert find_named_versions(project.check(expected=1).out) == set()
+    refusal = project.assert_unchanged(*UPGRADE, "--no-cache")
+    assert f'signing_key "{get_fingerprint(project.releases["new, other key"])}"' in refusal
+
+    project.lock_file.write_text(project.render("new, other key"))
+    assert set(list_problems(project, "--base=HEAD", expected=0)) == {"change-new-signer"}
+
+    project.write({POLICY: pin(project.releases["new, other key"]), LOCK_FILE: project.render("old")})
+    project.assert_fixed(project.render("new, other key"), *UPGRADE)
+
+
+@pytest.mark.parametrize("part", list(SigningPart))
+def test_matching_issuer_allows_the_upgrade_but_proves_nothing(project: Project, key_maker, part) -> None:
+    key = key_maker.make(f"{part.name} <p@example.test>", created=datetime.now(UTC) - timedelta(days=30), use=part)
+    for name, version in (("old", "1.0.0"), ("new", "1.1.0")):
+        project.releases[name] = make_release(key_maker, key, ADDRESS, version)
+    serve_other_key_for_old_release(project, "new")
+
+    assert find_named_versions(project.check(expected=1).out) == {"1.1.0"}
+    assert "could not be compared" in project.run("fix", "--quiet", *UPGRADE).out
+    assert set(list_problems(project, "--base=HEAD", expected=0)) == {"change-signer-unknown"}
+
+
+def test_pin_vouches_for_a_signer_that_cannot_be_compared(project: Project) -> None:
+    publish_without_files(project, ["old", "new"], ["old"])
+    project.write({POLICY: pin(project.releases["new"])})
+    project.commit()
+    assert "could not be compared" not in project.run("fix", *UPGRADE).out
+    assert list_problems(project, "--base=HEAD", expected=0) == {}
+
+
+def test_mirror_alone_keeps_its_one_warning(project: Project) -> None:
+    project.publish(mirrored=["old", "new"])
+    project.lock_file.write_text(drop_zh(project.render("old")))
+    project.commit()
+    project.lock_file.write_text(drop_zh(project.render("new")))
+    assert set(list_problems(project, "--base=HEAD", f"--source={MIRROR_URL}", expected=0)) == {"mirror-only"}
+
+
+def test_unsigned_release_is_not_offered_in_place_of_a_signed_one(project: Project) -> None:
+    """OpenTofu installs a release whose registry has no key, so that release has no error of its own."""
+    project.releases["unsigned"] = replace(project.releases["new for tofu"], offered=())
+    old = project.releases["old for tofu"]
+    project.lock_file.write_text(project.render("old for tofu").replace("terraform init", "tofu init"))
+    for new, expected in (("new for tofu", {"1.1.0"}), ("unsigned", set())):
+        world = project.publish("old for tofu", new)
+        deleted = {old.package_path(LINUX): Response.from_status(404)}
+        project.server.serve(make_world_handler(world.with_responses(old.host, deleted)))
+        assert find_named_versions(project.check(expected=None).out) == expected
+
+
+@pytest.mark.parametrize(("pattern", "is_lost"), [(ADDRESS, True), ("*/*/*", False)])
+def test_new_namespace_leaves_a_pin(project: Project, key_maker, pattern: str, is_lost: bool) -> None:
+    key = project.releases["old"].offered[0]
+    project.releases["fork"] = make_release(key_maker, key, ADDRESS.replace("acme", "globex"), "1.0.1")
+    project.publish("old", "fork")
+    project.write({POLICY: pin(project.releases["old"]).replace(ADDRESS, pattern)})
+    project.commit()
+    project.write({"main.tf": render_configuration({"globex/widget": ""})})
+
+    assert ("signing_key" in project.run("fix", "--quiet").out) is is_lost
+    assert ("change-protection-removed" in list_problems(project, "--base=HEAD", expected=0)) is is_lost
+
+
+def test_search_by_key_finds_a_pinned_provider_that_was_signed_again(project: Project) -> None:
+    project.publish("old, other key")
+    search = ("list", "--format=json", "--key", get_fingerprint(project.releases["old"])[-16:])
+
+    def count_releases() -> int:
+        return len(json.loads(project.lockwarden.run(*search, folder=project.directory, expected=0).out)["releases"])
+
+    assert count_releases() == 0
+    project.write({POLICY: pin(project.releases["old"])})
+    assert count_releases() == 1
