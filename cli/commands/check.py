@@ -71,7 +71,7 @@ def run_check_command(
     _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
     options = replace(options, is_hook=is_hook)
 
-    def check(selected: tuple[str, ...]) -> RunResult:
+    def check(selected: tuple[str, ...], options: AuditOptions) -> RunResult:
         early_findings = EarlyFindings(has_cache=options.use_cache and runtime.cache_dir is not None)
         with early_findings.report_interruption():
             return run_check(
@@ -80,7 +80,7 @@ def run_check_command(
                 runtime,
                 recursive=recursive,
                 with_modules=with_modules,
-                on_loaded=partial(_print_load_problems, options),
+                on_loaded=partial(_print_load_problems, options, output_format),
                 run_step=run_with_progress,
                 observer=early_findings,
             )
@@ -94,7 +94,7 @@ def run_check_command(
         if result is None:
             return 0
     else:
-        result = check(paths)
+        result = check(paths, options)
     formats = {output_format, *(file.output_format for file in report_files)}
     show_rereleases = explain is not None or (verbose and not formats.isdisjoint({"text", "json"}))
     rereleases = _find_rereleases(result, options, runtime, journal) if show_rereleases else ()
@@ -123,9 +123,10 @@ def run_check_command(
     return int(result.exit_code)
 
 
-def _print_load_problems(options: AuditOptions, loaded: LoadedFiles) -> None:
+def _print_load_problems(options: AuditOptions, output_format: str, loaded: LoadedFiles) -> None:
     print_load_errors(loaded.files, options.repeated)
-    print_skipped_paths(loaded.skipped)
+    # The result line of the text report counts the unaffected roots.
+    print_skipped_paths(skipped for skipped in loaded.skipped if output_format != "text" or not skipped.is_unaffected)
 
 
 def render_report(

@@ -34,8 +34,7 @@ def run_list(
     with show_progress() as report:
         listing = run_interruptible(list_providers(paths, search, options, runtime, report, recursive=recursive))
 
-    for file in listing.unreadable:
-        print_file_problems(file.path, file.problems, options.repeated)
+    print_file_problems({file.path: file.problems for file in listing.unreadable}, options.repeated)
     for notice in (*listing.notices, *_describe_ambiguous_paths(paths, listing)):
         print_diagnostic(notice, prefix="lockwarden: note: ")
     if output_format == "json":

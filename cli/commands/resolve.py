@@ -119,7 +119,7 @@ def _find_conflicts(
             seen.add(real)
         except LockFileError as error:
             file.path, file.problems = error.path, convert_lock_file_error(error)
-            print_file_problems(file.path, file.problems)
+            print_file_problems({file.path: file.problems})
         yield file
 
 

@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 import stat
 import sys
-from collections.abc import Iterable
+from collections import defaultdict
+from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, TextIO
 
 import click
@@ -171,20 +172,27 @@ def is_interactive() -> bool:
 
 def print_load_errors(loaded: Iterable[LoadedLockFile], options: RepeatedOptions | None = None) -> None:
     """Print the problems of unreadable lock files to stderr."""
-    for file in loaded:
-        if file.lock_file is None:
-            print_file_problems(file.path, file.problems, options)
+    print_file_problems({file.path: file.problems for file in loaded if file.lock_file is None}, options)
 
 
-def print_file_problems(path: str, problems: Iterable[Problem], options: RepeatedOptions | None = None) -> None:
-    """Print each problem to stderr with its location, code and source line."""
-    from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, complete_commands
+def print_file_problems(by_path: Mapping[str, Iterable[Problem]], options: RepeatedOptions | None = None) -> None:
+    """Print each problem to stderr with its location, code and source line. Files share a hint's command."""
+    from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, complete_commands, has_command
 
-    for problem in problems:
+    located = [(path, problem) for path, problems in by_path.items() for problem in problems]
+    paths_by_hint: defaultdict[str, list[str]] = defaultdict(list)
+    for path, problem in located:
+        paths_by_hint[problem.hint].append(path)
+
+    for path, problem in located:
+        paths = paths_by_hint[problem.hint]
+        hint = ""
+        if path == paths[-1] or not has_command(problem.hint):
+            hint = complete_commands(problem.hint, paths, options or NO_OPTIONS)
         location = "lockwarden" if problem.line is None else f"{path}:{problem.line}"
         print_diagnostic(
             f"{problem.message} [{problem.code}]",
-            hint=complete_commands(problem.hint, [path], options or NO_OPTIONS),
+            hint=hint,
             prefix=f"{location}: {problem.severity}: ",
             excerpt=f"  {problem.line} | {problem.source_line}" if problem.source_line else "",
         )

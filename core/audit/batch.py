@@ -63,7 +63,7 @@ async def audit_files(
     """
     readable = [(file.lock_file, file.context) for file in loaded if file.lock_file is not None]
     groups = plan_audit(readable, options, runtime)
-    skipped = _find_skipped(groups, options) if options.changed_only else {}
+    skipped = _find_skipped(groups, options)
     finished: list[Review] = []
     uses_bundle = runtime.recorder is not None or runtime.evidence is not None
     if options.changed_only and not uses_bundle and _are_all_skipped(readable, skipped):
@@ -217,14 +217,16 @@ async def _audit_again(
 
 
 def _find_skipped(groups: Iterable[SourceGroup], options: AuditOptions) -> dict[str, frozenset[ProviderAddress]]:
-    """Return the providers that `--changed-only` does not authenticate, by lock file path."""
+    """Return the providers that a hook or `--changed-only` does not authenticate, by lock file path."""
     skipped = {}
     for group in groups:
         evaluator = BatchEvaluator(group.settings)
         for lock_file, context in group.files:
-            skipped[lock_file.path] = find_skippable_providers(
-                lock_file, context, evaluator, despite_new_rules=options.affected_only or options.is_hook
-            )
+            skipped[lock_file.path] = context.inherited
+            if options.changed_only:
+                skipped[lock_file.path] |= find_skippable_providers(
+                    lock_file, context, evaluator, despite_new_rules=options.affected_only or options.is_hook
+                )
     return skipped
 
 

@@ -1,5 +1,6 @@
 """Verify the signatures of other versions of a broken or denied release, so that hints can name one that works."""
 
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
@@ -8,12 +9,13 @@ from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.other_releases import ReleaseSearch, needs_other_release
 from lockwarden.core.values import ClientSettings, ProviderAddress, Version
+from lockwarden.core.values.platforms import current_platform
 
 _Release = tuple[ProviderAddress, Version]
 ConstraintReader = Callable[[], Awaitable[Mapping[str, RootConstraints]]]
@@ -49,8 +51,10 @@ async def add_alternatives(
     runner: AuditRunner,
     specs: Sequence[SourceSpec],
     settings: ClientSettings,
+    *,
+    may_download: bool = False,
 ) -> dict[_Release, Audit]:
-    """Return the audits that need alternatives, with those added. No package is downloaded."""
+    """Return the audits that need alternatives, with those added."""
     if runner.is_replayable:
         return {}  # An evidence bundle covers only the locked releases.
     searches = []
@@ -62,18 +66,13 @@ async def add_alternatives(
     # Each round fetches the next candidate of every search. Roots with the same constraints share their requests.
     found: dict[ProviderAddress, dict[Version, Audit]] = {audit.address: {} for audit, _, _ in searches}
     while True:
-        wanted: dict[_Release, bool] = {}
+        wanted: defaultdict[_Release, list[tuple[Audit, ReviewContext]]] = defaultdict(list)
         for audit, context, search in searches:
             if version := search.find_unaudited(found[audit.address]):
-                release = audit.address, version
-                needs_date = context.policy.find_age_rule(*release) is not None
-                wanted[release] = wanted.get(release, False) or needs_date
+                wanted[audit.address, version].append((audit, context))
         if not wanted:
             break
-        plans = [
-            ReleasePlan(address=address, version=version, locked=frozenset(), needs_date=dated)
-            for (address, version), dated in wanted.items()
-        ]
+        plans = [_plan_alternative(release, users, may_download=may_download) for release, users in wanted.items()]
         for other in await runner.audit(
             plans, specs=specs, platforms=_NO_PACKAGES, settings=settings, report=ignore_event
         ):
@@ -83,3 +82,24 @@ async def add_alternatives(
         (audit.address, audit.version): replace(audit, alternatives=tuple(found[audit.address].values()))
         for audit, _, _ in searches
     }
+
+
+def _plan_alternative(
+    release: _Release, replaced: Sequence[tuple[Audit, ReviewContext]], *, may_download: bool
+) -> ReleasePlan:
+    """Test the candidate where the releases that it would replace have failed, because publishers repeat mistakes."""
+    packages = [package for audit, _ in replaced if audit.origin for package in audit.origin.packages]
+    missing = {package.platform for package in packages if package.outcome is Outcome.NO_ANSWER}
+    rejected = {package.platform for package in packages if package.client_refusal}
+    platforms = _NO_PACKAGES
+    if may_download:  # Only the whole package shows a wrong checksum or a missing executable.
+        platforms = replace(_NO_PACKAGES, requested=frozenset(rejected))
+    address, version = release
+    return ReleasePlan(
+        address=address,
+        version=version,
+        locked=frozenset(),
+        platforms=platforms,
+        needs_date=any(context.policy.find_age_rule(*release) for _, context in replaced),
+        probed_platforms=frozenset({current_platform(), *missing, *rejected}),
+    )

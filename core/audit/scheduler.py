@@ -43,7 +43,7 @@ from lockwarden.core.evidence.source_answers import (
     SourceResult,
 )
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.sources.interface import OpenRelease, Source
+from lockwarden.core.sources.interface import OpenRelease, ProbingRelease, Source
 from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.system.budget import AuditLimits, TotalUsage, start_budget
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
@@ -113,6 +113,8 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     registry_trust: RegistryTrust = RegistryTrust.UNAVAILABLE
     needs_date: bool = False
     """Whether to ask the origin registry when it added the release."""
+    probed_platforms: frozenset[Platform] = frozenset()
+    """The platforms whose packages at the origin registry are tested without a download."""
     is_changed: bool = False
     """Whether the change under review edits the release's entry. A reviewer waits for these results."""
     hiding_mirrors: tuple[str, ...] = ()
@@ -209,6 +211,7 @@ class _ReleaseAudit:
         )
         self._origin_id = self._opened.origin_id
         self._registry_date: RegistryDate | None = None
+        self._package_probe: Outcome | None = None
         self._installed_copies: tuple[InstalledCopy, ...] = ()
         self._seconds_left = plan.limits.seconds
         self._timed_out = False
@@ -273,9 +276,11 @@ class _ReleaseAudit:
         # 1. Read each source's metadata. For the origin registry, this verifies the checksums and their signature.
         await self._open_sources()
 
-        # 2. Ask the origin when it added the release, if the policy has a minimum age.
+        # 2. Ask the origin when it added the release, if the policy has a minimum age. Test an alternative's packages.
         if self._release.needs_date:
             await self._fetch_date()
+        if self._release.probed_platforms and self._origin_id is not None:
+            await self._probe_packages(self._opened.releases[self._origin_id])
 
         self._rank = self._rank._replace(priority=await self._choose_priority())
 
@@ -325,6 +330,18 @@ class _ReleaseAudit:
             self._registry_date = await self._plan.fetch_date(origin.source, self._release)
         else:
             self._registry_date = RegistryDate(error=origin.detail or origin.outcome.label)
+
+    async def _probe_packages(self, origin: OpenRelease) -> None:
+        if not isinstance(origin, ProbingRelease):
+            return
+        wanted = self._release.probed_platforms
+        self._package_probe = Outcome.NO_ANSWER  # It stays so if the audit times out.
+        # If the release was built for none of the platforms, any of its packages will do.
+        published = origin.platforms or wanted
+        for platform in sorted(wanted & published) or [min(published, key=by_popularity)]:
+            self._package_probe = await origin.probe(platform)
+            if self._package_probe is not Outcome.ANSWERED:
+                return
 
     async def _choose_priority(self) -> Priority:
         if not await self._expects_downloads():
@@ -506,6 +523,7 @@ class _ReleaseAudit:
             hiding_mirrors=release.hiding_mirrors,
             installed_copies=self._installed_copies,
             registry_date=self._registry_date,
+            package_probe=self._package_probe,
             trusts_registry_hashes=self._trust is RegistryTrust.ON,
         )
 

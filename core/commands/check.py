@@ -3,39 +3,32 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine, Sequence
-from contextlib import suppress
-from functools import cache, partial
-from pathlib import Path
+from collections.abc import Callable, Coroutine
+from functools import partial
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit import release_queue
 from lockwarden.core.audit.audit_log import log_run_problems
-from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.loading import (
     LoadedState,
     Selection,
-    add_configurations,
     list_roots_needing_modules,
     load_state,
     mark_other_registries,
     open_change,
 )
-from lockwarden.core.commands.partial_check import PartialCheck, ProblemGroup
-from lockwarden.core.evidence.events import AuditEvent, EventCallback, RequestSent
+from lockwarden.core.commands.watched_audit import CheckObserver, WatchedAudit
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.constraint_conflicts import RootConstraints
-from lockwarden.core.system.blocking import run_in_thread, run_stoppable
-from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.lock_files import LoadedFiles, LoadedLockFile
 
 if TYPE_CHECKING:
     from lockwarden.core.module_audit.check import LoadedModules
+    from lockwarden.core.module_audit.downloads import FetchedModules
+    from lockwarden.core.review.rule_comparison import RuleComparison
     from lockwarden.core.workspace.context_finder import ContextFinder
 
 _Result = TypeVar("_Result")
@@ -46,16 +39,6 @@ class StepRunner(Protocol):
 
     def __call__(self, step: Callable[[Runtime], Coroutine[Any, Any, _Result]], runtime: Runtime, /) -> _Result:
         """Block until the step has finished, and return its result."""
-
-
-class CheckObserver(Protocol):
-    """Shows findings before the check has finished."""
-
-    def start(self, check: PartialCheck) -> None:
-        """Called before the audit. `check` can list the findings so far at any later time."""
-
-    def show_errors(self, errors: Sequence[ProblemGroup]) -> None:
-        """Called during a slow audit, with the new errors that no download can change."""
 
 
 def _run_silently(step: Callable[[Runtime], Coroutine[Any, Any, _Result]], runtime: Runtime) -> _Result:
@@ -78,47 +61,30 @@ def run_check(
     Unreadable lock files and unreachable sources are reported in the result. Raises InputError for an unusable policy,
     approvals file, base revision or evidence bundle, and ToolError if git or gpg is needed but missing.
     """
-    # 1. Read each lock file with its policy, approvals and base revision.
     if with_modules:
         options = replace(options, fetch_modules=True)
     finder = create_checking_loader(options, runtime)
     selection = Selection(paths=paths, recursive=recursive, base=options.base, affected_only=options.affected_only)
-    load = partial(_load_input, selection, finder, with_modules=with_modules)
-    state, modules = load()
+
+    # 1. Read each lock file with its policy, approvals and base revision.
+    state, modules = _load_input(selection, finder, with_modules=with_modules)
     on_loaded(LoadedFiles(files=state.files, skipped=state.skipped))
     if runtime.evidence is not None:
         runtime.evidence.check_lock_files(file.lock_file for file in state.files if file.lock_file is not None)
-    rules = None
-    if state.affected is not None and not options.is_hook:
-        from lockwarden.core.commands.rule_edits import find_rule_edits
-
-        lock_files = (file.path for file in state.files)
-        rules = find_rule_edits(lock_files, selection.searched_paths, finder, state.affected.find_governing_files)
+    rules = _find_rule_edits(state, finder, options)
 
     # 2. Download the remote modules, whose requirements count too.
-    fetched = None
-    if options.fetch_modules and not options.offline and finder.configurations is not None:
-        from lockwarden.core.module_audit.downloads import download_modules
-
-        roots = list_roots_needing_modules(state, finder, changed_only=options.changed_only)
-        fetched = run_step(partial(download_modules, finder.configurations.model, roots, options), runtime)
-        if finder.configurations.model.downloads.has_results:
-            state, modules = load()
+    fetched = _download_modules(state, finder, options, runtime, run_step)
+    if fetched is not None and finder.get_model().downloads.has_results:
+        state, modules = _load_input(selection, finder, with_modules=with_modules)
 
     # 3. Query the sources once per provider release, and give each hash a verdict.
-    if options.changed_only:
-        state = mark_other_registries(state, finder)
-    compare_configurations = cache(partial(add_configurations, state, finder))  # A slow run does step 4 early.
-    audit = _WatchedAudit(state, finder, options, runtime, compare_configurations, observer)
-    result = run_step(lambda watched: audit.run(watched.report), runtime)
+    state = _mark_entries_to_skip(state, finder, options)
+    audit = WatchedAudit(state, finder, options, runtime, observer)
+    result = run_step(audit.run, runtime)
 
     # 4. Compare each lock file with its configuration, and look for roots that have none.
-    state = compare_configurations()
-    files = tuple(map(partial(_apply_context, state), result.files, state.files))
-    result = replace(result, files=files, unlocked_roots=state.unlocked_roots).with_left_out(state.skipped)
-    if state.affected is not None:
-        skipped_roots = len(state.affected.skipped)
-        result = replace(result, skipped_roots=skipped_roots, is_partial=skipped_roots > 0)
+    result = _add_configurations(result, audit.compare_configurations(), finder)
 
     # 5. Resolve the module sources and compare them with the module locks.
     if modules is not None:
@@ -158,77 +124,48 @@ def _load_input(
     return replace(state, selection=selection, files=loaded.files, skipped=loaded.skipped), modules
 
 
-class _WatchedAudit:
-    """Audits the files. While the sources respond, it parses the configurations and passes on the final errors."""
+def _find_rule_edits(state: LoadedState, finder: ContextFinder, options: AuditOptions) -> RuleComparison | None:
+    # A hook compares the rules itself, because they also govern roots that it does not select.
+    if state.affected is None or options.is_hook:
+        return None
+    from lockwarden.core.commands.rule_edits import find_rule_edits
 
-    def __init__(
-        self,
-        state: LoadedState,
-        finder: ContextFinder,
-        options: AuditOptions,
-        runtime: Runtime,
-        compare_configurations: Callable[[], LoadedState],
-        observer: CheckObserver | None,
-    ) -> None:
-        self._files = state.files
-        self._model = finder.model
-        self._options = options
-        self._runtime = runtime
-        self._compare_configurations = compare_configurations
-        self._observer = observer
-        self._partial = PartialCheck(state, options, runtime)
-        self._may_parse = asyncio.Event()
-        self._is_slow = asyncio.Event()
+    lock_files = (file.path for file in state.files)
+    return find_rule_edits(lock_files, state.selection.searched_paths, finder, state.affected.find_governing_files)
 
-    async def run(self, report: EventCallback) -> RunResult:
-        def record_and_report(event: AuditEvent) -> None:
-            if isinstance(event, RequestSent):
-                self._may_parse.set()
-            self._partial.record(event)
-            report(event)
 
-        reading = asyncio.create_task(self._read_configurations())
-        read_constraints = partial(self._wait_for_constraints, reading)
-        tasks = [reading]
-        if self._observer is not None:
-            self._observer.start(self._partial)
-            tasks.append(asyncio.create_task(self._show_errors(self._observer)))
-        try:
-            result = await audit_files(
-                self._files, self._options, self._runtime, record_and_report, read_constraints=read_constraints
-            )
-        finally:
-            for task in tasks:
-                task.cancel()  # What is left is parsed on demand, and the report has every error.
-            await asyncio.wait(tasks)
-        for task in tasks:
-            if not task.cancelled():
-                task.result()  # Raises if the task has failed.
+def _download_modules(
+    state: LoadedState, finder: ContextFinder, options: AuditOptions, runtime: Runtime, run_step: StepRunner
+) -> FetchedModules | None:
+    if not options.fetch_modules or options.offline or finder.configurations is None:
+        return None
+    from lockwarden.core.module_audit.downloads import download_modules
+
+    roots = list_roots_needing_modules(state, finder, changed_only=options.changed_only)
+    return run_step(partial(download_modules, finder.configurations.model, roots, options), runtime)
+
+
+def _mark_entries_to_skip(state: LoadedState, finder: ContextFinder, options: AuditOptions) -> LoadedState:
+    if options.changed_only:
+        state = mark_other_registries(state, finder)
+    if options.is_hook:
+        from lockwarden.core.commands.default_branch import DefaultBranch
+
+        state = replace(state, files=tuple(map(DefaultBranch(finder).mark_inherited, state.files)))
+    return state
+
+
+def _add_configurations(result: RunResult, state: LoadedState, finder: ContextFinder) -> RunResult:
+    files = tuple(map(partial(_apply_context, state), result.files, state.files))
+    if any(review.asks_for_pin for review in result.reviews):
+        from lockwarden.core.commands.default_branch import DefaultBranch
+
+        files = tuple(map(DefaultBranch(finder).advise_on_pins, files))
+    result = replace(result, files=files, unlocked_roots=state.unlocked_roots).with_left_out(state.skipped)
+    if state.affected is None:
         return result
-
-    async def _read_configurations(self) -> None:
-        if self._model is not None:
-            # Before the first request, parsing would delay it.
-            await self._may_parse.wait()
-            directories = [Path(file.path).parent for file in self._files if file.lock_file is not None]
-            await run_stoppable(partial(self._model.preload, directories))
-        await self._is_slow.wait()
-        with suppress(LockwardenError):  # Step 4 raises it again.
-            self._partial.add_configurations(await run_in_thread(self._compare_configurations))
-
-    async def _wait_for_constraints(self, reading: asyncio.Task[None]) -> dict[str, RootConstraints]:
-        self._may_parse.set()
-        self._is_slow.set()
-        await asyncio.shield(reading)
-        with suppress(LockwardenError):  # Step 4 raises it again.
-            return {file.path: file.context.constraints for file in self._compare_configurations().files}
-        return {}
-
-    async def _show_errors(self, observer: CheckObserver) -> None:
-        await asyncio.sleep(release_queue.SLOW_RUN_SECONDS)
-        self._may_parse.set()  # Directory sources send no request.
-        self._is_slow.set()
-        await self._partial.report_errors(observer.show_errors)
+    skipped_roots = len(state.affected.skipped)
+    return replace(result, skipped_roots=skipped_roots, is_partial=skipped_roots > 0)
 
 
 def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile) -> FileResult:

@@ -17,6 +17,7 @@ from lockwarden.core.system.project_files import read_project_file
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.approvals_files import read_approvals_file
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
 from lockwarden.core.workspace.files.policy_named_files import create_disk_reader
 from lockwarden.core.workspace.files.tracked_lock_files import search_tree
@@ -26,13 +27,25 @@ _TOP = Path()
 
 
 def open_changed_paths(names: Sequence[str], finder: ContextFinder) -> ChangedPaths:
+    return _compare_with_base(finder, list_edited_files(names))
+
+
+def names_only_changes(names: Sequence[str], finder: ContextFinder) -> bool:
+    """Return False for `pre-commit run --all-files` and for a directory in `args`. Both ask for a full check."""
+    if any(map(is_directory, names)):
+        return False
+    changed = _compare_with_base(finder, None)
+    return all(map(changed.touches, list_edited_files(names)))
+
+
+def _compare_with_base(finder: ContextFinder, edited_files: Sequence[Path] | None) -> ChangedPaths:
     lock_file = _TOP / LOCK_FILE_NAME
     repository = finder.require_repository(lock_file)
     commits = []
     if finder.base:
         baseline = finder.resolve_baselines(lock_file, repository, finder.base)[-1]
         commits = [commit.id for _, commit in baseline.sides]
-    return ChangedPaths(repository, commits, list_edited_files(names))
+    return ChangedPaths(repository, commits, edited_files)
 
 
 def validate_edited_rules(changed: ChangedPaths, finder: ContextFinder) -> None:
@@ -89,6 +102,6 @@ def find_missing_lock_files(names: Sequence[str], finder: ContextFinder, *, poli
     roots = check_unlocked_roots(
         (), tracked, finder.with_base(policy_base), is_selected=affected.affects_root, untracked=untracked
     )
-    failing = {root.path: root for root in roots if root.exit_code is ExitCode.FINDINGS}
+    failing = {root.path: root for root in roots if root.exit_code is not ExitCode.OK}
     in_scope = filter_in_scope(failing, names)
     return tuple(failing[path] for path in in_scope if not is_draft(Path(path), names, finder))

@@ -12,7 +12,13 @@ from lockwarden.core.audit.plan import build_run_result
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.check import StepRunner
-from lockwarden.core.commands.hook_checks import find_missing_lock_files, open_changed_paths, validate_edited_rules
+from lockwarden.core.commands.default_branch import DefaultBranch
+from lockwarden.core.commands.hook_checks import (
+    find_missing_lock_files,
+    names_only_changes,
+    open_changed_paths,
+    validate_edited_rules,
+)
 from lockwarden.core.commands.hook_paths import (
     filter_in_scope,
     require_committed,
@@ -25,10 +31,12 @@ from lockwarden.core.commands.rule_edits import find_rule_edits
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import ApprovalsError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.governing_files import GoverningFiles
+from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 
 if TYPE_CHECKING:
     from lockwarden.core.review.rule_comparison import RuleComparison
@@ -38,7 +46,7 @@ def run_check_hook(
     names: Sequence[str],
     options: AuditOptions,
     runtime: Runtime,
-    check: Callable[[tuple[str, ...]], RunResult],
+    check: Callable[[tuple[str, ...], AuditOptions], RunResult],
     *,
     recursive: bool,
     with_modules: bool,
@@ -56,7 +64,7 @@ def run_check_hook(
     changed = open_changed_paths(names, finder)
     validate_edited_rules(changed, finder)
     if recursive and not names:
-        result: RunResult | None = check(())  # The user has set up the hook to check everything.
+        result: RunResult | None = check((), options)  # The user has set up the hook to check everything.
     else:
         result = _check_affected(names, finder, options, runtime, check, with_modules=with_modules)
 
@@ -93,14 +101,16 @@ def _check_affected(
     finder: ContextFinder,
     options: AuditOptions,
     runtime: Runtime,
-    check: Callable[[tuple[str, ...]], RunResult],
+    check: Callable[[tuple[str, ...], AuditOptions], RunResult],
     *,
     with_modules: bool,
 ) -> RunResult | None:
     paths = select_for_check(names, finder, with_modules=with_modules)
     missing = find_missing_lock_files(names, finder, policy_base=options.base)
-    if paths:
-        result = check(paths)
+    if paths and finder.base and names_only_changes(names, finder):
+        result = check(paths, replace(options, changed_only=True))  # CI verifies the same entries.
+    elif paths:
+        result = check(paths, options)
     elif missing:
         result = build_run_result((), (), options, runtime)
     else:
@@ -125,7 +135,22 @@ class FixHook:
 
     def select_lock_files(self) -> tuple[str, ...]:
         validate_edited_rules(open_changed_paths(self._names, self._finder), self._finder)
-        return select_for_fix(self._names, self._finder)
+        branch = DefaultBranch(self._finder)
+        paths = select_for_fix(self._names, self._finder)
+        return tuple(path for path in paths if not self._is_inherited(path, branch))
+
+    def _is_inherited(self, path: str, branch: DefaultBranch) -> bool:
+        """Return whether the lock file comes from the default branch as it is, and still fits its roots."""
+        finder = self._finder
+        try:
+            file = attach_context(load_lock_file(path, finder.second_reader, client=finder.client), finder)
+        except PolicyError:
+            return False  # The base may lack the `--policy` file.
+        context = branch.mark_inherited(file).context
+        if file.lock_file is None or not context.inherited:
+            return False
+        has_error = any(problem.severity is Severity.ERROR for problem in context.problems)
+        return not has_error and all(entry.address in context.inherited for entry in file.lock_file.entries)
 
     def check_missing_lock_files(self) -> RunResult:
         """Report the required lock files that Git does not track, including those that `fix` has just created."""

@@ -352,6 +352,8 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
     """IDs of the implied mirrors whose copy of the provider keeps `init` from querying the registry."""
     installed_copies: tuple[InstalledCopy, ...] = ()
     """They are not observations, so they cannot confirm a hash."""
+    package_probe: Outcome | None = None
+    """For an alternative, whether its packages exist and start like a zip. It confirms no hash."""
     alternatives: "tuple[Audit, ...] | None" = None
     """For a broken or denied release, the audits of other versions, without packages. Used only for hints."""
 

@@ -311,7 +311,7 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
         return None
     # If an edited version is changed back, its hashes return and are not reported as removed.
     removed = {hash_: reason for hash_, reason in plan.removed.items() if hash_ not in after.hash_set}
-    replaces = _find_superseded_entry(plan, target)
+    replaces = _find_superseded_entry(plan, after, target)
     if replaces is not None and not target.requirements.is_complete:
         kept = (
             f"kept the entry for {replaces}, because an unread part of the root may require it. If none does, run "
@@ -325,11 +325,16 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
     return EntryFix(before=before, after=after, previous=previous, removed=removed, notes=warnings, replaces=replaces)
 
 
-def _find_superseded_entry(plan: EntryPlan, target: FixTarget) -> ProviderAddress | None:
+def _find_superseded_entry(plan: EntryPlan, after: LockedProvider, target: FixTarget) -> ProviderAddress | None:
     """Return the provider's entry for the other default registry, if the planned one can replace it."""
     old = plan.previous
     if old is None or old.address == plan.draft.address or target.lock_file.provider(old.address) is None:
         return None
     # Removing an entry with an unconfirmed hash would hide that finding.
-    is_accepted = all(row.verdict is Verdict.CONFIRMED or row.approval is not None for row in old.rows if row.locked)
-    return old.address if is_accepted else None
+    for row in old.rows:
+        is_accepted = row.verdict is Verdict.CONFIRMED or row.approval is not None
+        # Terraform cannot check a registry that has no key, but the new registry may confirm the same hash.
+        is_confirmed_again = row.verdict is Verdict.UNCHECKED and row.hash in after.hash_set
+        if row.locked and not is_accepted and not is_confirmed_again:
+            return None
+    return old.address

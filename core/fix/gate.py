@@ -238,6 +238,10 @@ def _require_h1_hashes(
     mandatory = plan.platforms.requested if has_no_h1 else plan.named_platforms
     if missing := mandatory - h1_platforms:
         _require_responses(draft_review)  # A failed download does not show that the package is missing.
+        for problem in draft_review.problems:
+            if problem.code is ProblemCode.NO_EXECUTABLE:
+                message = f"version {proposed.entry.version} cannot be locked ({problem.message})"
+                raise FixRefusedError(message, hint=problem.hint)
         raise FixRefusedError(
             f"version {proposed.entry.version} has no verified package for {format_platforms(missing)}",
             hint=_suggest_other_package(missing, draft_review, target),
@@ -354,7 +358,7 @@ def _is_move(plan: EntryPlan) -> bool:
 
 def _build_refusal(problem: Problem, plan: EntryPlan, target: FixTarget, releases: Releases) -> FixRefusedError:
     if problem.code in _SIGNER_CODES:
-        hint = suggest_key_review(plan.draft, list_signers(releases.get_audit(plan.draft)))
+        hint = suggest_key_review(plan.draft, list_signers(releases.get_audit(plan.draft)), target.context.policy)
     elif _is_move(plan) and problem.code in _MOVE_CODES:
         # No option of `fix` accepts such a release, so the way forward is the client's own migration.
         hint = problem.hint + f". If you accept the release as it is, lock it with `{target.client.command} init`"

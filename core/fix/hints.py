@@ -7,16 +7,17 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress
-from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.hints import suggest_pin, suggests
 
 REVIEW_HINT: Final = Hint("run `lockwarden` to review this provider", Action.REVIEW_ENTRY)
 _UNMET_REQUIREMENT_CODES: Final = frozenset({ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_LOCKED})
 
 
-def suggest_key_review(entry: LockedProvider, signers: Collection[str]) -> str:
+def suggest_key_review(entry: LockedProvider, signers: Collection[str], policy: Policy) -> str:
     """Return the hint for a release that is signed by a new key. `signers` made its accepted signatures."""
     if not signers:
         return "ask the publisher why the release has no accepted signature"
@@ -24,11 +25,11 @@ def suggest_key_review(entry: LockedProvider, signers: Collection[str]) -> str:
     inspect = Hint(
         f"run `lockwarden keys --release {release}` to see the new key", Action.INSPECT_RELEASE, release=release
     )
-    block = f'signing_key "{min(signers)}" {{ providers = ["{entry.address}"] }}'
-    return inspect + (
-        f". If the publisher confirms it, add `{block}` to the policy. A provider that has a pin accepts only "
-        "pinned keys, so check the other roots that use it"
-    )
+    pin = suggest_pin(min(signers), entry.address, policy.file_name)
+    hint = inspect + ". If the publisher confirms it, " + pin + ". Then update this branch, and run `fix` again"
+    if policy.keys_for(entry.address):
+        return hint
+    return hint + ". A provider that has a pin accepts only pinned keys, so check the other roots that use it"
 
 
 def remove_fix_hints(

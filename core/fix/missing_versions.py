@@ -12,13 +12,13 @@ from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.checks.requirement_hints import (
     find_intended_source,
     lacks_source,
-    list_locations,
     suggest_correction,
     suggest_declaration,
 )
 from lockwarden.core.review.constraint_conflicts import (
     explain_conflict,
     is_contradictory,
+    list_locations,
     select_allowed,
     suggest_editing,
 )

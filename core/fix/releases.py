@@ -108,7 +108,9 @@ class Releases:
 
     async def add_alternatives(self, entries: Iterable[tuple[LockedProvider, ReviewContext]]) -> None:
         """Look for other versions of the entries whose audited release is broken or denied."""
-        self.audits |= await add_alternatives(entries, self.audits, self._runner, self._specs, self.settings)
+        self.audits |= await add_alternatives(
+            entries, self.audits, self._runner, self._specs, self.settings, may_download=True
+        )
 
     def get_audit(self, entry: LockedProvider) -> Audit:
         return self.audits[entry.address, entry.version]

@@ -114,6 +114,9 @@ async def fix_entries(
                     job.fixes.append(fix)
             except FixRefusedError as error:
                 job.refusals.append((plan.draft, error))
+        # An entry that has moved to the other default registry needs no repair of its own.
+        superseded = {fix.replaces for fix in job.fixes}
+        job.refusals = [(entry, error) for entry, error in job.refusals if entry.address not in superseded]
 
     # 6. An outgoing version that could not be replaced stays locked, so the report must verify it after all.
     await _audit(jobs, _request_unfixed_entries)

@@ -144,7 +144,7 @@ class TamperingGuard:
             signers = collect_origin_signers(self._releases.get_audit(entry))
             for old_signers in known:
                 if old_signers.isdisjoint(signers):
-                    raise _build_signer_error(entry, old_signers, signers)
+                    raise _build_signer_error(entry, old_signers, signers, target)
             if known or self._needs_no_warning(old, entry):
                 return []
         return [f"the signing keys of {old.version} and {entry.version} could not be compared"]
@@ -178,7 +178,7 @@ class TamperingGuard:
         signers = collect_origin_signers(audit)
         for state in self._list_states(entry):
             if state.signers and state.signers.isdisjoint(signers):
-                raise _build_signer_error(entry, state.signers, signers)
+                raise _build_signer_error(entry, state.signers, signers, target)
 
     def _list_states(self, entry: LockedProvider) -> tuple[CachedRelease, ...]:
         release = entry.address, entry.version
@@ -221,9 +221,11 @@ class TamperingGuard:
         return None
 
 
-def _build_signer_error(entry: LockedProvider, old: Iterable[str], new: Collection[str]) -> FixRefusedError:
+def _build_signer_error(
+    entry: LockedProvider, old: Iterable[str], new: Collection[str], target: FixTarget
+) -> FixRefusedError:
     return FixRefusedError(
         f"the signing key changed. Version {entry.version} is signed by "
         f"{', '.join(sorted(new)) or 'no accepted key'} instead of {', '.join(sorted(old))}",
-        hint=suggest_key_review(entry, new),
+        hint=suggest_key_review(entry, new, target.context.policy),
     )

@@ -20,7 +20,8 @@ from lockwarden.core.policy.model import Policy, Rule, TrustedKey
 from lockwarden.core.policy.pins import Pins, apply_pins, has_checksum_documents, signers_by_document
 from lockwarden.core.policy.signature_problems import report_other_signatures
 from lockwarden.core.policy.signed_otherwise import OtherRules, evaluate_other_signatures
-from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.hints import suggest_pin
 from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.token_aliases import alias_location
 
@@ -69,7 +70,7 @@ def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> Appli
         evaluated = _distrust_mirror(result) if result.source.id in distrusted else result
         if keys:
             evaluated = apply_pins(evaluated, pins)
-            problems += _check_pinned_keys(result, audit.address, keys, pins)
+            problems += _check_pinned_keys(result, audit.address, keys, pins, policy.file_name)
         results.append(evaluated)
     return AppliedPolicy(
         before_policy=original,
@@ -150,7 +151,7 @@ def _distrust_mirror(result: SourceResult) -> SourceResult:
 
 
 def _check_pinned_keys(
-    result: SourceResult, address: ProviderAddress, keys: tuple[TrustedKey, ...], pins: Pins
+    result: SourceResult, address: ProviderAddress, keys: tuple[TrustedKey, ...], pins: Pins, policy_path: str
 ) -> Iterator[Problem]:
     """Report a key change if no pinned key signed some signed document, or a missing pin if none is signed."""
     if not result.source.is_origin:
@@ -160,14 +161,13 @@ def _check_pinned_keys(
     names = " or ".join(_format_key(key) for key in keys)
     if unpinned:
         actual = ", ".join(sorted(unpinned))
-        block = f'signing_key "{min(unpinned)}" {{ providers = ["{address}"] }}'
         yield Problem(
             code=ProblemCode.KEY_CHANGED,
             severity=Severity.ERROR,
             message=f"the signing key changed: the release is signed by {actual}, but the policy ({pins.rules}) pins "
             f"{names}",
             hint="confirm the new fingerprint with the publisher through a channel other than the registry. Then "
-            + Hint(f"pin it: add `{block}` to the policy", Action.PIN_KEY),
+            + suggest_pin(min(unpinned), address, policy_path),
             source=result.source.id,
         )
     elif not by_document and has_checksum_documents(result):

@@ -230,6 +230,8 @@ class Policy(Struct, frozen=True, kw_only=True):
     """Display path. Empty if there is no policy file."""
     data: bytes = b""
     """The exact bytes it was read from."""
+    superseded_on: str = ""
+    """The name of the base, if this version is from the merge base and the base has changed it since."""
     keys: tuple[TrustedKey, ...] = ()
     other_keys: tuple[OtherKey, ...] = ()
     identities: tuple[TrustedIdentity, ...] = ()

@@ -11,17 +11,6 @@ from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.signing_keys import SignatureState
 
-SIGNATURE_ERRORS: Final = frozenset(
-    {
-        ProblemCode.SIGNATURE_BAD,
-        ProblemCode.SIGNATURE_UNDECODABLE,
-        ProblemCode.SIGNATURE_UNKNOWN_ISSUER,
-        ProblemCode.SIGNED_OUTSIDE_VALIDITY,
-        ProblemCode.SIGNING_KEY_MISSING,
-        ProblemCode.SIGNING_KEY_REVOKED,
-    }
-)
-"""Errors that reject a release's checksums, and with them every hash."""
 _FILE_STAGES: Final = frozenset({Stage.SUMS, Stage.SIGNATURE, Stage.PACKAGE})
 
 
@@ -32,10 +21,12 @@ def is_broken(entry: LockedProvider, audit: Audit) -> bool:
 def list_release_faults(audit: Audit) -> list[Problem]:
     """Return the origin registry's problems that would be the same on any network and for any lock file."""
     problems = audit.origin.problems if audit.origin else ()
-    return [problem for problem in problems if problem.severity is Severity.ERROR or _is_file_gone(problem)]
+    return [problem for problem in problems if _is_fault(problem)]
 
 
-def _is_file_gone(problem: Problem) -> bool:
+def _is_fault(problem: Problem) -> bool:
+    if problem.severity is Severity.ERROR or problem.code is ProblemCode.NO_EXECUTABLE:
+        return True
     cause = problem.cause
     return cause is not None and cause.stage in _FILE_STAGES and cause.status in GONE_STATUSES
 

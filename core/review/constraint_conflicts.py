@@ -10,11 +10,13 @@ from msgspec import Struct
 
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import Client, ProviderAddress, Version
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.constraints import Operator, VersionConstraints
 
 _MAX_COMPARED: Final = 100
 """The number of distinct constraints that are searched for a conflict."""
 _MAX_LISTED: Final = 10
+_MAX_LOCATIONS: Final = 5
 
 
 class LocatedConstraint(Struct, frozen=True):
@@ -41,6 +43,10 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
 
     def locate(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
         return locate_constraints(self.required.group_by_provider(self.client).get(address, ()), self._format_path)
+
+    def list_locations(self, address: ProviderAddress) -> str:
+        """Name the files and lines that require a provider."""
+        return list_locations(self.required.group_by_provider(self.client).get(address, ()), self._format_path)
 
     def _format_path(self, path: str) -> str:
         return os.path.normpath(self.directory / os.path.relpath(path, self.real_directory))
@@ -142,3 +148,8 @@ def _describe_newest(located: LocatedConstraint, candidates: Iterable[Version]) 
     if newest is None:
         return "no available version"
     return f"up to {newest}"
+
+
+def list_locations(requirements: Iterable[ProviderRequirement], format_path: Callable[[str], str]) -> str:
+    locations = dict.fromkeys(requirement.format_location(format_path) for requirement in requirements)
+    return summarize_names(locations, _MAX_LOCATIONS)

@@ -29,6 +29,7 @@ from lockwarden.core.review.changes.model import BaseSide, EntryChange, diff_ent
 from lockwarden.core.review.changes.other_versions import VersionHashes, find_other_version_hashes
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.changes.rules import classify_change
+from lockwarden.core.review.changes.signer_rules import list_signers
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.ignores import NO_IGNORES, Ignores, select_ignores
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -92,6 +93,10 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """The host that serves the root's providers on localterraform.com. Empty if it has none."""
     has_other_registry: bool = False
     """Whether the change gives a root another client or such a host. Only set for `--changed-only`."""
+    is_new_root: bool = False
+    """Whether the change adds the root, so that it has no state yet. Affects only hints."""
+    inherited: frozenset[ProviderAddress] = frozenset()
+    """The entries that a merge brings from the remote's default branch. Only set for a hook, which skips them."""
     is_only_governed: bool = False
     """Whether the change edits only the rules of this lock file. Only set for `--affected-only`, which skips it."""
     constraints: RootConstraints = msgspec.field(default_factory=RootConstraints)
@@ -199,12 +204,22 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
                     pinned_before=self.list_pins(*iter_equivalent_addresses(entry.address)),
                     pinned_namesakes=self.find_pinned_namesakes(entry.address, side_change.side.lock_file),
                     approved_before=self._find_approved_builds(side_change.side.find_counterpart(entry.address)),
+                    leaves_denied_release=self._was_denied(entry, side_change.side),
                     previously_locked=self._find_previously_locked(entry),
                     other_versions=self._find_removed_foreign_hashes(side_change.change, entry),
                 ),
             )
         ]
         return tuple(dict.fromkeys(sorted(classified, key=lambda change: change.sort_key)))
+
+    def _was_denied(self, entry: LockedProvider, side: BaseSide) -> bool:
+        """Return whether the policy denies the release that the entry replaces."""
+        old = side.find_replaced_entry(entry)
+        if old is None:
+            return False
+        signers = list_signers(side.find_audit(old))
+        rules = self.policy.denials_for(old.address, old.version)
+        return any(not rule.signing_key or rule.signing_key in signers for rule in rules)
 
     def _find_approved_builds(self, entry: LockedProvider | None) -> frozenset[Hash]:
         """Return the approved hashes that may not be the publisher's. An expired approval still shows that."""

@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
 from types import MappingProxyType
 from typing import Final
 
@@ -13,6 +14,7 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
+from lockwarden.core.review.branch_advice import advise_on_proposed_pins, keep_outdated_objections
 from lockwarden.core.review.changes.client_changes import reject_unsigned_additions
 from lockwarden.core.review.changes.other_versions import (
     VersionHashes,
@@ -56,7 +58,7 @@ from lockwarden.core.review.rows import (
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import list_source_problems
-from lockwarden.core.review.version_advice import advise_on_missing_platforms
+from lockwarden.core.review.version_advice import advise_from_configuration
 from lockwarden.core.values import Action, ClientSettings, Hash, Hint, Platform, ProblemCode, Severity
 
 _HOMOGLYPH_HINT: Final = (
@@ -76,24 +78,27 @@ def review_provider(
 
     Without an audit, the locked hashes are listed as pending.
     """
-    review = merge_strictest(
-        tuple(
-            _evaluate_with_policy(entry, audit, settings=settings, platforms=platforms, context=policy_context)
-            for policy_context in context.per_policy
-        )
-    )
-    review = add_fix_hints(review)
+    evaluate = partial(_evaluate_with_policy, entry, audit, settings=settings, platforms=platforms)
+    current = [layer for layer in context.per_policy if not layer.policy.superseded_on]
+    outdated = [layer for layer in context.per_policy if layer.policy.superseded_on]
+    if not current:  # The base has deleted its policy, so only the merge base's applies.
+        current, outdated = outdated, []
+    review = add_fix_hints(merge_strictest(tuple(evaluate(context=layer) for layer in current)))
+    for layer in outdated:
+        objections = keep_outdated_objections(evaluate(context=layer), review, layer.policy.superseded_on)
+        review = merge_strictest((review, objections))
+
     if context.proposed is None:
         return review
     proposed = review_provider(entry, audit, settings=settings, platforms=platforms, context=context.proposed)
-    return replace(review, proposed=proposed)
+    return replace(advise_on_proposed_pins(review, context.proposed.policy), proposed=proposed)
 
 
 def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Add what depends on one root's directory and configuration. It changes no verdict, so roots share the rest."""
     provider = report_installed_copies(provider, context.installed_providers)
     provider = advise_on_release(provider, context)
-    provider = advise_on_missing_platforms(provider, context)
+    provider = advise_from_configuration(provider, context)
     return _mark_ignored(provider, context.ignores)
 
 
@@ -120,7 +125,9 @@ def _evaluate_with_policy(
 ) -> ProviderReview:
     locked = index_hash_lines(entry)
     requirements = context.policy.requirements_for(entry.address)
-    denials = tuple(check_denied_release(entry.address, entry.version, context.policy))
+    denials = tuple(
+        check_denied_release(entry.address, entry.version, context.policy, has_state=not context.is_new_root)
+    )
     static_problems = (
         *_check_entry(entry),
         *check_allowed_address(entry.address, requirements),

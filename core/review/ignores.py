@@ -36,9 +36,19 @@ class Ignores(Struct, frozen=True, cache_hash=True):
     """The `ignore` blocks that apply to one lock file today, for each of its policies."""
 
     by_policy: tuple[tuple[IgnoreRule, ...], ...] = ()
+    expired: tuple[IgnoreRule, ...] = ()
 
     def __bool__(self) -> bool:
-        return bool(self.by_policy)
+        return bool(self.by_policy or self.expired)
+
+    def describe_expiry(self, code: ProblemCode, severity: Severity, providers: Collection[ProviderAddress]) -> str:
+        """Return a suffix for the message of a finding that an expired block used to hide, or an empty string."""
+        if self.find(code, severity, providers) is not None:
+            return ""
+        lapsed = Ignores((self.expired,)).find(code, severity, providers)
+        if lapsed is None:
+            return ""
+        return f" (the `ignore` block at {lapsed.rule} expired on {lapsed.until})"
 
     def find(self, code: ProblemCode, severity: Severity, providers: Collection[ProviderAddress]) -> Suppression | None:
         """Return why a finding about these providers is ignored, or None if it is reported."""
@@ -60,9 +70,11 @@ class Ignores(Struct, frozen=True, cache_hash=True):
         if problem.is_relaxed:
             return problem
         suppression = self.find(problem.code, problem.severity, providers)
-        if suppression is None:
-            return problem
-        return replace(problem, ignored_by=suppression)
+        if suppression is not None:
+            return replace(problem, ignored_by=suppression)
+        if expiry := self.describe_expiry(problem.code, problem.severity, providers):
+            return replace(problem, message=problem.message + expiry, short_message="")
+        return problem
 
 
 NO_IGNORES: Final = Ignores()
@@ -71,10 +83,12 @@ NO_IGNORES: Final = Ignores()
 def select_ignores(policy: Policy, lock_file: Path, today: date) -> Ignores:
     """`lock_file` is an absolute path."""
     by_policy = []
+    expired: list[IgnoreRule] = []
     for layer in policy.layers:
-        rules = tuple(rule for rule in layer.ignores if rule.is_valid_on(today) and rule.covers_path(lock_file))
-        # Every policy must ignore a finding, as the strictest result wins for every other rule.
-        if not rules:
-            return NO_IGNORES
-        by_policy.append(rules)
-    return Ignores(tuple(by_policy))
+        rules = [rule for rule in layer.ignores if rule.covers_path(lock_file)]
+        by_policy.append(tuple(rule for rule in rules if rule.is_valid_on(today)))
+        expired += (rule for rule in rules if not rule.is_valid_on(today))
+    # Every policy must ignore a finding, as the strictest result wins for every other rule.
+    if not all(by_policy):
+        return Ignores(expired=tuple(expired))
+    return Ignores(tuple(by_policy), tuple(expired))

@@ -1,7 +1,7 @@
 """Replace hints that recommend `lock` where `lock` would refuse to add the hashes."""
 
 from collections.abc import Iterable, Sequence
-from typing import Final, TypeVar
+from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -9,24 +9,15 @@ from lockwarden.core.coverage.chain import ChainVerdict
 from lockwarden.core.coverage.outcomes import Coverage
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
-from lockwarden.core.values import Action, Hint
+from lockwarden.core.values import Hint
+from lockwarden.core.values.hints import LOCK_ACTIONS
 
 _Cell = TypeVar("_Cell", Coverage, ChainVerdict)
-_LOCK_ACTIONS: Final = frozenset(
-    {
-        Action.LOCK_HASHES,
-        Action.LOCK_PLATFORM,
-        Action.LOCK_PLATFORMS,
-        Action.REPLACE_HASHES,
-        Action.RESTORE_PLATFORMS,
-        Action.REVIEW_AND_LOCK,
-    }
-)
 
 
 def correct_hint(hint: str, rows: Sequence[HashRow]) -> str:
     """Return the hint, or the restriction's hint if this one recommends locking a restricted package."""
-    if not isinstance(hint, Hint) or hint.action not in _LOCK_ACTIONS:
+    if not isinstance(hint, Hint) or hint.action not in LOCK_ACTIONS:
         return hint
     platform = hint.arguments.get("platform")
     hints = (explain_withheld(row) for row in rows if platform in {None, *map(str, row.platforms)})

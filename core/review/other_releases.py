@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.pins import has_checksum_documents
-from lockwarden.core.review.broken_releases import SIGNATURE_ERRORS, is_broken, list_release_faults, may_be_republished
+from lockwarden.core.review.broken_releases import is_broken, list_release_faults, may_be_republished
 from lockwarden.core.review.changes.signer_rules import has_other_signer, list_signers
 from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.checks.release_age import check_release_age
@@ -22,9 +22,10 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import ProblemCode, Severity, Version
+from lockwarden.core.values import Action, ProblemCode, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.hints import suggest_pin, suggest_version
+from lockwarden.core.values.hints import suggest_pin, suggest_version, suggests
+from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
 
 _MAX_ALLOWED: Final = 8
 _MAX_EXCLUDED: Final = 2
@@ -94,6 +95,8 @@ class ReleaseSearch:
     def _is_intact(self, other: Audit) -> bool:
         if other.origin is None or not has_checksum_documents(other.origin) or list_release_faults(other):
             return False
+        if other.package_probe not in (None, Outcome.ANSWERED):
+            return False
         policy = self._context.policy
         # Some publishers sign nothing. But an unsigned release must not replace a signed one.
         has_rejected_signature = any(fault.code in SIGNATURE_ERRORS for fault in list_release_faults(self._audit))
@@ -137,13 +140,15 @@ class ReleaseSearch:
                 pin = suggest_pin(min(list_signers(other)), other.address, self._context.editable_policy.path)
                 return f"Version {other.version} is signed by another key. If the publisher confirms that key, " + pin
         if not all(version in audited and _is_conclusive(audited[version]) for version in candidates):
-            return "The signatures of the other versions could not be checked"
+            return "The other versions could not be checked"
         if len(candidates) < len(self.allowed) + len(self._excluded):
-            return f"None of the {len(candidates)} newest other versions has a signature that verifies and is accepted"
-        return "No other version has a signature that verifies and is accepted"
+            return f"None of the {len(candidates)} newest other versions has both a package and an accepted signature"
+        return "No other version has both a package and an accepted signature"
 
 
 def _is_conclusive(audit: Audit) -> bool:
+    if audit.package_probe is Outcome.NO_ANSWER:
+        return False
     has_responded = audit.origin is not None and audit.origin.outcome is not Outcome.NO_ANSWER
     return has_responded or bool(list_release_faults(audit))
 
@@ -184,13 +189,13 @@ def _advise_on_problem(problem: Problem, audit: Audit, search: ReleaseSearch, wa
     is_unpinned = problem.code is ProblemCode.KEY_CHANGED
 
     # 1. The hint for a denied release is plain `fix`. It suits every root that has a version to move to.
-    if problem.code in _LEFT_BY_FIX or (is_unpinned and search.is_denied):
+    if suggests(problem.hint, Action.FIX) and (problem.code in _LEFT_BY_FIX or is_unpinned):
         if usable is not None and usable.version in search.allowed:
             return problem
         return replace(problem, hint=append_way_out("no version within the constraints can replace this one", way_out))
 
     # 2. If a pinned key signed a newer release, the old key was probably retired, and should not be pinned again.
-    if is_unpinned and usable is not None:
+    if is_unpinned and usable is not None and suggests(problem.hint, Action.PIN_KEY):
         return replace(problem, hint=append_way_out("move to a release that a pinned key signed", way_out))
 
     # 3. The source's hint for a withdrawn release names a version without verifying it.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
+from itertools import chain
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Final
 
@@ -25,8 +26,12 @@ from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_CONTEXT_CODES, INCOMPLETE_REMOVAL_CODES
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.review.version_advice import advise_on_forbidden_version, advise_on_missing_platforms
-from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.review.version_advice import (
+    advise_from_configuration,
+    advise_on_forbidden_version,
+)
+from lockwarden.core.values import Action, ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.hints import suggests
 
 if TYPE_CHECKING:
     from lockwarden.core.lockfile.edit import HashChange
@@ -97,7 +102,7 @@ class Review(Struct, frozen=True, kw_only=True):
             if provider.way_out and ReasonKind.OTHER_PROVIDER not in kinds:
                 providers.append(updated._evaluate(provider.entry, provider.audit))
             else:
-                providers.append(advise_on_missing_platforms(provider, context))
+                providers.append(advise_from_configuration(provider, context))
         return replace(updated, providers=tuple(providers))
 
     def with_decisions(self, decisions: Decisions) -> Review:
@@ -180,6 +185,11 @@ class Review(Struct, frozen=True, kw_only=True):
     def problems(self) -> tuple[Problem, ...]:
         """Problems with the policy, approvals and base."""
         return tuple(map(self._prepare, self.context.problems))
+
+    @property
+    def asks_for_pin(self) -> bool:
+        problems = chain(self.context.problems, *(provider.problems for provider in self.providers))
+        return any(suggests(problem.hint, Action.PIN_KEY) for problem in problems)
 
     @property
     def removed(self) -> tuple[LockedProvider, ...]:

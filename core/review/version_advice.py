@@ -48,6 +48,27 @@ def _explain_missing_version(audit: Audit, context: ReviewContext) -> str:
     return explain_conflict(constraints, available)
 
 
+def advise_from_configuration(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
+    """Improve the hints that depend on the root's requirements. It runs again once those have been read."""
+    provider = advise_on_missing_platforms(provider, context)
+    return _name_requiring_modules(provider, context)
+
+
+def _name_requiring_modules(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
+    """If the registry no longer has a provider, the `source` to edit is often in a nested module."""
+    problems = []
+    for problem in provider.problems:
+        places = ""
+        if problem.code is ProblemCode.NOT_AT_ORIGIN:
+            places = context.constraints.list_locations(provider.address)
+        if places and not problem.hint.endswith(places):
+            hint = problem.hint + f". The provider is required at {places}"
+            problems.append(replace(problem, hint=hint, facts=(problem.message, hint)))
+        else:
+            problems.append(problem)
+    return replace(provider, problems=tuple(problems))
+
+
 def advise_on_missing_platforms(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Give each platform that the release was not built for a hint that names a version that was."""
     codes = {problem.code for problem in provider.problems}

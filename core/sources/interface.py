@@ -5,10 +5,10 @@ bugs raise exceptions.
 """
 
 from collections.abc import Mapping, Sequence
-from typing import Protocol
+from typing import Protocol, runtime_checkable
 
 from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import SourceRef, SourceResult
+from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.signing_keys import SignatureReport
 
@@ -62,3 +62,9 @@ class SignatureVerifierPort(Protocol):
 
     async def verify(self, *, document: bytes, signature: bytes, offered: Sequence[str]) -> SignatureReport:
         """Verify a detached signature against each offered key separately. Raises ToolError if gpg is missing."""
+
+
+@runtime_checkable
+class ProbingRelease(Protocol):
+    async def probe(self, platform: Platform) -> Outcome:
+        """Check that a package exists and starts like a zip, without downloading it."""

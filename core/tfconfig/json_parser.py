@@ -34,6 +34,7 @@ _LABELS: Final[Mapping[str, Mapping[str, int]]] = {
         "module": 1,
         "import": 0,
         "removed": 0,
+        "language": 0,
         "check": 1,
         "run": 1,
     },

@@ -169,6 +169,7 @@ class _RequirementCollector:
             has_backend=module.has_backend and directory.path == self._root,
             backend_host=self._backend_host,
             configures_providers=module.configures_providers,
+            has_language_block=module.has_language_block,
             unread_calls=tuple(dict.fromkeys(self._unread_calls)),
             unread_parts=tuple(dict.fromkeys(parts)),
             invalid_files=tuple(dict.fromkeys(self._invalid_files)),

@@ -149,6 +149,8 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     """The host of the `cloud` block or `remote` backend, which localterraform.com stands for."""
     is_unit: bool = False
     configures_providers: bool = False
+    has_language_block: bool = False
+    """Whether the root module has a `language` block, which needs OpenTofu 1.12 or later."""
     unread_calls: tuple[UnreadCall, ...] = ()
     unread_parts: tuple[UnreadPart, ...] = ()
     """The other unread parts that a change can edit."""
@@ -270,6 +272,7 @@ def merge_placements(copies: Sequence[ConfigurationRequirements]) -> Configurati
         has_state=any(copy.has_state for copy in copies),
         has_backend=any(copy.has_backend for copy in copies),
         configures_providers=any(copy.configures_providers for copy in copies),
+        has_language_block=any(copy.has_language_block for copy in copies),
         includes=frozenset(path for copy in copies for path in copy.includes),
         snippet_directories=frozenset(path for copy in copies for path in copy.snippet_directories),
         source=next((copy.source for copy in copies if copy.source), None),
@@ -286,6 +289,7 @@ class Module(Struct, frozen=True, kw_only=True):
     has_backend: bool = False
     remote_backend: RemoteBackend | None = None
     configures_providers: bool = False
+    has_language_block: bool = False
     unread_parts: tuple[UnreadPart, ...] = ()
     invalid_files: tuple[InvalidFile, ...] = ()
     invalid_requirements: tuple[InvalidRequirement, ...] = ()
@@ -366,6 +370,7 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         configures_providers=any(
             block.type == "provider" and not file.test and not block.body.get_values("alias") for file, block in blocks
         ),
+        has_language_block=any(block.type == "language" for _, block in blocks),
         invalid_requirements=tuple(invalid),
         removed_blocks=tuple(_iter_removed_blocks(blocks)),
     )

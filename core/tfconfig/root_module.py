@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from lockwarden.core.tfconfig.terragrunt import UnitReader
 
 _JSON_UNIT_FILE: Final = "terragrunt.hcl.json"
-_UNREAD_SUFFIXES: Final = (".tfquery.hcl", ".tfcomponent.json", ".tfstack.json")
+_UNREAD_SUFFIXES: Final = (".tfcomponent.json", ".tfstack.json")
 """Files that only some client versions read."""
 
 

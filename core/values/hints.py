@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from enum import Enum, auto
-from typing import Self
+from typing import Final, Self
 
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.platforms import Platform
@@ -32,6 +32,7 @@ class Action(Enum):
     DIFF_MODULE = auto()
     DROP_PLATFORM = auto()
     FETCH_MODULES = auto()
+    FILL_MIRROR = auto()
     FIX = auto()
     FREE_CACHE_SPACE = auto()
     GO_ONLINE = auto()
@@ -79,6 +80,19 @@ class Action(Enum):
 
     # Aliases for backward compatibility.
     CREATE_LOCK_FILE = FIX
+
+
+LOCK_ACTIONS: Final = frozenset(
+    {
+        Action.LOCK_HASHES,
+        Action.LOCK_PLATFORM,
+        Action.LOCK_PLATFORMS,
+        Action.REPLACE_HASHES,
+        Action.RESTORE_PLATFORMS,
+        Action.REVIEW_AND_LOCK,
+    }
+)
+"""The actions that add hashes to an entry."""
 
 
 class Hint(str):
@@ -135,9 +149,10 @@ def add_fix_arguments(hint: str, arguments: str) -> str:
 
 def suggest_fill_mirror(directory: str = "DIR", platform: Platform | None = None) -> Hint:
     """Recommend copying the locked packages to a mirror's directory."""
-    if platform is None:
-        return Hint(f"run `lockwarden fill-mirror --output {quote_word(directory)}`")
-    return Hint(f"run `lockwarden fill-mirror --output {quote_word(directory)} --platform {platform}`")
+    command = f"lockwarden fill-mirror --output {quote_word(directory)}"
+    if platform is not None:
+        command += f" --platform {platform}"
+    return Hint(f"run `{command}`", Action.FILL_MIRROR, command=command)
 
 
 def suggest_version(address: ProviderAddress, version: Version) -> Hint:
@@ -149,7 +164,8 @@ def suggest_version(address: ProviderAddress, version: Version) -> Hint:
 def suggest_pin(fingerprint: str, address: ProviderAddress, policy_path: str = "") -> Hint:
     """Recommend a pin. CI reads the policy from the base, so the pin must be merged before the change that needs it."""
     block = f'signing_key "{fingerprint}" {{ providers = ["{address}"] }}'
-    return Hint(f"add `{block}` to {policy_path or 'the policy'}, in a pull request of its own", Action.PIN_KEY)
+    text = f"add `{block}` to {policy_path or 'the policy'}, in a pull request of its own"
+    return Hint(text, Action.PIN_KEY, fingerprint=fingerprint, address=address)
 
 
 def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
@@ -164,6 +180,15 @@ def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
 def suggests(text: str, *actions: Action) -> bool:
     """Return whether the hint, or any part of it, carries one of the actions."""
     return isinstance(text, Hint) and (text.action in actions or any(suggests(part, *actions) for part in text.parts))
+
+
+def find_arguments(text: str, action: Action) -> dict[str, str]:
+    """Return the arguments of the first part of a hint that carries the action."""
+    if not isinstance(text, Hint):
+        return {}
+    if text.action is action:
+        return text.arguments
+    return next(filter(None, (find_arguments(part, action) for part in text.parts)), {})
 
 
 def join_hints(hints: Iterable[str]) -> str:

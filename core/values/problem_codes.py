@@ -1,13 +1,14 @@
 """The stable codes of all findings and source errors, in one list to keep them unique and easy to find.
 
 The values are public API in JSON and SARIF reports. To add a code, add a member here and a description in the problem
-catalogue, then run `make problem-codes`.
+catalogue, then run `make problem-codes`. If it causes other findings or follows from one, see `problem_faults.py`.
 
 Some codes are derived from other enums: `archive-*` from archive anomalies, `change-*` from change kinds, `image-*` and
 many `package-*` from `ArchiveFault`, and lock file codes from `LockFileSummary`.
 """
 
 from enum import StrEnum
+from typing import Final
 
 
 class ProblemCode(StrEnum):
@@ -464,3 +465,16 @@ class ProblemCode(StrEnum):
     METADATA_SAMPLE_DIFFERS = "metadata-sample-differs"
     METADATA_SAMPLE_OPEN = "metadata-sample-open"
     METADATA_SAMPLED = "metadata-sampled"
+
+
+SIGNATURE_ERRORS: Final = frozenset(
+    {
+        ProblemCode.SIGNATURE_BAD,
+        ProblemCode.SIGNATURE_UNDECODABLE,
+        ProblemCode.SIGNATURE_UNKNOWN_ISSUER,
+        ProblemCode.SIGNED_OUTSIDE_VALIDITY,
+        ProblemCode.SIGNING_KEY_MISSING,
+        ProblemCode.SIGNING_KEY_REVOKED,
+    }
+)
+"""Errors that reject a release's checksums, and with them every hash."""

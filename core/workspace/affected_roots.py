@@ -149,7 +149,7 @@ class AffectedRoots:
         if count := len(self.skipped):
             roots = format_count(count, "root")
             message = f"skipped {roots} that the change since {self._base or HEAD} does not affect"
-            yield SkippedPaths(count=count, message=message)
+            yield SkippedPaths(count=count, message=message, is_unaffected=True)
 
     # Comparing each repository with its base
 

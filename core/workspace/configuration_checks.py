@@ -154,6 +154,7 @@ class ConfigurationChecker:
             format_path,
             self.list_exempt_providers(client),
             can_fetch=self._can_fetch,
+            has_state=not context.is_new_root,
             reported_calls=reported_calls,
         )
         yield from dict.fromkeys(call_problems)

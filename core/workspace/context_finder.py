@@ -26,10 +26,11 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals, DocumentVerdict
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
+from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name, report_unknown_name
 from lockwarden.core.review.context import EMPTY_VERSION_INDEX, RequiredPlatforms, ReviewContext
@@ -315,6 +316,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         """Add the lock file's earlier versions, and the problems that concern the change as a whole."""
         from lockwarden.core.workspace.baseline.history import find_previous_locks
         from lockwarden.core.workspace.baseline.lock_files import check_file_changes
+        from lockwarden.core.workspace.baseline.moved_roots import find_old_directory, is_new_root
         from lockwarden.core.workspace.baseline.removed_entries import check_removed_entries
 
         # There is one side per parent during a merge, and otherwise just one.
@@ -322,6 +324,10 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         # The history shows whether an added hash used to belong to another version.
         history = find_previous_locks(baseline, lock_file, sides, self._caches.histories, self.second_reader)
         context = _update_with_proposal(context, sides=sides, history=history)
+        if all(side.lock_file is None for side in sides):
+            directory = Path(lock_file.path).parent
+            is_added = is_new_root(directory, baseline) and find_old_directory(directory, baseline) is None
+            context = replace(context, is_new_root=is_added)
 
         file_problems = check_file_changes(sides, lock_file, explicit_client=self.client)
         # Without its entry, `init` accepts any package of a provider that is still required.
@@ -411,7 +417,19 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
             sides = self._caches.base_lock_files.load_sides(baseline, lock_file, self.second_reader)
         except GitError:
             return None  # For example, there is no commit yet.
+        if sides[0].lock_file is None and (left := self.find_left_behind(path.parent)):
+            return left.lock_file
         return sides[0].lock_file
+
+    def find_left_behind(self, directory: Path) -> BaseSide | None:
+        """Return the lock file of a moved root's old directory at the base, or else at HEAD."""
+        from lockwarden.core.workspace.baseline.moved_roots import read_old_lock_file
+
+        path = directory / LOCK_FILE_NAME
+        with suppress(GitError):
+            baseline = self.resolve_baselines(path, self.require_repository(path), self.base or "HEAD")[-1]
+            return read_old_lock_file(directory, baseline, self.second_reader)
+        return None
 
     def list_revisions(self, lock_file: LockFile) -> tuple[tuple[Suggestion, ...], tuple[PastRevision, ...]]:
         """Return suggested base branches and the lock file's history. Raises GitError or ToolError."""

@@ -342,8 +342,9 @@ class RepositoryModel:
         if self.inspect(directory).is_unit and Client.OPENTOFU in self._list_installed_clients():
             return Client.OPENTOFU
 
-        # 5. Terraform ignores `.tofu` files. Next, a version manager's file names the client.
-        if any(directory.glob("*.tofu")) or any(directory.glob("*.tofu.json")):
+        # 5. Terraform ignores `.tofu` files and rejects a `language` block. Next is a version manager's file.
+        has_tofu_files = any(directory.glob("*.tofu")) or any(directory.glob("*.tofu.json"))
+        if has_tofu_files or self.inspect(directory).has_language_block:
             return Client.OPENTOFU
         if pinned := self._find_pinned_client(directory):
             return pinned

@@ -68,7 +68,11 @@ def find_unlocked_roots(
     def is_in_reach(directory: Path) -> bool:
         return not boundary.excludes_root(directory) and is_selected(directory)
 
-    return iter_unlocked_roots(tops, map(Path, lock_files), model, partial(find_ignored, finder=finder), is_in_reach)
+    def had_lock_file(directory: Path) -> bool:
+        return bool(finder.base) and finder.find_left_behind(directory) is not None
+
+    select_ignored = partial(find_ignored, finder=finder)
+    return iter_unlocked_roots(tops, map(Path, lock_files), model, select_ignored, is_in_reach, had_lock_file)
 
 
 def iter_unlocked_roots(
@@ -77,11 +81,12 @@ def iter_unlocked_roots(
     model: RepositoryModel,
     select_ignored: Callable[[Iterable[Path]], Collection[Path]],
     is_selected: Callable[[Path], bool] = _select_all,
+    had_lock_file: Callable[[Path], bool] = lambda _: False,
 ) -> Iterator[UnlockedRoot]:
     """Yield the roots under `tops` that may need providers and use none of `lock_files`.
 
     Without a lock file, a directory that nothing calls may still be a module. It counts as a root if it is a Terragrunt
-    unit or a stack, or has a backend, a `provider` block or an ignored lock file.
+    unit or a stack, if it has a backend, a `provider` block or an ignored lock file, or if it moved without one.
     """
     selected = {top: list(filter(is_selected, model.list_directories(top))) for top in tops}
     if not any(selected.values()):
@@ -115,7 +120,8 @@ def iter_unlocked_roots(
             continue
         required = model.inspect(path)
         is_library = _is_in_library(file, top, model)
-        looks_like_root = not is_library and (required.configures_providers or model.files.exists(lock_path))
+        has_sign_of_use = required.configures_providers or model.files.exists(lock_path) or had_lock_file(file.parent)
+        looks_like_root = has_sign_of_use and not is_library
         may_need_providers = bool(required.requirements or required.gaps)
         if (required.has_state or looks_like_root) and may_need_providers:
             yield UnlockedRoot(
@@ -189,7 +195,22 @@ def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult
     path = str(root.file.with_name(LOCK_FILE_NAME))
     empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
     context = replace(finder, configurations=None).load_context(empty)
-    return report_unlocked_root(root, context.policy, finder.get_model(), context.ignores)
+    result = report_unlocked_root(root, context.policy, finder.get_model(), context.ignores)
+    return replace(result, problems=(*_check_move(empty, finder), *result.problems))
+
+
+def _check_move(missing: LockFile, finder: ContextFinder) -> tuple[Problem, ...]:
+    """`git mv dir/* new/` skips hidden files. For the root, that is the same as deleting its lock file."""
+    if not finder.base:
+        return ()
+    from lockwarden.core.workspace.baseline.removed_entries import check_removed_entries
+
+    path = Path(missing.path)
+    old = finder.find_left_behind(path.parent)
+    if old is None:
+        return ()
+    repository = finder.require_repository(path)
+    return check_removed_entries(repository, missing, [old], allowed=finder.allowed_removals, model=finder.model)
 
 
 def report_unlocked_root(

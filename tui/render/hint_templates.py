@@ -35,6 +35,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.CHOOSE_PLATFORMS: "press ⟨sources⟩, turn off automatic platforms and select each one that you need",
     Action.DROP_PLATFORM: "quit and run `lockwarden fix {options}` if you no longer need it",
     Action.FETCH_MODULES: "press ⟨fetch modules⟩ to download remote modules and read their requirements",
+    Action.FILL_MIRROR: "run `{command}` in a shell",
     Action.FIX: "press ⟨fix⟩ to {purpose}",
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
     Action.GO_ONLINE: "restart without `--offline`",

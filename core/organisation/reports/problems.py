@@ -24,8 +24,9 @@ from lockwarden.core.reports.model.problems import (
 )
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
 
 
 class _Occurrence(NamedTuple):
@@ -64,10 +65,22 @@ def _iter_occurrences(result: OrganisationResult) -> Iterator[_Occurrence]:
             entry_key = build_findings_key(provider)
             if entry_key not in known:
                 findings = identify_entry_findings(review, provider).own
-                known[entry_key] = [keyed for keyed in findings if is_reportable(keyed.finding)]
+                known[entry_key] = [keyed for keyed in _attach_hashes(findings) if is_reportable(keyed.finding)]
             for key, finding in known[entry_key]:
                 location = RepositoryLocation(repository.label, file.path, _find_line(provider, finding))
                 yield _Occurrence(key, finding, provider.entry, location)
+
+
+def _attach_hashes(findings: Sequence[KeyedFinding]) -> Iterator[KeyedFinding]:
+    """Count the hashes that a rejected signature leaves unchecked with that error. The JSON keeps all other codes."""
+    rejection = next(
+        (key for key, _ in findings if key.code in SIGNATURE_ERRORS and key.severity is Severity.ERROR), None
+    )
+    for key, finding in findings:
+        if rejection is not None and key.code is ProblemCode.UNCHECKED:
+            yield KeyedFinding(rejection, finding)
+        else:
+            yield KeyedFinding(key, finding)
 
 
 def _iter_file_occurrences(label: str, path: str, file: FileResult) -> Iterator[_Occurrence]:

@@ -15,6 +15,7 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import Severity
 
 _MAY_NOT_PASS: Final = "`lockwarden check --base HEAD` may not pass"
 
@@ -32,9 +33,13 @@ def iter_root_rejections(context: ReviewContext) -> Iterator[Concern]:
     head = find_head_context(context)
     if head is None:
         return
+    # A deleted entry that is still required fails the check with or without a base, under two different codes.
+    errors = (problem for problem in context.problems if problem.severity is Severity.ERROR)
+    unlocked = {address for problem in errors for address in problem.unlocked_providers}
     for problem in head.problems:
         concern = convert_problem(problem)
-        if _is_rejection(concern) and problem not in context.problems:
+        is_reported = bool(problem.unlocked_providers) and unlocked.issuperset(problem.unlocked_providers)
+        if _is_rejection(concern) and problem not in context.problems and not is_reported:
             yield _convert_to_warning(concern)
 
 

@@ -1,21 +1,26 @@
 """The problems that need a reviewer's attention, in the words that every view uses for them."""
 
-from collections.abc import Hashable, Iterable
+from collections import defaultdict
+from collections.abc import Hashable, Iterable, Mapping, Sequence
 from enum import IntEnum, auto
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.findings import convert_to_finding
-from lockwarden.core.reports.model.problems import ProblemKey, identify_file_finding
+from lockwarden.core.reports.model.problems import FoldedProblem, ProblemKey, identify_file_finding
 from lockwarden.core.reports.model.report import Mark
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import INCOMPLETE_CODES
 from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
-from lockwarden.core.values import Hash, ProblemCode, Severity
+from lockwarden.core.values import Action, Hash, ProblemCode, Severity
+from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.problem_faults import MISSING_HASHES
 
 WOULD_FAIL: Final = "`lockwarden check --base HEAD` would fail on this change"
+_SUSPICIOUS_HASH_CODES: Final = frozenset({ProblemCode.DISOWNED, ProblemCode.UNEXPLAINED})
 
 
 class Attention(IntEnum):
@@ -112,6 +117,41 @@ def convert_problem(problem: Problem) -> Concern:
         sentence=finding.message,
         hint=problem.hint,
     )
+
+
+def fold_concerns(concerns: Sequence[Concern], folded: Mapping[ProblemKey, FoldedProblem]) -> tuple[Concern, ...]:
+    """Keep one concern for each fault, with the most urgent status among them. `concerns` are sorted."""
+    groups: defaultdict[Hashable, list[Concern]] = defaultdict(list)
+    problems = {}
+    for concern in concerns:
+        problem = next((folded[key] for key in concern.keys if key in folded), None)
+        # A suspicious hash and a change that the commit hook would reject always keep their own concern.
+        if problem is None or concern.code in _SUSPICIOUS_HASH_CODES or concern.consequence == WOULD_FAIL:
+            groups[concern].append(concern)
+        else:
+            groups[problem.key].append(concern)
+            problems[concern] = problem
+
+    kept = []
+    for group in groups.values():
+        if group[0] in problems:
+            kept.append(_merge_concerns(group, problems[group[0]]))
+        else:
+            kept.append(group[0])
+    return tuple(kept)
+
+
+def _merge_concerns(group: Sequence[Concern], problem: FoldedProblem) -> Concern:
+    worst = next((concern for concern in group if concern.code is problem.key.code), group[0])
+    merged = replace(worst, attention=group[0].attention, keys=frozenset({problem.key}))
+    finding = problem.finding
+    if problem.fold.fault is MISSING_HASHES and finding.severity is Severity.ERROR and finding.effects:
+        merged = replace(merged, phrase="hashes missing", sentence=finding.message)
+    if suggests(finding.hint, Action.FIX):
+        merged = replace(merged, hint=finding.hint)
+    if finding.effects and not merged.consequence:
+        merged = replace(merged, consequence="; ".join(finding.effects))
+    return merged
 
 
 def sort_concerns(concerns: Iterable[Concern]) -> tuple[Concern, ...]:

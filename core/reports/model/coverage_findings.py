@@ -56,10 +56,11 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
         yield Finding(
             code=code,
             severity=Severity.WARNING,
-            message=message,
+            message=message + provider.ignores.describe_expiry(code, Severity.WARNING, (provider.address,)),
             lines=(f"→ {hint}",) if hint else (),
             hint=hint,
             line=entry.line,
             subject=str(platform),
+            topic=str(platform),
             ignored_by=provider.find_suppression(code, Severity.WARNING),
         )

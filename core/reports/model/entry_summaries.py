@@ -5,12 +5,14 @@ from collections.abc import Hashable, Iterable, Iterator
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
+from lockwarden.core.reports.model.concerns import Attention, Concern, fold_concerns, list_phrases
 from lockwarden.core.reports.model.entry_concerns import list_entry_concerns
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.problems import (
     EntryFindings,
     ProblemKey,
+    fold_keys,
+    fold_problems,
     identify_entry_findings,
     identify_known_findings,
 )
@@ -19,8 +21,9 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import FIXED_BY_VERSION, can_fix, find_unfixable_error
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import ProblemCode, Severity, Version
+from lockwarden.core.values import Action, ProblemCode, Severity, Version
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.hints import suggests
 
 
 class HashCounts(Struct, frozen=True, kw_only=True):
@@ -98,11 +101,15 @@ class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):
         return (*list_phrases(self.concerns), *self.counts.caveats)
 
 
-def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:
+def summarize_entry(review: Review, provider: ProviderReview, *, folds: bool = True) -> EntrySummary:
     context = review.context
     bumps = find_bumps(provider, context)
     findings = _list_findings(review, provider)
     concerns = list_entry_concerns(review, provider, findings, bumps)
+    counted = {key for key, finding in findings.all if _is_counted(finding, review)}
+    if folds and concerns:
+        folded = fold_problems(findings.all, review, provider)
+        concerns, counted = fold_concerns(concerns, folded), fold_keys(counted, folded)
     attention = min((concern.attention for concern in concerns), default=Attention.PASSED)
     # Until the audit ends, only an error is final.
     if provider.is_pending and attention is not Attention.FAILED:
@@ -113,11 +120,11 @@ def summarize_entry(review: Review, provider: ProviderReview) -> EntrySummary:
     return EntrySummary(
         attention=attention,
         concerns=concerns,
-        counted=frozenset(key for key, finding in findings.all if _is_counted(finding, review)),
+        counted=frozenset(counted),
         counts=count_hashes(provider),
         old_versions=tuple(dict.fromkeys(_iter_old_versions(review, provider))),
         signer_change=max((bump.signer_change for bump in bumps), default=None),
-        is_fixable=bool(concerns) and _is_fixable(review, provider),
+        is_fixable=bool(concerns) and _is_fixable(review, provider, concerns),
         rests_on_mirror=any(problem.code is ProblemCode.MIRROR_ONLY for problem in provider.problems),
         rests_on_proxy=any(problem.code is ProblemCode.REGISTRY_PROXIED for problem in provider.problems),
         inputs=(review.settings, rules, verdicts),
@@ -156,9 +163,10 @@ def _iter_old_versions(review: Review, provider: ProviderReview) -> Iterator[Ver
             yield old.version
 
 
-def _is_fixable(review: Review, provider: ProviderReview) -> bool:
+def _is_fixable(review: Review, provider: ProviderReview, concerns: Iterable[Concern]) -> bool:
     problems = (*provider.problems, *review.get_configuration_problems(provider))
-    if not can_fix(provider, (problem for problem in problems if problem.severity is not Severity.NOTE)):
+    reported = (problem for problem in problems if problem.severity is not Severity.NOTE)
+    if not can_fix(provider, reported) and not any(suggests(concern.hint, Action.FIX) for concern in concerns):
         return False
     # `fix` leaves a denied release whatever else is wrong with it.
     if any(problem.code in {ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED} for problem in problems):
@@ -170,7 +178,8 @@ def _is_fixable(review: Review, provider: ProviderReview) -> bool:
 class EntrySummarizer:
     """Summarises the entries of many roots. Entries that share one evaluation are summarised once."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, folds: bool = True) -> None:
+        self.folds = folds
         self._known: dict[Hashable, tuple[ProviderReview, EntrySummary]] = {}
 
     def summarize(self, review: Review, provider: ProviderReview) -> EntrySummary:
@@ -194,5 +203,5 @@ class EntrySummarizer:
             context.approval_files,
         )
         if key not in self._known:
-            self._known[key] = (provider, summarize_entry(review, provider))
+            self._known[key] = (provider, summarize_entry(review, provider, folds=self.folds))
         return self._known[key][1]

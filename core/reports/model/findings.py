@@ -64,6 +64,8 @@ class Finding(Struct, frozen=True, kw_only=True):
     """The 1-based line number, if there is one."""
     subject: str = ""
     """The full hash or other identifier that the finding is about, if any."""
+    topic: str = ""
+    """`Problem.subject`, such as a platform. Unlike `subject`, it is not part of any report's identifiers."""
     approval: Approval | None = None
     """The approval that accepts the hash."""
     cause: Cause | None = None
@@ -82,6 +84,8 @@ class Finding(Struct, frozen=True, kw_only=True):
     short_message: str = ""
     """See `Problem.short_message`."""
     ignored_by: Suppression | None = None
+    effects: tuple[str, ...] = ()
+    """Notes that stand for the findings that were folded into this one."""
 
     @property
     def key(self) -> Hashable:
@@ -233,6 +237,7 @@ def convert_to_finding(problem: Problem, line: int | None = None, address: Provi
         line=line if problem.line is None else problem.line,
         path=problem.path,
         subject=problem.subject if problem.line else "",
+        topic=problem.subject,
         source_line=problem.source_line,
         cause=problem.cause,
         facts=problem.facts,

@@ -93,10 +93,11 @@ def describe_lost_platforms(
 
     def warn(platforms: frozenset[Platform], phrase: str, sentence: str, consequence: str) -> Concern:
         names = {str(platform) for platform in platforms}
+        is_restorable = platforms != lost.unpublished or lost.all == lost.unpublished
         keys = {
             key
             for key, finding in findings
-            if finding.subject in names or suggests(finding.hint, Action.RESTORE_PLATFORMS)
+            if finding.subject in names or (is_restorable and suggests(finding.hint, Action.RESTORE_PLATFORMS))
         }
         # A publisher that drops a platform causes no finding, so the concern needs a key of its own.
         code = ProblemCode.CHANGE_PROTECTION_REMOVED

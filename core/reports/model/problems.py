@@ -6,12 +6,13 @@ from this module. SARIF, JUnit and JSON each have their own grouping, which is p
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.policy.model import NO_POLICY
 from lockwarden.core.reports.model.coverage_findings import list_coverage_warnings
 from lockwarden.core.reports.model.findings import (
     Finding,
@@ -21,10 +22,10 @@ from lockwarden.core.reports.model.findings import (
     iter_file_level_findings,
     sort_findings,
 )
+from lockwarden.core.reports.model.folding import Fold, find_folds
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.broken_releases import SIGNATURE_ERRORS
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
@@ -40,14 +41,6 @@ _SOURCE_CHOICE_CODES: Final = frozenset(
 )
 _UNUSABLE_SOURCE: Final = frozenset(
     {ReasonKind.SOURCE_FAILED, ReasonKind.SOURCE_NOT_QUERIED, ReasonKind.CHECKSUMS_UNUSABLE}
-)
-_EFFECTS_OF_REJECTION: Final = frozenset(
-    {
-        ReasonKind.OBSERVATION,
-        ReasonKind.CHECKSUMS_UNUSABLE,
-        ReasonKind.PACKAGE_UNUSABLE,
-        ReasonKind.PACKAGE_NOT_DOWNLOADED,
-    }
 )
 
 
@@ -79,6 +72,48 @@ class EntryFindings(NamedTuple):
         return (*self.own, *self.coverage)
 
 
+class FoldedProblem(NamedTuple):
+    """The problem that stands for all findings of one fault."""
+
+    key: ProblemKey
+    finding: Finding
+    fold: Fold
+
+
+def fold_problems(
+    findings: Sequence[KeyedFinding], review: Review | None = None, provider: ProviderReview | None = None
+) -> dict[ProblemKey, FoldedProblem]:
+    """Map the key of each finding that belongs to a fault to the problem that replaces it."""
+    policy = NO_POLICY
+    if review is not None:
+        policy = review.context.editable_policy
+    # A hash that another problem already explains has that problem's code in its key, and follows it.
+    keys = {id(finding): key for key, finding in findings if key.code is finding.code}
+    folded = {}
+    for fold in find_folds(finding for _, finding in findings if id(finding) in keys):
+        key, summary = keys[id(fold.worst)], fold.summarize(provider, policy)
+        if summary.effects:  # Roots share a problem only if its notes are true for each.
+            key = replace(key, details=(key.details, summary.effects))
+        folded.update(dict.fromkeys((keys[id(member)] for member in fold.members), FoldedProblem(key, summary, fold)))
+    return folded
+
+
+def fold_keys(keys: set[ProblemKey], folded: Mapping[ProblemKey, FoldedProblem]) -> set[ProblemKey]:
+    return keys.difference(folded) | {folded[key].key for key in keys.intersection(folded)}
+
+
+def apply_folds(findings: Iterable[KeyedFinding], folded: Mapping[ProblemKey, FoldedProblem]) -> Iterator[KeyedFinding]:
+    """Replace each fault's findings with its summary. Its hashes stay, so that the report can count them."""
+    for key, finding in findings:
+        problem = folded.get(key)
+        if problem is None:
+            yield KeyedFinding(key, finding)
+        elif finding is problem.fold.worst:
+            yield KeyedFinding(problem.key, problem.finding)
+        elif finding.all_reasons or finding not in problem.fold.members:
+            yield KeyedFinding(problem.key, finding)
+
+
 def format_tally(problems: Iterable[ProblemKey]) -> str:
     """Return text such as "2 errors, 1 warning". Notes are not counted."""
     counts = Counter(problem.severity for problem in set(problems))
@@ -86,12 +121,12 @@ def format_tally(problems: Iterable[ProblemKey]) -> str:
     return ", ".join(format_count(counts[severity], severity) for severity in severities)
 
 
-def group_problems(files: Iterable[FileResult]) -> dict[ProblemKey, list[LocatedFinding]]:
+def group_problems(files: Iterable[FileResult], *, folds: bool = False) -> dict[ProblemKey, list[LocatedFinding]]:
     """Return each problem with its findings, most severe first."""
     located_findings = []
     keys: dict[int, ProblemKey] = {}
     for file in files:
-        for key, located in _locate_findings(file):
+        for key, located in _locate_findings(file, folds=folds):
             located_findings.append(located)
             keys[id(located)] = key
 
@@ -110,14 +145,23 @@ def list_ignored_problems(files: Iterable[FileResult]) -> set[ProblemKey]:
     return problems
 
 
-def _locate_findings(file: FileResult) -> Iterator[tuple[ProblemKey, LocatedFinding]]:
-    for finding in iter_file_level_findings(file):
-        yield identify_file_finding(finding), LocatedFinding(file=file, provider=None, finding=finding)
+def _locate_findings(file: FileResult, *, folds: bool = False) -> Iterator[tuple[ProblemKey, LocatedFinding]]:
+    def select(findings: Sequence[KeyedFinding], provider: ProviderReview | None) -> Iterable[KeyedFinding]:
+        if folds and findings:
+            return apply_folds(findings, fold_problems(findings, file.review, provider))
+        return findings
+
+    for key, finding in select(identify_file_findings(file), None):
+        yield key, LocatedFinding(file=file, provider=None, finding=finding)
     if file.review is None:
         return
     for provider in file.review.providers:
-        for key, finding in identify_entry_findings(file.review, provider).all:
+        for key, finding in select(identify_entry_findings(file.review, provider).all, provider):
             yield key, LocatedFinding(file=file, provider=provider, finding=finding, weight=provider.sort_key)
+
+
+def identify_file_findings(file: FileResult) -> list[KeyedFinding]:
+    return [KeyedFinding(identify_file_finding(finding), finding) for finding in iter_file_level_findings(file)]
 
 
 def identify_file_finding(finding: Finding) -> ProblemKey:
@@ -199,11 +243,6 @@ class _EntryIdentifier:
         if causes and set(causes) <= reported:
             failure = self._failures[causes[0]]
             return ProblemKey(code=failure.code, severity=failure.severity, details=causes[0])
-        # A rejected signature leaves every hash unchecked, each for several reasons that only repeat that error.
-        if all(reason.kind in _EFFECTS_OF_REJECTION for reason in finding.reasons):
-            for problem in self._provider.problems:
-                if problem.code in SIGNATURE_ERRORS and problem.severity is Severity.ERROR:
-                    return self.identify_problem(convert_to_finding(problem, address=self._provider.address))
         reasons = identify_reasons(omit_rejected_observations(finding.reasons))
         return ProblemKey(code=finding.code, severity=finding.severity, details=reasons)
 

@@ -107,6 +107,8 @@ class SkippedPaths(Struct, frozen=True, kw_only=True):
     """The number of files or symlinks, or 0 for a general notice."""
     message: str
     is_in_other_repository: bool = False
+    is_unaffected: bool = False
+    """Whether these are the roots that `--affected-only` leaves out."""
 
 
 class RunResult(Struct, frozen=True, kw_only=True, dict=True):

@@ -36,9 +36,13 @@ class RepeatedOptions(Struct, frozen=True, kw_only=True):
 NO_OPTIONS: Final = RepeatedOptions()
 
 
+def has_command(hint: str) -> bool:
+    return _COMMAND.search(hint) is not None
+
+
 def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOptions = NO_OPTIONS) -> str:
     """Add the options and the paths of `lock_files` to each command in the hint."""
-    if not _COMMAND.search(hint):
+    if not has_command(hint):
         return hint
     files = [Path(path) for path in lock_files]
 

@@ -16,11 +16,17 @@ from lockwarden.core.reports.model.concerns import (
     Attention,
     Concern,
     convert_problem,
+    fold_concerns,
     sort_concerns,
 )
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, HashCounts, add_up_counts
-from lockwarden.core.reports.model.findings import iter_file_level_findings
-from lockwarden.core.reports.model.problems import ProblemKey, format_tally, identify_file_finding
+from lockwarden.core.reports.model.problems import (
+    ProblemKey,
+    fold_keys,
+    fold_problems,
+    format_tally,
+    identify_file_findings,
+)
 from lockwarden.core.reports.model.release_groups import (
     ReleaseGroup,
     ReleaseKey,
@@ -140,13 +146,17 @@ def is_old_problem(attention: Attention, *, is_unaffected: bool) -> bool:
     return is_unaffected and attention in (Attention.FAILED, Attention.WARNING)
 
 
-def list_root_problems(file: FileResult) -> RootProblems:
+def list_root_problems(file: FileResult, *, folds: bool = True) -> RootProblems:
     concerns = list(map(convert_problem, file.problems))
     if file.review is not None:
         concerns += _iter_context_concerns(file.review)
-    findings = (finding for finding in iter_file_level_findings(file) if finding.severity is not Severity.NOTE)
-    counted = frozenset(identify_file_finding(finding) for finding in findings if finding.ignored_by is None)
-    return RootProblems(file.path, sort_concerns(concerns), counted, file.is_unaffected)
+    findings = identify_file_findings(file)
+    counted = {key for key, finding in findings if finding.severity is not Severity.NOTE and finding.ignored_by is None}
+    folded = {}
+    if folds and counted:
+        folded = fold_problems(findings)
+    shown = fold_concerns(sort_concerns(concerns), folded)
+    return RootProblems(file.path, shown, frozenset(fold_keys(counted, folded)), file.is_unaffected)
 
 
 def _iter_context_concerns(review: Review) -> Iterator[Concern]:
@@ -221,7 +231,7 @@ def summarize_files(files: Iterable[FileResult], summarizer: EntrySummarizer | N
     for file in files:
         if file.review is not None:
             entries += list_root_entries(file.review, summarizer=summarizer)
-        roots.append(list_root_problems(file))
+        roots.append(list_root_problems(file, folds=summarizer.folds))
         statuses.append(ATTENTION_BY_EXIT_CODE[file.exit_code])
     summary = summarize(group_entries(entries), roots)
     return replace(summary, attention=min([summary.attention, *statuses]))

@@ -27,7 +27,7 @@ from lockwarden.core.review.checks.drift import DriftKind
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.repair_rules import find_replaced_platforms
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 
 if TYPE_CHECKING:
@@ -49,7 +49,7 @@ def build_report(
     """
     names = abbreviate_providers(result)
     diagnostics = build_diagnostics(result, names, verbose=verbose)
-    summarizer = EntrySummarizer()
+    summarizer = EntrySummarizer(folds=not verbose)
     summary = summarize_run(result, summarizer)
     headline = build_headline(result, summary, diagnostics)
     conclusion = build_conclusion(result, summary, result.exit_code if exit_code is None else exit_code)
@@ -57,8 +57,9 @@ def build_report(
         important = (diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
         return Report(headline=headline, diagnostics=tuple(important), conclusion=conclusion)
     new_hashes: tuple[Item, ...] = ()
-    is_already_advised = any(diagnostic.code is ProblemCode.H1_MISSING for diagnostic in diagnostics)
-    if verbose or not (is_already_advised and _is_comparison(result)):
+    # The review of a change offers one next step, and optional hashes can wait for it.
+    has_next_step = any(diagnostic.hints for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE)
+    if verbose or not (has_next_step and _is_comparison(result)):
         new_hashes = tuple(_summarize_new_hashes(result, names, verbose=verbose))
     details = (
         Section("Unsaved decisions", tuple(_list_decisions(result, names))),

@@ -20,7 +20,7 @@ from lockwarden.core.reports.model.upgrades import (
     summarize_upgrade,
 )
 from lockwarden.core.reports.text.change_details import list_notes
-from lockwarden.core.reports.text.signers import Entries, describe_signer_change, describe_signers
+from lockwarden.core.reports.text.signers import Entries, describe_same_signer, describe_signer_change, describe_signers
 from lockwarden.core.review.bumps import SignerChange
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.values import Platform
@@ -66,7 +66,7 @@ class ChangeRows:
     def _build_upgrade(self, group: ReleaseGroup, upgrade: Upgrade, notes: Sequence[str], *, with_facts: bool) -> Item:
         signer = describe_signer_change(_list_entries(group))
         if upgrade.signer_change is SignerChange.SAME:
-            signer = ", ".join(filter(None, ("same key", upgrade.age)))
+            signer = ", ".join(filter(None, (describe_same_signer(_list_entries(group)), upgrade.age)))
         label = ""
         if upgrade.is_major:
             label = MAJOR

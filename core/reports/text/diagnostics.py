@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Hashable, Iterable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
+from itertools import chain
 from pathlib import Path
 from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.reports.model.advice import identify_remedy, merge_hints
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding, format_release_message
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames
 from lockwarden.core.reports.model.limits import shorten_source_line
@@ -17,8 +19,7 @@ from lockwarden.core.reports.model.problems import ProblemKey, group_problems, o
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.model.suggested_commands import complete_commands
-from lockwarden.core.reports.text.advice import identify_remedy, merge_hints
+from lockwarden.core.reports.model.suggested_commands import complete_commands, has_command
 from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProblemCode, Severity
@@ -26,6 +27,7 @@ from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.shell_words import quote_word
 
 _MAX_EXAMPLES: Final = 3
+_PLAIN_FIX: Final = "`lockwarden fix`"
 _MAX_ROOTS: Final = 10
 _MAX_ERROR_BLOCKS: Final = 6
 _Group = list[LocatedFinding]
@@ -46,12 +48,12 @@ _HASH_MESSAGES: Final = {
 def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool) -> list[ReportDiagnostic]:
     """Return the diagnostics of a run, most severe first."""
     groups: defaultdict[Hashable, list[LocatedFinding]] = defaultdict(list)
-    for problem, findings in group_problems((*result.files, *result.unlocked_roots)).items():
+    for problem, findings in group_problems((*result.files, *result.unlocked_roots), folds=not verbose).items():
         for located in findings:
             if _is_listed(located, verbose=verbose):
                 key = _choose_diagnostic(problem, located, verbose=verbose)
                 groups[key, located.finding.ignored_by].append(located)
-    builder = _DiagnosticBuilder(result, names, verbose=verbose)
+    builder = _DiagnosticBuilder(result, names, _list_fixable_paths(groups.values()), verbose=verbose)
     if verbose:
         diagnostics = list(map(builder.build, groups.values()))
     else:
@@ -61,6 +63,7 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
     diagnostics += [
         ReportDiagnostic(severity=Severity.NOTE, code=None, message=skipped.message, from_loading=True)
         for skipped in result.left_out
+        if not (skipped.is_unaffected and result.skipped_roots)  # The result line counts those.
     ]
     return sorted(diagnostics, key=lambda diagnostic: list(Severity).index(diagnostic.severity))
 
@@ -120,8 +123,15 @@ def _hides_root(located: LocatedFinding) -> bool:
     return Path(located.path).parent != Path(located.file.path).parent
 
 
-def _get_lock_path(located: LocatedFinding) -> str:
-    return located.file.lock_path
+def _list_fixable_paths(groups: Iterable[_Group]) -> set[str]:
+    """Return the lock files for which a finding of this change recommends plain `fix`."""
+    paths = set()
+    for located in chain.from_iterable(groups):
+        finding = located.finding
+        hints = (finding.hint, *(reason.text for reason in finding.all_reasons))
+        if not _is_old(located) and finding.ignored_by is None and any(_PLAIN_FIX in hint for hint in hints):
+            paths.add(located.file.lock_path)
+    return paths
 
 
 def _group_by_remedy(groups: Iterable[_Group]) -> Iterable[list[_Group]]:
@@ -130,8 +140,8 @@ def _group_by_remedy(groups: Iterable[_Group]) -> Iterable[list[_Group]]:
     for index, group in enumerate(groups):
         first = group[0]
         # Each bad hash, failed source and unreadable file needs its own explanation.
-        stands_alone = first.file.unreadable or any(item.finding.all_reasons or item.finding.cause for item in group)
-        if stands_alone:
+        is_unreadable = first.file.unreadable and not has_command(first.finding.hint)
+        if is_unreadable or any(item.finding.all_reasons or item.finding.cause for item in group):
             similar[index].append(group)
         else:
             similar[identify_remedy(first.finding), first.provider is None, all(map(_is_old, group))].append(group)
@@ -171,7 +181,10 @@ def _iter_module_diagnostics(result: RunResult) -> Iterator[ReportDiagnostic]:
 
 
 class _DiagnosticBuilder:
-    def __init__(self, result: RunResult, names: ProviderNames, *, verbose: bool) -> None:
+    def __init__(
+        self, result: RunResult, names: ProviderNames, fixable_paths: Collection[str], *, verbose: bool
+    ) -> None:
+        self._fixable_paths = fixable_paths
         self._names = names
         self._verbose = verbose
         self._options = result.options
@@ -184,7 +197,7 @@ class _DiagnosticBuilder:
             return diagnostics
         findings = [located for group in groups for located in group]
         hint = merge_hints(group[0].finding.hint for group in groups)
-        hints = tuple(filter(None, [complete_commands(hint, map(_get_lock_path, findings), self._options)]))
+        hints = tuple(filter(None, [self._complete(hint, findings)]))
 
         # A few errors keep their own blocks, because each must be found in its file.
         is_error = diagnostics[0].severity is Severity.ERROR
@@ -192,6 +205,13 @@ class _DiagnosticBuilder:
             *others, last = diagnostics
             return [*(replace(diagnostic, hints=()) for diagnostic in others), replace(last, hints=hints)]
         return [replace(self._merge(diagnostics, findings), hints=hints)]
+
+    def _complete(self, hint: str, findings: Sequence[LocatedFinding]) -> str:
+        """Every hint that recommends `fix` gets the same command, which repairs all the roots at once."""
+        paths: Collection[str] = {located.file.lock_path for located in findings}
+        if _PLAIN_FIX in hint and all(path in self._fixable_paths for path in paths):
+            paths = self._fixable_paths
+        return complete_commands(hint, paths, self._options)
 
     def _merge(self, diagnostics: Sequence[ReportDiagnostic], findings: Sequence[LocatedFinding]) -> ReportDiagnostic:
         first = findings[0]
@@ -235,7 +255,9 @@ class _DiagnosticBuilder:
             message, notes = self._describe_roots(members, limit)
         elif problems:
             message = finding.message
-            effect = "not accepted because of this" if finding.code is ProblemCode.KEY_CHANGED else "left unchecked"
+            effect = "left unchecked"
+            if any(located.finding.severity is Severity.ERROR for located in hashes):
+                effect = "not accepted because of this"
             notes = [f"{hash_count} {effect}"] if hashes else []
             if finding.code is ProblemCode.KEY_CHANGED:  # Each policy that rejects the key has its own message.
                 message, *other_messages = dict.fromkeys(located.finding.message for located in problems[:limit])
@@ -243,6 +265,7 @@ class _DiagnosticBuilder:
         else:
             message = f"{hash_count} {_HASH_MESSAGES[ProblemCode.APPROVED if finding.approval else finding.code]}"
             notes = [*self._name_ambiguous_hashes(hashes[:limit]), *self._explain_verdict(finding, len(hashes))]
+        notes += finding.effects
 
         releases = self._name_releases(group)
         if len(releases) > 1:
@@ -267,7 +290,7 @@ class _DiagnosticBuilder:
             message=message,
             locations=tuple(_drop_repeated_source(locations[:limit], finding.severity)),
             notes=tuple(dict.fromkeys(notes)),
-            hints=tuple(complete_commands(hint, map(_get_lock_path, group), self._options) for hint in hints),
+            hints=tuple(self._complete(hint, group) for hint in hints),
             from_loading=first.file.unreadable,
             is_old=all(map(_is_old, group)),
         )

@@ -32,6 +32,16 @@ def describe_signers(entries: Entries) -> str:
     return f"{prefix} {' and '.join(dict.fromkeys(signers))}"
 
 
+def describe_same_signer(entries: Entries) -> str:
+    is_pinned = all(
+        list_signer_fingerprints(provider.audit) <= review.context.list_pins(provider.address)
+        for review, provider in entries
+    )
+    if is_pinned:
+        return "same signer, pinned"
+    return "same signer"
+
+
 def describe_signer_change(entries: Entries) -> str:
     """Describe the signers, compare them with those of the replaced versions, and give the new version's age."""
     versions_by_comparison: defaultdict[str, set[Version]] = defaultdict(set)

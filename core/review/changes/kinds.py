@@ -103,6 +103,7 @@ class ChangeContext(Struct, frozen=True, kw_only=True):
     """For a new entry, the pinned providers at the base that have the same name in another namespace or registry."""
     approved_before: frozenset[Hash] = frozenset()
     """Hashes of the base's entry for the other default registry that were approved as an own build."""
+    leaves_denied_release: bool = False
     previously_locked: frozenset[Hash] = frozenset()
     """Hashes that the base's history locked for the current version."""
     other_versions: Mapping[Hash, VersionHashes] = msgspec.field(default_factory=dict)

@@ -29,6 +29,7 @@ def check_removed_entries(
     *,
     base: str,
     had_configuration: bool,
+    restore_hint: str = "restore the lock file entries",
     by_other_client: ConfigurationRequirements = NOTHING_REQUIRED,
     called_by: str = "",
     allowed: Collection[ProviderAddress] = (),
@@ -64,7 +65,7 @@ def check_removed_entries(
             if reasons:
                 yield _report_possibly_required(group, base, reasons)
             else:
-                yield _report_still_required(group, base, called_by)
+                yield _report_still_required(group, base, called_by, restore_hint)
 
 
 def check_unreadable_removal(
@@ -111,7 +112,9 @@ def _find_uncertainties(
     return tuple(reasons) or None
 
 
-def _report_still_required(addresses: Sequence[ProviderAddress], base: str, called_by: str) -> Problem:
+def _report_still_required(
+    addresses: Sequence[ProviderAddress], base: str, called_by: str, restore_hint: str
+) -> Problem:
     single = len(addresses) == 1
     module_note = (
         f". In revision {base}, this directory is a child module of {called_by}, so the lock file matters "
@@ -122,7 +125,7 @@ def _report_still_required(addresses: Sequence[ProviderAddress], base: str, call
         severity=Severity.ERROR,
         message=f"{_describe_removal(addresses, base)}. The configuration still requires "
         f"{'it' if single else 'them'}. With no locked hashes, `init` will accept any package",
-        hint=f"restore the lock file {'entry' if single else 'entries'}, or remove the "
+        hint=restore_hint + ", or remove the "
         f"{'provider' if single else 'providers'} from the configuration{module_note if called_by else ''}",
         unlocked_providers=tuple(addresses),
     )

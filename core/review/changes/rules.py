@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
-from lockwarden.core.review.changes.model import BaseSide, EntryChange
+from lockwarden.core.review.changes.model import EntryChange
 from lockwarden.core.review.changes.move_rules import compare_across_registries
 from lockwarden.core.review.changes.other_versions import VersionHashes, indicates_wrong_version
 from lockwarden.core.review.changes.protection_rules import find_removed_protection, suggest_lock_command
@@ -31,7 +31,7 @@ def _iter_changes(change: EntryChange, context: ChangeContext) -> Iterator[Chang
     yield from swapped
     yield from find_removed_protection(before, after, change, context)
     if before.version != after.version:
-        yield _classify_version_change(before, after, context.side)
+        yield _classify_version_change(before, after, context)
         yield from check_signers(before, context)
     elif not swapped:
         yield from _check_added_and_removed(change, context)
@@ -92,7 +92,7 @@ def _check_registry_move(before: LockedProvider, after: LockedProvider, context:
     )
     yield from find_removed_protection(before, after, EntryChange(before=before, after=after), context)
     if not same_version:
-        yield _classify_version_change(before, after, side)
+        yield _classify_version_change(before, after, context)
     yield from _check_constraints(before, after)
 
 
@@ -174,7 +174,11 @@ def _are_all_confirmed(hashes: Iterable[Hash], evidence: Evidence | None) -> boo
     return evidence is not None and all(evidence.confirms(hash_) for hash_ in hashes)
 
 
-def _classify_version_change(before: LockedProvider, after: LockedProvider, side: BaseSide) -> Change:
+def _classify_version_change(before: LockedProvider, after: LockedProvider, context: ChangeContext) -> Change:
+    side = context.side
+    if after.version < before.version and context.leaves_denied_release:
+        message = f"downgraded from {before.version}, which the policy denies, to {after.version}"
+        return Change(kind=ChangeKind.VERSION_DOWN, severity=Severity.NOTE, message=message)
     if after.version < before.version:
         return Change(
             kind=ChangeKind.VERSION_DOWN,

@@ -15,7 +15,7 @@ from lockwarden.core.review.constraint_conflicts import explain_conflict, locate
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement, UnreadCall
-from lockwarden.core.values import Client, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints
 from lockwarden.core.values.hints import suggest_fix
@@ -50,6 +50,7 @@ def check_configuration(
     overridden: Collection[ProviderAddress] = (),
     *,
     can_fetch: bool = True,
+    has_state: bool = True,
     reported_calls: Collection[UnreadCall] = (),
 ) -> Iterator[Problem]:
     """Compare the entries with the requirements.
@@ -102,7 +103,7 @@ def check_configuration(
         if entry.address in reported:
             continue
         if not required.gaps and groups.keys().isdisjoint({entry.address, entry.read_as}):
-            yield _report_unused_entry(entry, required, format_path)
+            yield _report_unused_entry(entry, required, format_path, has_state=has_state)
         else:
             yield from _check_recorded_constraints(entry)
     for invalid in required.invalid_requirements:
@@ -211,7 +212,7 @@ def _find_violation(
 
 
 def _report_unused_entry(
-    entry: LockedProvider, required: ConfigurationRequirements, format_path: Callable[[str], str]
+    entry: LockedProvider, required: ConfigurationRequirements, format_path: Callable[[str], str], *, has_state: bool
 ) -> Problem:
     hint = "run `apply` first, because the state may still need the provider. Then run `lockwarden fix --prune`"
     if block := required.find_removed_block(entry.address):
@@ -222,8 +223,12 @@ def _report_unused_entry(
     elif required.floating_copies:
         hint = (
             f"a newer copy of the installed module {required.floating_copies[0]} may require the provider. "
-            "`lockwarden fix --prune` removes the entry only if it can download that module. Run `apply` first"
+            "`lockwarden fix --prune` removes the entry only if it can download that module"
         )
+        if has_state:
+            hint += ". Run `apply` first"
+    elif not has_state:
+        hint = Hint("run `lockwarden fix --prune` to remove the entry", Action.PRUNE)
     return Problem(
         code=ProblemCode.PROVIDER_NOT_REQUIRED,
         severity=Severity.WARNING,

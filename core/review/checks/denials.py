@@ -18,9 +18,7 @@ from lockwarden.core.values.hints import suggest_fix
 
 DENIAL_CODES: Final = frozenset({ProblemCode.PROVIDER_DENIED, ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED})
 LEAVE_HINT: Final = suggest_fix("move to a version that is not denied")
-REMOVE_HINT: Final = "remove the provider from the configuration. After `apply`, " + Hint(
-    "run `lockwarden fix --prune` to remove its entry", Action.PRUNE
-)
+_PRUNE_HINT: Final = Hint("run `lockwarden fix --prune` to remove its entry", Action.PRUNE)
 
 
 def check_denials(audit: Audit, policy: Policy) -> Iterator[Problem]:
@@ -29,13 +27,18 @@ def check_denials(audit: Audit, policy: Policy) -> Iterator[Problem]:
     yield from check_denied_signers(audit, policy)
 
 
-def check_denied_release(address: ProviderAddress, version: Version, policy: Policy) -> Iterator[Problem]:
+def check_denied_release(
+    address: ProviderAddress, version: Version, policy: Policy, *, has_state: bool = True
+) -> Iterator[Problem]:
     """Apply the rules about providers and versions, which need no source."""
     for rule in policy.denials_for(address, version):
         if rule.signing_key:
             continue
         if rule.versions is None:
-            yield report_denial(ProblemCode.PROVIDER_DENIED, "this provider is denied", rule, REMOVE_HINT)
+            hint = "remove the provider from the configuration. Then " + _PRUNE_HINT
+            if has_state:
+                hint = "remove the provider from the configuration. After `apply`, " + _PRUNE_HINT
+            yield report_denial(ProblemCode.PROVIDER_DENIED, "this provider is denied", rule, hint)
         else:
             yield report_denial(ProblemCode.VERSION_DENIED, f"version {version} is denied", rule, LEAVE_HINT)
 

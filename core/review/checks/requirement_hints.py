@@ -1,15 +1,11 @@
 """Hints for provider requirements that only an edit of the configuration can satisfy. `check` and `fix` share them."""
 
 from collections.abc import Callable, Iterable, Sequence
-from typing import Final
 
-from lockwarden.core.review.constraint_conflicts import explain_conflict, locate_constraints
+from lockwarden.core.review.constraint_conflicts import explain_conflict, list_locations, locate_constraints
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, InvalidRequirement, ProviderRequirement
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.addresses import DEFAULT_NAMESPACE
-from lockwarden.core.values.amounts import summarize_names
-
-_MAX_LOCATIONS: Final = 5
 
 
 def find_obstacle(required: ConfigurationRequirements, client: Client, format_path: Callable[[str], str]) -> str:
@@ -66,11 +62,6 @@ def suggest_declaration(
         f"declares no source for it. If you meant {intended or 'another provider'}, add `{declaration}` to that "
         "module's `required_providers`"
     )
-
-
-def list_locations(requirements: Iterable[ProviderRequirement], format_path: Callable[[str], str]) -> str:
-    locations = dict.fromkeys(requirement.format_location(format_path) for requirement in requirements)
-    return summarize_names(locations, _MAX_LOCATIONS)
 
 
 def _format_source(address: ProviderAddress, client: Client) -> str:

@@ -5,7 +5,9 @@ when discovery or a `host` block puts the registry on another host.
 """
 
 from collections.abc import Awaitable, Callable, Mapping
+from contextlib import AsyncExitStack
 from functools import cached_property
+from http import HTTPStatus
 from types import MappingProxyType
 from typing import Any, Final
 from urllib.parse import quote
@@ -15,9 +17,11 @@ from msgspec import Struct
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.causes import GONE_STATUSES
 from lockwarden.core.evidence.observations import Document
+from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.http.access_hints import get_access_denied_hint, get_not_found_hint
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
+from lockwarden.core.http.retries import Retry
 from lockwarden.core.http.server_messages import drop_generic_not_found, quote_server_message
 from lockwarden.core.sources.package_task import PackageEvidence, PackageTask, fetch_package_evidence
 from lockwarden.core.sources.protocols.discovery import (
@@ -63,6 +67,7 @@ _MISSING_PACKAGE_HINT: Final = "ask the publisher or the registry's administrato
 _TOO_LARGE_HINT: Final = "ask the registry's administrator why the response is so large"
 _JSON: Final = frozenset({"application/json"})
 _PLACEHOLDER_SEGMENT: Final = "x"
+_ZIP_START: Final = b"PK\x03\x04"
 _UNESCAPED: Final = "$&+,:;=@"
 """Characters that Go does not escape in a path, in addition to letters, digits and `-._~`."""
 
@@ -233,6 +238,26 @@ class RegistryClient:
         size = claim.size if claim is not None and claim.size > 0 else None
         work = PackageTask(url=url, zh=zh_of_digest(bytes.fromhex(response.digest)), size=size)
         return await fetch_package_evidence(self._http, store, work, use_cache=promised, on_bytes=on_bytes)
+
+    async def probe_package(self, response: PackageResponse) -> Outcome:
+        """Read only the first bytes of a package. Return NOT_THERE if it is gone or not a zip. Raises SourceError."""
+        url = response.resolve_url(response.metadata.download_url, stage=Stage.PACKAGE)
+        async with AsyncExitStack() as stack:
+            stream = await self._http.start_download(url, stack, headers={"Range": f"bytes=0-{len(_ZIP_START) - 1}"})
+            if isinstance(stream, Retry):
+                return Outcome.NO_ANSWER
+            if stream.status in GONE_STATUSES:
+                return Outcome.NOT_THERE
+            if stream.status not in {HTTPStatus.OK, HTTPStatus.PARTIAL_CONTENT}:
+                return Outcome.NO_ANSWER
+            start = b""
+            async for chunk in stream.chunks:
+                start += chunk
+                if len(start) >= len(_ZIP_START):
+                    break  # The server may ignore the range.
+        if start.startswith(_ZIP_START):
+            return Outcome.ANSWERED
+        return Outcome.NOT_THERE
 
     def _resolve_generic_host(self, address: ProviderAddress) -> ProviderAddress:
         """Replace localterraform.com with the backend's host, unless a `host` block redirects it.

@@ -105,6 +105,16 @@ class RegistryRelease:
         """Fetch and hash a platform's package at most once. Failures are recorded in the result."""
         await self._packages.get(platform, lambda: self._check(platform))
 
+    async def probe(self, platform: Platform) -> Outcome:
+        await self._ensure_documents(platform)
+        response = self._fetched.responses[platform]
+        if not isinstance(response, PackageResponse):
+            return Outcome.NO_ANSWER
+        try:
+            return await self._client.probe_package(response)
+        except SourceError:
+            return Outcome.NO_ANSWER
+
     async def _check(self, platform: Platform) -> None:
         await self._ensure_documents(platform)
         response, checksums = self._fetched.responses[platform], self._fetched.checksums.get(platform)

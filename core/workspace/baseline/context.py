@@ -147,7 +147,10 @@ def _load_policies(
     parsed: list[tuple[BaseFile, Policy]] = []
     for file in files:
         try:
-            parsed.append((file, cache.load_policy(file, on_disk=disk.policy_key)))
+            policy = cache.load_policy(file, on_disk=disk.policy_key)
+            if file.revision.id != file.baseline.tip.id:
+                policy = replace(policy, superseded_on=file.baseline.base)
+            parsed.append((file, policy))
         except PolicyError as error:
             unreadable.append(error)
     base_versions = {*current_path_versions, *(file.version_key for file in files)}

@@ -8,10 +8,14 @@ from typing import Final
 
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.trees import list_tree_directory
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.system.project_files import read_project_file
 from lockwarden.core.tfconfig.names import may_define_root
 from lockwarden.core.values.errors import GitError, OwnFileError
 from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.baseline.history import parse_base_lock_file
 
 _MAX_FILES: Final = 20
 
@@ -30,6 +34,20 @@ def find_old_directory(directory: Path, baseline: Baseline) -> Path | None:
                 origins[(repository.root / old.renamed_from).parent] += 1
     # If the old directory still has a configuration, the change splits a root and does not move it.
     return next((origin for origin, _ in origins.most_common() if not _list_configuration(origin)), None)
+
+
+def read_old_lock_file(directory: Path, baseline: Baseline, second_reader: SecondReader) -> BaseSide | None:
+    """Return the lock file that a root had before it moved, with its old path. Raises GitError."""
+    old_directory = find_old_directory(directory, baseline)
+    if old_directory is None:
+        return None
+    repository = baseline.repository
+    name = str((old_directory / LOCK_FILE_NAME).relative_to(repository.root))
+    found = repository.read_linked_file(baseline.merge_base, os.fsencode(name))
+    if found is None:
+        return None
+    lock_file = parse_base_lock_file(found[1], second_reader, path=name, name=baseline.base)
+    return BaseSide(name=baseline.base, commit=baseline.merge_base.id, lock_file=lock_file, renamed_from=name)
 
 
 def is_new_root(directory: Path, baseline: Baseline) -> bool:

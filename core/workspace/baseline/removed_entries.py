@@ -14,20 +14,25 @@ from lockwarden.core.git.objects import read_object
 from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.trees import list_tree_directory
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
 from lockwarden.core.lockfile.positions import decode
 from lockwarden.core.lockfile.read import detect_lock_file_client
 from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sides, find_removed_entries
 from lockwarden.core.review.changes.removal_rules import check_removed_entries as evaluate_removals
 from lockwarden.core.review.changes.removal_rules import check_unreadable_removal as evaluate_unreadable_removal
+from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.tfconfig.requirements import build_module, merge_requirements
 from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.values.hints import suggest_fix
+from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.roots import RepositoryModel
 
+_SHORT_ID_LENGTH: Final = 12
 _MAX_CALLER_FILES: Final = 500
 """Limit on base configuration files searched for a module call, nearest first."""
 _CALLER_BYTES: Final = 1024 * 1024
@@ -70,7 +75,8 @@ def check_removed_entries(
         or required.has_configuration
         or any(_had_configuration(repository, side.commit, base_path) for side in sides)
     )
-    still_required = any(required.requires(provider.address) for provider in removed)
+    still_required = [entry for entry in removed if required.requires(entry.address)]
+    restorable = [entry for entry in still_required if may_allow(required, client, entry.address, entry.version)]
     return tuple(
         evaluate_removals(
             removed,
@@ -78,11 +84,38 @@ def check_removed_entries(
             required,
             base=sides[0].name,
             had_configuration=had_configuration,
+            restore_hint=_suggest_restoring(restorable, lock_file, sides[0], repository),
             allowed=allowed,
             by_other_client=required_by_other,
             called_by=_find_module_caller(repository, sides[0].commit, base_path) if still_required else "",
         )
     )
+
+
+def _suggest_restoring(
+    entries: Sequence[LockedProvider], lock_file: LockFile, side: BaseSide, repository: Repository
+) -> str:
+    """Plain `fix` would select the newest versions, so name a command that brings back those of the base."""
+    path = quote_word(lock_file.path)
+    restore = f"git restore --source={side.commit[:_SHORT_ID_LENGTH]} --staged --worktree --"
+    is_missing = not os.path.lexists(lock_file.path)
+    if is_missing and side.renamed_from:
+        old_path = os.path.relpath(repository.root / side.renamed_from)
+        move = f"run `git mv -- {quote_word(old_path)} {path}` to move the lock file with its root"
+        if os.path.lexists(old_path):
+            return move
+        return f"run `{restore} {quote_word(old_path)}`, then {move}"
+    if is_missing:
+        return f"run `{restore} {path}` to restore the lock file"
+    is_untracked = not lock_file.data and os.lstat(lock_file.path).st_size > 0
+    if is_untracked:
+        return f"run `git add --force -- {path}` to restore the lock file in Git"
+
+    # The file may have other edits, which `git restore` would discard.
+    arguments = [f"--upgrade {entry.address.namespace}/{entry.address.type}={entry.version}" for entry in entries]
+    if side.name != HEAD:  # The base shows which platforms were locked.
+        arguments.append(f"--base {side.commit[:_SHORT_ID_LENGTH]}")
+    return suggest_fix("restore the lock file entries", " ".join(arguments))
 
 
 def check_unreadable_removal(

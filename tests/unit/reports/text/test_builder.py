@@ -70,7 +70,7 @@ def test_one_bump_among_92_files_is_short(render: Render) -> None:
     ]
     lines = render(make_run_result(*unchanged, build_bump())).replace("`", "").splitlines()
     assert len(lines) <= 8
-    for expected in ("1.2.2 → 1.2.3", "same key"):
+    for expected in ("1.2.2 → 1.2.3", "same signer"):
         assert expected in "\n".join(lines[:6])
 
 

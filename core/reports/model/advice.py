@@ -19,6 +19,10 @@ def merge_hints(hints: Iterable[str]) -> str:
     first, *others = dict.fromkeys(hints)
     if not others:
         return first
-    options = (match[0] for hint in (first, *others) for match in _PLATFORM_OPTIONS.finditer(hint))
-    platforms = dict.fromkeys(platform for text in options for platform in text.split()[1::2])
+    platforms = list_named_platforms((first, *others))
     return _PLATFORM_OPTIONS.sub("".join(f" --platform {platform}" for platform in platforms), first)
+
+
+def list_named_platforms(hints: Iterable[str]) -> list[str]:
+    options = (match[0] for hint in hints for match in _PLATFORM_OPTIONS.finditer(hint))
+    return list(dict.fromkeys(platform for text in options for platform in text.split()[1::2]))

@@ -1,0 +1,111 @@
+"""Use what the remote's default branch already has: entries that CI has accepted, and pins."""
+
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.commands.hook_range import read_hook_range
+from lockwarden.core.git.history import find_remote_default_branch
+from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.policy.model import combine_policies
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.branch_advice import replace_pin_advice, rewrite_hints, suggest_update
+from lockwarden.core.review.changes.model import EntryChange
+from lockwarden.core.review.review import Review
+from lockwarden.core.values.errors import GitError, InputError
+from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
+from lockwarden.core.workspace.baseline.lock_files import BaseLockFileCache
+from lockwarden.core.workspace.baseline.policies import BaseFileCache, find_base_policies
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.roots import resolve_path
+
+
+class DefaultBranch:
+    """If there is no such branch or it cannot be read, the methods return their input."""
+
+    def __init__(self, finder: ContextFinder) -> None:
+        self._finder = finder
+        self._baselines: dict[Path, Baseline | None] = {}
+        self._lock_files = BaseLockFileCache()
+        self._policies = BaseFileCache()
+
+    def mark_inherited(self, file: LoadedLockFile) -> LoadedLockFile:
+        """Mark the entries that the change takes from this branch. The user's older rules must not block them."""
+        lock_file, context = file.lock_file, file.context
+        if lock_file is None or not context.has_base or context.has_other_registry:
+            return file
+        accepted = self._read_accepted(lock_file)
+        if accepted is None:
+            return file
+
+        # Outside a merge, an entry that the change leaves alone still gets the checks that CI gives it.
+        is_merging = len(context.sides) > 1
+        before = context.sides[0]
+        is_edited = before.lock_file is None or before.lock_file.data != lock_file.data or bool(before.renamed_from)
+        takes_whole_file = is_edited and accepted.data == lock_file.data
+        inherited = set()
+        for entry in lock_file.entries:
+            is_identical = EntryChange.between(accepted.entry(entry.address), entry) is None
+            if is_identical and (is_merging or takes_whole_file or context.has_changed(entry)):
+                inherited.add(entry.address)
+        return replace(file, context=replace(context, inherited=frozenset(inherited)))
+
+    def advise_on_pins(self, file: FileResult) -> FileResult:
+        """Replace each request for a pin that this branch has."""
+        if file.review is None or not file.review.asks_for_pin:
+            return file
+        return replace(file, review=self._replace_pin_advice(file.review))
+
+    def _replace_pin_advice(self, review: Review) -> Review:
+        try:
+            baseline = self._open(review.lock_file)
+            if baseline is None or self._is_merged(baseline):
+                return review
+            files = find_base_policies([baseline], review.lock_file).files
+            policy = combine_policies(self._policies.load_policy(file, on_disk=None) for file in files)
+        except InputError:
+            return review
+
+        rewrite = partial(replace_pin_advice, policy=policy, advice=suggest_update(baseline.base))
+        providers = tuple(rewrite_hints(provider, rewrite) for provider in review.providers)
+        problems = tuple(replace(problem, hint=rewrite(problem.hint)) for problem in review.context.problems)
+        return replace(review, providers=providers, context=replace(review.context, problems=problems))
+
+    def _read_accepted(self, lock_file: LockFile) -> LockFile | None:
+        with suppress(GitError):
+            baseline = self._open(lock_file)
+            if baseline is None or self._reviews_own_commits(baseline):
+                return None
+            (side,) = self._lock_files.load_sides(baseline, lock_file, self._finder.second_reader)
+            # CI accepted the entries only under the policy of their own path.
+            if not side.renamed_from and not side.is_relinked:
+                return side.lock_file
+        return None
+
+    def _reviews_own_commits(self, baseline: Baseline) -> bool:
+        """CI may run the hook with `--from-ref` after a push to this branch, which then cannot vouch for itself."""
+        environ, repository = self._finder.environ, baseline.repository
+        is_push = bool(environ.get("PRE_COMMIT_REMOTE_NAME"))
+        if is_push or read_hook_range(environ) is None:
+            return False
+        return repository.find_merge_base(baseline.tip).id == repository.resolve_commit(HEAD).id
+
+    def _is_merged(self, baseline: Baseline) -> bool:
+        return baseline.repository.find_merge_base(baseline.tip).id == baseline.tip.id
+
+    def _open(self, lock_file: LockFile) -> Baseline | None:
+        """Return a baseline that reads only the branch's newest commit. Raises GitError."""
+        repository = self._finder.find_repository(Path(lock_file.path))
+        # A change controls the remote of a submodule.
+        if repository is None or not resolve_path(self._finder.directory).is_relative_to(repository.root):
+            return None
+        if repository.root not in self._baselines:
+            baseline = None
+            if tip := find_remote_default_branch(repository.git):
+                sides = ((tip.name, tip),)
+                baseline = Baseline(repository=repository, base=tip.name, tip=tip, merge_base=tip, sides=sides)
+            self._baselines[repository.root] = baseline
+        return self._baselines[repository.root]

@@ -1,0 +1,90 @@
+"""Replace advice that has already been followed, on the base branch or in the change itself. No verdict changes."""
+
+import re
+from collections.abc import Callable
+from functools import partial
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.reasons import ReasonKind
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Action, ProviderAddress, Severity
+from lockwarden.core.values.hints import find_arguments
+
+_COMMIT_ID: Final = re.compile(r"[0-9a-f]{7,64}")
+_MERGE_PIN_HINT: Final = (
+    "this change pins the key, but only the base's policy applies. Commit and merge the pin in a pull request of its "
+    "own. Then update this branch"
+)
+
+
+def suggest_update(base: str) -> str:
+    name = base.removeprefix("refs/heads/").removeprefix("refs/remotes/").removeprefix("origin/")
+    if _COMMIT_ID.fullmatch(name):
+        name = "the base branch"
+    return f"update this branch from {name}"
+
+
+def keep_outdated_objections(outdated: ProviderReview, current: ProviderReview, base: str) -> ProviderReview:
+    """Reduce the review under the merge base's policy to what the base's current policy does not report."""
+    hint = suggest_update(base)
+    reported = {(problem.code, problem.subject, problem.severity) for problem in current.problems}
+    reported_changes = {change.kind.code for change in current.changes}
+
+    problems = []
+    for problem in outdated.problems:
+        # The messages cannot be compared, because each names a line of its own policy.
+        is_repeated = (problem.code, problem.subject, problem.severity) in reported
+        is_settled = problem.code in reported_changes and problem.severity is not Severity.ERROR
+        if is_repeated or is_settled:
+            continue
+        if problem.severity is Severity.NOTE:
+            problems.append(problem)
+        else:
+            problems.append(replace(problem, hint=hint))
+    kept_codes = {problem.code for problem in problems}
+    changes = tuple(change for change in outdated.changes if change.kind.code in kept_codes)
+
+    confirmed = {row.hash for row in current.rows if row.verdict is Verdict.CONFIRMED}
+    rows = []
+    for row in outdated.rows:
+        if row.hash in confirmed:
+            rows.append(_rewrite_row_hints(row, lambda _: hint))
+        else:
+            rows.append(row)
+    return replace(outdated, problems=tuple(problems), changes=changes, rows=tuple(rows))
+
+
+def advise_on_proposed_pins(provider: ProviderReview, proposed: Policy) -> ProviderReview:
+    return rewrite_hints(provider, partial(replace_pin_advice, policy=proposed, advice=_MERGE_PIN_HINT))
+
+
+def replace_pin_advice(hint: str, *, policy: Policy, advice: str) -> str:
+    """Return `advice` if the hint asks for a pin that the policy has."""
+    pin = find_arguments(hint, Action.PIN_KEY)
+    if not pin:
+        return hint
+    keys = policy.keys_for(ProviderAddress.parse(pin["address"]))
+    if any(key.fingerprint == pin["fingerprint"] for key in keys):
+        return advice
+    return hint
+
+
+def rewrite_hints(provider: ProviderReview, rewrite: Callable[[str], str]) -> ProviderReview:
+    problems = tuple(replace(problem, hint=rewrite(problem.hint)) for problem in provider.problems)
+    rows = tuple(_rewrite_row_hints(row, rewrite) for row in provider.rows)
+    return replace(provider, problems=problems, rows=rows)
+
+
+def _rewrite_row_hints(row: HashRow, rewrite: Callable[[str], str]) -> HashRow:
+    reasons = []
+    for reason in row.reasons:
+        if reason.kind is ReasonKind.HINT:
+            reasons.append(replace(reason, text=rewrite(reason.text)))
+        else:
+            reasons.append(reason)
+    return replace(row, reasons=tuple(dict.fromkeys(reasons)))

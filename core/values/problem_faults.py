@@ -1,0 +1,52 @@
+"""Which problem codes describe one fault. `reports/model/folding.py` applies this table."""
+
+from collections.abc import Collection
+from typing import Final, NamedTuple
+
+from lockwarden.core.values.hints import LOCK_ACTIONS, Action
+from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS, ProblemCode
+
+
+class Fault(NamedTuple):
+    """The findings that one fault gives an entry or a file. Reports for people show them as one."""
+
+    causes: Collection[ProblemCode]
+    effects: Collection[ProblemCode] = ()
+    """They belong to the fault only if a cause is present. A suspicious hash must never be listed here."""
+    remedies: Collection[Action] = ()
+    """For codes that have several meanings: the causes are all findings whose hint has one of these actions."""
+
+
+_UNVERIFIED: Final = (ProblemCode.UNCHECKED, ProblemCode.PLATFORM_UNCHECKED)
+_NOT_COVERED: Final = (
+    ProblemCode.ACCEPTS_ANY_PACKAGE,
+    ProblemCode.PLATFORM_REQUIRED,
+    ProblemCode.SCHEME_REQUIRED,
+    ProblemCode.CHANGE_PROTECTION_REMOVED,
+    ProblemCode.INSTALL_FAILS,
+    ProblemCode.H1_MISSING,
+)
+MISSING_HASHES: Final = Fault(_NOT_COVERED, remedies=LOCK_ACTIONS)
+MISSING_FROM_MIRROR: Final = Fault(
+    [ProblemCode.INSTALL_FAILS], [ProblemCode.PLATFORM_NOT_COPIED, *_UNVERIFIED], remedies=[Action.FILL_MIRROR]
+)
+FAULTS: Final = (
+    Fault(
+        [ProblemCode.HASHES_OF_ANOTHER_VERSION],
+        [ProblemCode.PLATFORM_REQUIRED, ProblemCode.SCHEME_REQUIRED, ProblemCode.INSTALL_FAILS],
+    ),
+    MISSING_HASHES,
+    MISSING_FROM_MIRROR,
+    Fault([ProblemCode.KEY_DENIED], [ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, *_UNVERIFIED]),
+    Fault([ProblemCode.KEY_CHANGED], [ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNOFFICIAL_KEY, *_UNVERIFIED]),
+    Fault(SIGNATURE_ERRORS, [ProblemCode.PINNED_KEY_MISSING, ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),
+    Fault([ProblemCode.PINNED_KEY_MISSING], [ProblemCode.SIGNING_SKIPPED, *_UNVERIFIED]),
+    Fault(
+        [ProblemCode.VERSION_WITHDRAWN, ProblemCode.NOT_AT_ORIGIN],
+        [ProblemCode.INSTALL_FAILS, ProblemCode.DENIED_KEY_UNCHECKED, *_UNVERIFIED],
+    ),
+    Fault([ProblemCode.ORIGIN_REQUIRED], [ProblemCode.MIRROR_ONLY, *_UNVERIFIED]),
+    Fault([ProblemCode.NO_EXECUTABLE], [ProblemCode.INSTALL_FAILS]),
+    Fault([ProblemCode.ENTRY_REMOVED], [ProblemCode.LOCK_FILE_MISSING, ProblemCode.LOCK_FILE_GONE]),
+)
+"""A finding belongs to the first fault that matches it."""
