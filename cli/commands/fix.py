@@ -18,6 +18,7 @@ from lockwarden.core.fix.summary import (
     count_outcomes,
     describe_fixes,
     describe_holds,
+    describe_lags,
     describe_next_steps,
     describe_skipped_versions,
     summarize_fixes,
@@ -116,6 +117,7 @@ def _print_result(result: FixResult, *, dry_run: bool, quiet: bool, verbose: boo
     if holds := [
         *describe_skipped_versions(result.files, names),
         *describe_holds(result.files, names, verbose=verbose),
+        *describe_lags(result.files, names, result.run.options),
     ]:
         lines += [*holds, ""]
     if dry_run and changed:

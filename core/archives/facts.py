@@ -19,6 +19,8 @@ class ArchiveFacts(Struct, frozen=True, kw_only=True):
     oddities: tuple[Oddity, ...]
     executables: tuple[str, ...]
     """The files at the root whose names start with `terraform-provider-`, sorted."""
+    without_execute_bit: tuple[str, ...] = ()
+    """Those of `executables` that their owner cannot run after extraction."""
     folders: int = 0
     """The number of directory entries. If there are any, `h1_directory` differs from `h1_archive`."""
     repeated: int = 0

@@ -13,7 +13,7 @@ from lockwarden.core.archives.content import HashedRanges, MemberError, ReadingS
 from lockwarden.core.archives.directory import ArchiveMember
 from lockwarden.core.archives.extraction import h1_after_extraction
 from lockwarden.core.archives.facts import ArchiveFacts, ArchiveLimits
-from lockwarden.core.archives.names import check_executables, root_executables
+from lockwarden.core.archives.names import check_executables, list_without_execute_bit, root_executables
 from lockwarden.core.archives.oddities import AnomalyLog, Oddity, OddityCode
 from lockwarden.core.archives.opening import open_archive
 from lockwarden.core.system.safe_open import open_to_read
@@ -89,6 +89,7 @@ def _inspect(
         log,
         members=len(members),
         executables=executables,
+        without_execute_bit=list_without_execute_bit(members),
         unpacked_size=budget.produced,
         h1_archive=_compute_archive_h1(members, digests),
         h1_directory=h1_after_extraction(zip(members, digests, strict=True), log),
@@ -108,6 +109,7 @@ def _build_result(
     *,
     members: int,
     executables: tuple[str, ...] = (),
+    without_execute_bit: tuple[str, ...] = (),
     unpacked_size: int = 0,
     h1_archive: Hash | None = None,
     h1_directory: Hash | None = None,
@@ -121,6 +123,7 @@ def _build_result(
         unpacked_size=unpacked_size,
         oddities=log.get_anomalies(),
         executables=executables,
+        without_execute_bit=without_execute_bit,
         folders=directories,
         repeated=repeated,
     )

@@ -120,6 +120,12 @@ def root_executables(members: Iterable[ArchiveMember]) -> tuple[str, ...]:
     )
 
 
+def list_without_execute_bit(members: Iterable[ArchiveMember]) -> tuple[str, ...]:
+    """Of several members with one name, the last sets the permissions."""
+    extracted = {clean_name(member.name): member for member in members}
+    return root_executables(member for member in extracted.values() if not member.permissions & stat.S_IXUSR)
+
+
 def check_executables(executables: tuple[str, ...], log: AnomalyLog) -> None:
     """Log an anomaly unless there is exactly one executable."""
     if not executables:

@@ -6,15 +6,18 @@ list differs from the package's, or if the root's lock file has an `h1` that no 
 
 import os
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from pathlib import Path
 
 from msgspec import Struct
+from msgspec.structs import replace
 
-from lockwarden.core.cache.unpacked_packages import inspect_directory, measure_directory
-from lockwarden.core.evidence.source_answers import Audit, InstalledCopy, PackageFacts, SourceKind
+from lockwarden.core.cache.unpacked_packages import inspect_directory, list_executables, measure_directory
+from lockwarden.core.evidence.source_answers import Audit, InstalledCopy, PackageFacts, Problem, SourceKind
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import evaluate_locked_hash
-from lockwarden.core.values import Hash
+from lockwarden.core.sources.package_content import find_start_problem
+from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import H1
@@ -48,14 +51,43 @@ def find_modified_copies(
     return tuple(copy for copy in copies if copy is not None)
 
 
+def find_unstartable_copies(audit: Audit, installations: Iterable[Installation]) -> tuple[tuple[str, Problem], ...]:
+    """Return a warning for each providers directory whose copy the client cannot run. Blocks."""
+    platform = current_platform()
+    # A copy has the permissions of its package, and that has a warning of its own.
+    problems = (problem for result in audit.source_answers for problem in result.problems)
+    if any(item.code is ProblemCode.PROVIDER_NOT_EXECUTABLE and item.subject == str(platform) for item in problems):
+        return ()
+    found = []
+    for installation in installations:
+        if not os.path.lexists(installation.providers_directory):
+            continue
+        path = installation.locate(audit)
+        if _links_elsewhere(path):
+            continue
+        with suppress(ArchiveError):
+            names, without_bit = list_executables(path)
+            if problem := find_start_problem(names, without_bit, audit.address.type, platform=platform, directory=path):
+                hint = f"delete {path}, and run `init` again. Pipeline artifacts often lose the execute bit"
+                if path.is_symlink():  # `init` would link to the same copy again.
+                    hint = problem.hint
+                found.append((installation.providers_directory, replace(problem, hint=hint)))
+    return tuple(found)
+
+
+def _links_elsewhere(path: Path) -> bool:
+    """`init` links to the same layout in its plugin cache.
+
+    A repository could link anywhere, such as to the home directory, which must be neither read nor named in a hint.
+    """
+    return Path(os.path.realpath(path)).parts[-5:] != path.parts[-5:]
+
+
 def _inspect(
     installation: Installation, audit: Audit, served: list[PackageFacts], stop: Callable[[], bool]
 ) -> InstalledCopy | None:
     path = installation.locate(audit)
-    real_path = Path(os.path.realpath(path))
-    # `init` links to the same layout in its plugin cache. A repository could link anywhere, such as to the home
-    # directory, which must be neither read nor recommended for deletion.
-    if real_path.parts[-5:] != path.parts[-5:]:
+    if _links_elsewhere(path):
         return None
 
     try:
@@ -70,7 +102,7 @@ def _inspect(
     return InstalledCopy(
         providers_directory=installation.providers_directory,
         path=str(path),
-        link_target=str(real_path) if path.is_symlink() else "",
+        link_target=os.path.realpath(path) if path.is_symlink() else "",
         h1=h1,
         difference=difference or "a file was modified",
     )

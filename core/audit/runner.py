@@ -237,7 +237,19 @@ class AuditRunner:
         )
         if configured is None or self._options.sources:
             return tuple(planned)
-        return tuple(apply_dev_override(release, configured.installation) for release in planned)
+        return tuple(
+            replace(
+                apply_dev_override(release, configured.installation),
+                hidden_mirrors=self.find_hidden_mirrors(release.address),
+                lacks_method=bool(configured.skipped_mirrors),
+            )
+            for release in planned
+        )
+
+    def find_hidden_mirrors(self, address: ProviderAddress) -> tuple[str, ...]:
+        if self._runtime.configured is None or self._options.sources:
+            return ()
+        return self._runtime.configured.find_hidden_mirrors(address)
 
     def _is_under_review(self, spec: SourceSpec) -> bool:
         """Return whether a saved mirror is a directory that the change under review can modify."""

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec import Struct
 
-from lockwarden.core.audit.installed_copies import Installation, find_modified_copies
+from lockwarden.core.audit.installed_copies import Installation, find_modified_copies, find_unstartable_copies
 from lockwarden.core.audit.opened_sources import OpenedSources, PackageKey
 from lockwarden.core.audit.platform_hints import PlatformHint, PlatformHints
 from lockwarden.core.audit.platform_search import PlatformSearch, find_matching_platforms
@@ -119,6 +119,10 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     """Whether the change under review edits the release's entry. A reviewer waits for these results."""
     hiding_mirrors: tuple[str, ...] = ()
     """See `Audit.hiding_mirrors`."""
+    hidden_mirrors: tuple[str, ...] = ()
+    """See `Audit.hidden_mirrors`."""
+    lacks_method: bool = False
+    """See `Audit.lacks_method`."""
     installations: tuple[Installation, ...] = ()
     """The roots in which to look for a modified copy of the release."""
 
@@ -211,6 +215,7 @@ class _ReleaseAudit:
         )
         self._origin_id = self._opened.origin_id
         self._registry_date: RegistryDate | None = None
+        self._unstartable_copies: tuple[tuple[str, Problem], ...] = ()
         self._package_probe: Outcome | None = None
         self._installed_copies: tuple[InstalledCopy, ...] = ()
         self._seconds_left = plan.limits.seconds
@@ -300,8 +305,11 @@ class _ReleaseAudit:
 
         # 6. Compare this machine's package with the copies that `init` has installed.
         if self._release.installations:
-            find = partial(find_modified_copies, self.build_audit(), self._release.installations)
-            self._installed_copies = await run_stoppable(find)
+            await run_stoppable(partial(self._inspect_installations, self.build_audit()))
+
+    def _inspect_installations(self, audit: Audit, stop: Callable[[], bool]) -> None:
+        self._installed_copies = find_modified_copies(audit, self._release.installations, stop)
+        self._unstartable_copies = find_unstartable_copies(audit, self._release.installations)
 
     # Steps 1 and 2: metadata.
 
@@ -523,6 +531,9 @@ class _ReleaseAudit:
             hiding_mirrors=release.hiding_mirrors,
             installed_copies=self._installed_copies,
             registry_date=self._registry_date,
+            unstartable_copies=self._unstartable_copies,
+            hidden_mirrors=release.hidden_mirrors,
+            lacks_method=release.lacks_method,
             package_probe=self._package_probe,
             trusts_registry_hashes=self._trust is RegistryTrust.ON,
         )

@@ -107,15 +107,26 @@ class DirectoryContent(_Record, frozen=True, kw_only=True):
     files: int
     size: int
     executables: list[str]
+    without_execute_bit: list[str] = []
 
     @classmethod
     def from_info(cls, info: DirectoryMetadata) -> Self:
-        return cls(h1=info.h1.value, files=info.files, size=info.size, executables=list(info.executables))
+        return cls(
+            h1=info.h1.value,
+            files=info.files,
+            size=info.size,
+            executables=list(info.executables),
+            without_execute_bit=list(info.without_execute_bit),
+        )
 
     def to_info(self) -> DirectoryMetadata:
         """Decode the record. Raises InvalidHashError."""
         return DirectoryMetadata(
-            h1=Hash(f"{H1}:{self.h1}"), files=self.files, size=self.size, executables=tuple(self.executables)
+            h1=Hash(f"{H1}:{self.h1}"),
+            files=self.files,
+            size=self.size,
+            executables=tuple(self.executables),
+            without_execute_bit=tuple(self.without_execute_bit),
         )
 
 

@@ -137,7 +137,7 @@ class _AnomalyRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     fatal: bool
 
 
-class _ArchiveRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class _ArchiveRecord(msgspec.Struct, frozen=True, omit_defaults=True, forbid_unknown_fields=True):
     h1_archive: str | None
     h1_directory: str | None
     members: int
@@ -146,6 +146,8 @@ class _ArchiveRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     executables: tuple[str, ...]
     folders: int
     repeated: int
+    without_execute_bit: tuple[str, ...] = ()
+    """Absent before 0.5.0. Those records stay valid, because a warning is not worth downloading every package again."""
 
 
 class ArchiveErrorRecord(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -213,6 +215,7 @@ def _encode_metadata(metadata: ArchiveFacts) -> _ArchiveRecord:
         unpacked_size=metadata.unpacked_size,
         oddities=tuple(_AnomalyRecord(anomaly.code, anomaly.message, anomaly.fatal) for anomaly in metadata.oddities),
         executables=metadata.executables,
+        without_execute_bit=metadata.without_execute_bit,
         folders=metadata.folders,
         repeated=metadata.repeated,
     )
@@ -228,6 +231,7 @@ def _decode_metadata(record: _ArchiveRecord) -> ArchiveFacts:
             Oddity(code=anomaly.code, message=anomaly.message, fatal=anomaly.fatal) for anomaly in record.oddities
         ),
         executables=record.executables,
+        without_execute_bit=record.without_execute_bit,
         folders=record.folders,
         repeated=record.repeated,
     )

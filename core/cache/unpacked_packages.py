@@ -23,6 +23,7 @@ from lockwarden.core.values.errors import ArchiveError
 from lockwarden.core.values.hashes import compute_h1
 
 _READ_SIZE: Final = 1024 * 1024
+_EXECUTE_BITS: Final = 0o111
 _MIB: Final = 1024 * 1024
 
 
@@ -44,6 +45,7 @@ class DirectoryMetadata(Struct, frozen=True, kw_only=True):
     """Total file size in bytes."""
     executables: tuple[str, ...]
     """The files at the root whose names start with `terraform-provider-`, sorted."""
+    without_execute_bit: tuple[str, ...] = ()
 
 
 def inspect_directory(
@@ -67,9 +69,27 @@ def inspect_directory(
         digest, length = _hash_file(root, name, effective_limits.size - size, stop)
         size += length
         digests.append((name, digest))
+    executables, without_execute_bit = list_executables(path)
     return DirectoryMetadata(
-        h1=compute_h1(digests), files=len(digests), size=size, executables=_find_executables(digests)
+        h1=compute_h1(digests),
+        files=len(digests),
+        size=size,
+        executables=executables,
+        without_execute_bit=without_execute_bit,
     )
+
+
+def list_executables(path: Path) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Return the sorted top-level provider files, and those of them that have no execute bit. Raises ArchiveError."""
+    try:
+        with os.scandir(os.fsencode(path)) as entries:
+            named = (entry for entry in entries if entry.name.startswith(PROVIDER_PREFIX.encode()))
+            files = sorted((entry.name, entry.stat().st_mode) for entry in named if not entry.is_dir())
+    except OSError as error:
+        message = f"cannot read directory “{path}”: {_describe_error(error)}"
+        raise ArchiveError(message, code=ArchiveFault.UNREADABLE) from error
+    modes = {name.decode("utf-8", "backslashreplace"): mode for name, mode in files}
+    return tuple(modes), tuple(name for name, mode in modes.items() if not mode & _EXECUTE_BITS)
 
 
 def measure_directory(path: Path) -> tuple[int, int]:
@@ -200,9 +220,3 @@ def _make_read_error(path: bytes, name: bytes, error: OSError) -> ArchiveError:
 
 def _describe_error(error: Exception) -> str:
     return (error.strerror if isinstance(error, OSError) else None) or "symlink loop"
-
-
-def _find_executables(digests: list[tuple[bytes, bytes]]) -> tuple[str, ...]:
-    prefix = PROVIDER_PREFIX.encode()
-    names = sorted(name for name, _ in digests if name.startswith(prefix) and b"/" not in name)
-    return tuple(name.decode("utf-8", "backslashreplace") for name in names)

@@ -23,6 +23,7 @@ from lockwarden.core.commands.loading import (
 )
 from lockwarden.core.commands.watched_audit import CheckObserver, WatchedAudit
 from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.workspace.lock_files import LoadedFiles, LoadedLockFile
 
 if TYPE_CHECKING:
@@ -84,7 +85,8 @@ def run_check(
     result = run_step(audit.run, runtime)
 
     # 4. Compare each lock file with its configuration, and look for roots that have none.
-    result = _add_configurations(result, audit.compare_configurations(), finder)
+    result = _add_configurations(result, audit.compare_configurations())
+    result = _advise_from_git(result, finder)
 
     # 5. Resolve the module sources and compare them with the module locks.
     if modules is not None:
@@ -155,17 +157,25 @@ def _mark_entries_to_skip(state: LoadedState, finder: ContextFinder, options: Au
     return state
 
 
-def _add_configurations(result: RunResult, state: LoadedState, finder: ContextFinder) -> RunResult:
+def _add_configurations(result: RunResult, state: LoadedState) -> RunResult:
     files = tuple(map(partial(_apply_context, state), result.files, state.files))
-    if any(review.asks_for_pin for review in result.reviews):
-        from lockwarden.core.commands.default_branch import DefaultBranch
-
-        files = tuple(map(DefaultBranch(finder).advise_on_pins, files))
     result = replace(result, files=files, unlocked_roots=state.unlocked_roots).with_left_out(state.skipped)
     if state.affected is None:
         return result
     skipped_roots = len(state.affected.skipped)
     return replace(result, skipped_roots=skipped_roots, is_partial=skipped_roots > 0)
+
+
+def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
+    """Add the advice that needs further Git commands. A check that passes runs none of them."""
+    if result.exit_code is ExitCode.OK:
+        return result
+    from lockwarden.core.commands.default_branch import DefaultBranch
+    from lockwarden.core.commands.restored_entries import note_restored_entries
+
+    branch = DefaultBranch(finder)
+    files = (note_restored_entries(branch.advise_on_pins(file), finder) for file in result.files)
+    return replace(result, files=tuple(files))
 
 
 def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile) -> FileResult:

@@ -182,6 +182,7 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
         fixes=tuple(fixes),
         pruned=pruned,
         holds=tuple(job.holds),
+        lags=tuple(job.lags.items()),
         too_new=job.too_new,
         outdated_roots=tuple(_find_outdated_roots(target, fixes, finder.environ)),
     )

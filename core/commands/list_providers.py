@@ -87,6 +87,7 @@ async def list_providers(
         unreadable=tuple(unreadable),
         unlocked_roots=tuple(sorted(set(unlocked_roots))),
         sources=build_run_result(groups, (), options, runtime).sources,
+        is_latest_from_mirror=any(row.is_latest_from_mirror for row in rows),
         notices=(*(note.message for note in skipped), *search.describe_unknown_names(addresses)),
     )
 

@@ -10,20 +10,19 @@ tried.
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import Enum, auto
-from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult, format_source
+from lockwarden.core.coverage.reasons import suggest_filling
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult, format_source
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, ProviderAddress
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, Stage
-from lockwarden.core.values.hints import suggest_unhiding
+from lockwarden.core.values.hints import ADD_TO_MIRROR_HINT, suggest_unhiding
 from lockwarden.core.values.platforms import by_popularity
-
-_EXCLUDE_HINT: Final = "or add the provider to that source's `exclude` list in the CLI configuration"
 
 
 class ChainVerdict(Struct, frozen=True, kw_only=True):
@@ -40,6 +39,10 @@ class ChainVerdict(Struct, frozen=True, kw_only=True):
     reason: str
     """One sentence without a full stop."""
     hint: str = ""
+    can_be_bypassed: bool = False
+    """Whether the deciding method keeps `init` from trying the others."""
+    is_mirror_behind: bool = False
+    """Whether `init` stops at a mirror that responded, but lacks the version."""
 
 
 class _VersionList(Enum):
@@ -66,6 +69,7 @@ def evaluate_install_chain(
     )
     cells = compute_coverage(entry, audit, settings=settings, platforms=platforms)
     chain = _Chain(
+        audit=audit,
         address=entry.address,
         version=str(entry.version),
         methods=methods,
@@ -108,6 +112,7 @@ def _failed_lockwarden_rule(result: SourceResult) -> bool:
 
 
 class _Chain(Struct, frozen=True, kw_only=True):
+    audit: Audit
     address: ProviderAddress
     version: str
     methods: Sequence[SourceResult]
@@ -117,6 +122,26 @@ class _Chain(Struct, frozen=True, kw_only=True):
     """The directories whose copy of the provider keeps `init` from querying the registry."""
 
     def evaluate(self, platform: Platform) -> ChainVerdict:
+        verdict = self._predict(platform)
+        if not verdict.can_be_bypassed:
+            return verdict
+        blocking = next(method.source for method in self.methods if method.source.id == verdict.source)
+        hint = verdict.hint
+        if verdict.is_mirror_behind:
+            hint = suggest_filling(blocking, self.audit, platform) or hint
+        return replace(verdict, hint=hint + self._suggest_bypass(blocking))
+
+    def _suggest_bypass(self, blocking: SourceRef) -> str:
+        """`exclude` alone would leave `init` without a method, unless another one has the version."""
+        edit = f'. To bypass it, add `exclude = ["{self.address}"]` to its block in the CLI configuration'
+        others = [method for method in self.methods if method.source != blocking]
+        if any(method.source.is_origin or method.outcome is Outcome.ANSWERED for method in others):
+            return edit
+        if blocking.is_origin:
+            return ""
+        return f'{edit}, and add the block `direct {{ include = ["{self.address}"] }}` after it'
+
+    def _predict(self, platform: Platform) -> ChainVerdict:
         if (failed := next(self._filter_methods(_VersionList.ABORTS), None)) is not None:
             return _build_abort_verdict(
                 platform,
@@ -142,7 +167,9 @@ class _Chain(Struct, frozen=True, kw_only=True):
         )
 
     def _build_not_found_verdict(self, platform: Platform, reason: str) -> ChainVerdict:
-        hint = "add the package to a configured mirror, configure a source that has it, or select an available version"
+        hint: str = ADD_TO_MIRROR_HINT + ", configure a source that has it, or select an available version"
+        fills = (suggest_filling(method.source, self.audit, platform) for method in self.methods)
+        hint = next(filter(None, fills), hint)
         if self.hiding:
             hint = suggest_unhiding(self.address, self.hiding)
         return ChainVerdict(
@@ -208,10 +235,12 @@ def _try_unlisted_method(result: SourceResult, platform: Platform, version: str)
         reason = (
             f"`init` will fail because it tries the {kind.label} {source} first, which has no tag for version {version}"
         )
-        return _build_abort_verdict(platform, result, f"{reason}: {_describe_failure(result)}")
+        verdict = _build_abort_verdict(platform, result, f"{reason}: {_describe_failure(result)}")
+        return replace(verdict, is_mirror_behind=True)
     if unlisted is not None and unlisted.failure:
         reason = f"`init` will fail because it tries {source} first, which does not list version {version}"
-        return _build_abort_verdict(platform, result, f"{reason}: {unlisted.failure}")
+        verdict = _build_abort_verdict(platform, result, f"{reason}: {unlisted.failure}")
+        return replace(verdict, is_mirror_behind=unlisted.is_not_found)
     if unlisted is not None and platform not in unlisted.platforms:
         return None
     return ChainVerdict(
@@ -222,7 +251,8 @@ def _try_unlisted_method(result: SourceResult, platform: Platform, version: str)
         label=CoverageOutcome.UNKNOWN.label,
         reason=f"`init` may fail because it tries {format_source(source)} first, which does not list "
         f"version {version}. Lockwarden did not check whether the unlisted package can be downloaded",
-        hint=f"add version {version} to {format_source(source)}, {_EXCLUDE_HINT}",
+        hint=f"add version {version} to {format_source(source)}",
+        can_be_bypassed=True,
     )
 
 
@@ -242,7 +272,8 @@ def _build_abort_verdict(platform: Platform, result: SourceResult, reason: str) 
         json_value="init ends",
         label="init fails",
         reason=reason,
-        hint=f"make the provider available from {format_source(result.source.id)}, {_EXCLUDE_HINT}",
+        hint=f"make the provider available from {format_source(result.source.id)}",
+        can_be_bypassed=True,
     )
 
 

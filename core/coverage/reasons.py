@@ -9,13 +9,13 @@ from lockwarden.core.coverage.case import InstallCase
 from lockwarden.core.coverage.checks import PackageShape
 from lockwarden.core.coverage.outcomes import CoverageOutcome
 from lockwarden.core.evidence.platform_names import suggest_platform
-from lockwarden.core.evidence.source_answers import Outcome, SourceKind
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind, SourceRef
 from lockwarden.core.values import Action, Hint, Platform
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import H1, ZH
-from lockwarden.core.values.hints import join_hints, suggest_fill_mirror, suggest_unhiding
+from lockwarden.core.values.hints import ADD_TO_MIRROR_HINT, join_hints, suggest_fill_mirror, suggest_unhiding
 from lockwarden.core.values.platforms import by_popularity
 
 _MAX_LISTED_PLATFORMS: Final = 5
@@ -73,19 +73,27 @@ def explain_missing_package(case: InstallCase) -> CoverageReason:
     suggestion = suggest_platform(case.platform, case.evidence.audit)
     prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
     hint = f"{prefix}use a registry or mirror that has the package, or select an available version"
-    if not suggestion and _can_fill_mirror(case):
-        fill = suggest_fill_mirror(source.location, case.platform)
-        hint = "if the origin registry has the package, " + fill + " to copy it. Otherwise, " + hint
+    if not suggestion and not source.is_origin:
+        hint = suggest_filling(source, case.evidence.audit, case.platform)
+        hint = hint or ADD_TO_MIRROR_HINT + ", or select an available version"
     return CoverageReason(text, hint)
 
 
-def _can_fill_mirror(case: InstallCase) -> bool:
-    """Return whether the source is a directory that may get the package from the origin registry."""
-    audit = case.evidence.audit
-    # With the origin among the sources, `init` can use it, or another problem says that it lacks the package too.
-    is_only_mirrored = audit.origin is None and audit.recorded is None
-    has_registry = not is_placeholder_host(audit.address.hostname.ascii)
-    return case.kind is SourceKind.FILESYSTEM_MIRROR and is_only_mirrored and has_registry
+def suggest_filling(mirror: SourceRef, audit: Audit, platform: Platform) -> str:
+    """Say how to copy a package from the origin registry to a mirror. Return an empty string if that cannot work."""
+    origin = audit.origin
+    is_unpublished = audit.is_unpublished(platform) or (origin is not None and origin.outcome is Outcome.NOT_THERE)
+    if is_unpublished or audit.recorded is not None or is_placeholder_host(audit.address.hostname.ascii):
+        return ""
+    if mirror.kind is SourceKind.FILESYSTEM_MIRROR:
+        hint = suggest_fill_mirror(mirror.location, platform) + " to copy it"
+    elif mirror.kind is SourceKind.NETWORK_MIRROR:
+        hint = suggest_fill_mirror(platform=platform) + ", and publish that directory on the mirror"
+    else:
+        return ""
+    if origin is None:
+        return "if the origin registry has the package, " + hint
+    return hint
 
 
 def explain_mismatch(case: InstallCase) -> CoverageReason:

@@ -250,6 +250,8 @@ class Unlisted(Struct, frozen=True, kw_only=True):
     """The platforms that the mirror serves regardless."""
     failure: str = ""
     """Why the archive list is unavailable. Empty on success."""
+    is_not_found: bool = False
+    """Whether the mirror responded that it has no such list."""
 
 
 class SourceResult(Struct, frozen=True, kw_only=True, dict=True):
@@ -352,6 +354,12 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
     """IDs of the implied mirrors whose copy of the provider keeps `init` from querying the registry."""
     installed_copies: tuple[InstalledCopy, ...] = ()
     """They are not observations, so they cannot confirm a hash."""
+    unstartable_copies: tuple[tuple[str, Problem], ...] = ()
+    """A warning for each `.terraform/providers` directory whose copy the client cannot run."""
+    hidden_mirrors: tuple[str, ...] = ()
+    """Plugin directories that have the provider, but that a `provider_installation` block turns off."""
+    lacks_method: bool = False
+    """Whether `init` also uses a mirror that was skipped, because the change under review can modify it."""
     package_probe: Outcome | None = None
     """For an alternative, whether its packages exist and start like a zip. It confirms no hash."""
     alternatives: "tuple[Audit, ...] | None" = None

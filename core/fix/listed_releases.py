@@ -7,6 +7,7 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from lockwarden.core.fix.candidates import DeniedVersions
+from lockwarden.core.fix.missing_versions import find_mirror_lag
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.versions import select_version
@@ -41,7 +42,16 @@ async def describe_release(entry: LockedProvider, target: FixTarget, releases: R
     except FixIncompleteError as error:
         # Without a version list, the allowed version is unknown for the same reason.
         return _add_note(row, Column.LATEST, error.message, error.hint, ExitCode.INCOMPLETE)
-    return await _add_allowed(row, target, releases)
+    row = await _add_allowed(row, target, releases)
+
+    lag = await find_mirror_lag(row.provider, row.allowed or row.version, target, releases)
+    if lag is None:
+        return row
+    if lag.newest is None:
+        return replace(row, is_latest_from_mirror=True)
+    if row.latest is None or lag.newest > row.latest:
+        row = replace(row, latest=lag.newest, is_latest_denied=False)
+    return _add_note(row, Column.LATEST, lag.message, lag.hint, ExitCode.OK)
 
 
 def _describe_signature(entry: LockedProvider, target: FixTarget, releases: Releases) -> ListedRelease:

@@ -6,7 +6,7 @@ from typing import Final
 
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Problem, SourceKind
-from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, MirrorLag, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.checks.requirement_hints import (
@@ -25,12 +25,21 @@ from lockwarden.core.review.constraint_conflicts import (
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.hints import suggest_fill_mirror, suggest_unhiding, suggest_version
+from lockwarden.core.values.hints import (
+    suggest_adding_directory,
+    suggest_fill_mirror,
+    suggest_unhiding,
+    suggest_version,
+)
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.values.source_redaction import redact_source
 
 _MODULES_HINT: Final = "run `terraform init` or `tofu init` in the root module to create the lock file"
 _UNIT_HINT: Final = "run `terragrunt init` in the unit to create the lock file"
+ONLY_MIRROR_ASKED: Final = MirrorLag(
+    message="only the mirror was asked for newer versions",
+    hint=Hint("add `--with-origin` to ask the origin registry too", Action.ADD_ORIGIN),
+)
 
 
 class NoMatchingVersionError(FixRefusedError):
@@ -183,6 +192,45 @@ async def blame_lagging_mirror(
     with suppress(FixRefusedError):
         return FixRefusedError(f"{message}, but the origin registry has {choose(origin_versions)}", hint=way_forward)
     return error
+
+
+def name_hidden_directory(error: FixRefusedError, address: ProviderAddress, releases: Releases) -> FixRefusedError:
+    """If no source knows the provider but a plugin directory has it, its `source` is correct."""
+    hidden = releases.find_hidden_mirrors(address)
+    if not hidden or releases.has_listed(address):
+        return error
+    hint = suggest_adding_directory(address, hidden[0])
+    if isinstance(error, FixIncompleteError):
+        return FixIncompleteError(error.message, hint=hint)
+    return FixRefusedError(error.message, hint=hint)
+
+
+async def find_mirror_lag(
+    address: ProviderAddress, selected: Version, target: FixTarget, releases: Releases
+) -> MirrorLag | None:
+    """Return None if the mirrors hide no version that is newer than `selected`."""
+    sources = releases.list_installation_sources(address)
+    is_mirrored = bool(sources) and all(source.kind is not SourceKind.DIRECT for source in sources)
+    if not is_mirrored or is_placeholder_host(address.hostname.ascii):
+        return None
+    if not releases.queries_origin(address):
+        return ONLY_MIRROR_ASKED
+    published = await releases.list_origin_versions(address)
+    if published is None:
+        return MirrorLag(message="only the mirror listed versions, and the origin registry did not", hint="")
+
+    mirrored = await releases.list_versions(address)
+    newer = [version for version in published if version > selected and version not in mirrored]
+    newer = select_allowed((), [item for item in newer if not target.context.policy.find_denial(address, item)])
+    if not newer:
+        return None
+    constraints = target.locate_constraints(address)
+    hint = _suggest_lock_and_fill(address, Upgrade(), sources[0])
+    allowed = select_allowed(constraints, newer)
+    if not allowed:
+        hint = suggest_editing([str(item) for item in constraints if not item.allows(newer[0])]) + ". Then " + hint
+    best = (allowed or newer)[0]
+    return MirrorLag(message=f"the origin registry has {best}, which the mirror lacks", hint=hint, newest=newer[0])
 
 
 def _suggest_lock_and_fill(address: ProviderAddress, upgrade: Upgrade | None, mirror: SourceSpec) -> str:

@@ -144,6 +144,15 @@ class EntryFix(Struct, frozen=True, kw_only=True):
         return self.before is None or self.before.version != self.after.version
 
 
+class MirrorLag(Struct, frozen=True, kw_only=True):
+    """What is known about newer versions of a provider that `init` installs only from mirrors."""
+
+    message: str
+    hint: str
+    newest: Version | None = None
+    """None if the origin registry was not asked, or did not respond."""
+
+
 class Hold(Struct, frozen=True, kw_only=True):
     """A constraint that kept `--upgrade` from selecting a newer version."""
 
@@ -171,6 +180,7 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     pruned: tuple[LockedProvider, ...] = ()
     """The entries that `--prune` removed."""
     holds: tuple[Hold, ...] = ()
+    lags: tuple[tuple[ProviderAddress, MirrorLag], ...] = ()
     too_new: Mapping[ProviderAddress, tuple[Version, ...]] = {}
     """The versions that were skipped because of `min_age_days`."""
     outdated_roots: tuple[OutdatedRoot, ...] = ()

@@ -148,6 +148,17 @@ class Releases:
         by_id = {ref.id: spec for ref, spec in zip(name_sources(self._specs), self._specs, strict=True)}
         return select_serving_sources(address, by_id, reader=self.settings.reader)
 
+    def has_listed(self, address: ProviderAddress) -> bool:
+        """Return whether `list_versions` has found any version."""
+        versions = self._versions.get(address)
+        return isinstance(versions, list) and bool(versions)
+
+    def queries_origin(self, address: ProviderAddress) -> bool:
+        return any(spec.kind is SourceKind.DIRECT for spec in self._select_sources(address).values())
+
+    def find_hidden_mirrors(self, address: ProviderAddress) -> tuple[str, ...]:
+        return self._runner.find_hidden_mirrors(address)
+
     async def list_origin_versions(self, address: ProviderAddress) -> list[Version] | None:
         """Return the versions at an origin registry that `--with-origin` added, or None if they are unknown."""
         origins = [replace(spec, added=False) for spec in self._specs if spec.added and spec.kind is SourceKind.DIRECT]

@@ -20,13 +20,14 @@ from lockwarden.core.fix.entries import (
     propose_entry,
     request_missing_packages,
 )
-from lockwarden.core.fix.missing_versions import build_incomplete_error
+from lockwarden.core.fix.missing_versions import build_incomplete_error, find_mirror_lag
 from lockwarden.core.fix.model import (
     EntryFix,
     EntryPlan,
     FixRefusedError,
     FixTarget,
     Hold,
+    MirrorLag,
     Upgrade,
 )
 from lockwarden.core.fix.releases import AuditRequest, Releases
@@ -54,6 +55,7 @@ class FixJob(Struct, kw_only=True):
     plans: list[EntryPlan] = field(default_factory=list)
     fixes: list[EntryFix] = field(default_factory=list)
     holds: list[Hold] = field(default_factory=list)
+    lags: dict[ProviderAddress, MirrorLag] = field(default_factory=dict)
     too_new: dict[ProviderAddress, tuple[Version, ...]] = field(default_factory=dict)
     refusals: list[tuple[LockedProvider, FixRefusedError]] = field(default_factory=list)
     """Each with the entry whose release it is about. They become `problems` once their hints are complete."""
@@ -240,6 +242,8 @@ async def _plan_entries(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]
             elif wants_newest and entry is not None and entry.version == selection.version:
                 hold = await find_hold(entry, job.target, job.releases)
                 job.holds += [hold] if hold else []
+            if wants_newest and (lag := await find_mirror_lag(address, selection.version, job.target, job.releases)):
+                job.lags[address] = lag
         except FixRefusedError as error:
             # The refusal is about the current or committed entry that has the selected version.
             release = address, selection.version

@@ -5,7 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
 from typing import Final
 
-from lockwarden.core.fix.model import EntryFix, FixedFile, Hold
+from lockwarden.core.fix.model import EntryFix, FixedFile, Hold, MirrorLag
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions, complete_commands
@@ -80,6 +80,19 @@ def summarize_warnings(files: Iterable[FixedFile], names: ProviderNames, options
             paths[warning].append(file.result.path)
     for warning, lock_files in paths.items():
         yield f"warning: {complete_commands(warning, lock_files, options)} ({_format_roots(lock_files)})"
+
+
+def describe_lags(files: Iterable[FixedFile], names: ProviderNames, options: RepeatedOptions) -> Iterator[str]:
+    """Say which upgrades a mirror has held back, or may have."""
+    uses: defaultdict[MirrorLag, list[tuple[ProviderAddress, str]]] = defaultdict(list)
+    for file in files:
+        for address, lag in file.lags:
+            uses[lag].append((address, file.result.path))
+    for lag, group in uses.items():
+        providers = summarize_names(dict.fromkeys(names.get(address, address) for address, _ in group), _MAX_HOLDS)
+        yield f"{providers}: {lag.message}"
+        if lag.hint:
+            yield f"   = help: {complete_commands(lag.hint, (path for _, path in group), options)}"
 
 
 def describe_holds(files: Iterable[FixedFile], names: ProviderNames, *, verbose: bool = False) -> Iterator[str]:

@@ -19,6 +19,7 @@ from lockwarden.core.fix.missing_versions import (
     build_forbidden_error,
     build_no_match_error,
     build_unavailable_error,
+    name_hidden_directory,
 )
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Hold, Upgrade
 from lockwarden.core.fix.releases import Releases
@@ -69,7 +70,10 @@ async def select_version(
     try:
         version, too_new = await select_candidate(address, selector.choose, selector.previous, denied, target, releases)
     except NoMatchingVersionError as error:
-        raise await blame_lagging_mirror(error, address, upgrade, selector.choose, releases) from None
+        refusal = await blame_lagging_mirror(error, address, upgrade, selector.choose, releases)
+        raise name_hidden_directory(refusal, address, releases) from None
+    except FixIncompleteError as error:
+        raise name_hidden_directory(error, address, releases) from None
     selection = Selection(version, selector.format_constraints(version), too_new)
 
     # 5. The user did not ask for a major upgrade, so name the way to avoid it.

@@ -205,7 +205,7 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
                     pinned_namesakes=self.find_pinned_namesakes(entry.address, side_change.side.lock_file),
                     approved_before=self._find_approved_builds(side_change.side.find_counterpart(entry.address)),
                     leaves_denied_release=self._was_denied(entry, side_change.side),
-                    previously_locked=self._find_previously_locked(entry),
+                    previously_locked=self.find_previously_locked(entry),
                     other_versions=self._find_removed_foreign_hashes(side_change.change, entry),
                 ),
             )
@@ -261,7 +261,7 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
         others = [record for record in self.history.get(entry.address, ()) if record.version != entry.version]
         return {hash_: record for record in others for hash_ in change.removed & record.hashes}
 
-    def _find_previously_locked(self, entry: LockedProvider) -> frozenset[Hash]:
+    def find_previously_locked(self, entry: LockedProvider) -> frozenset[Hash]:
         """Return the hashes that the base's history locked for the entry's version."""
         hash_sets = (record.hashes for record in self.history.get(entry.address, ()) if record.version == entry.version)
         return frozenset[Hash]().union(*hash_sets)

@@ -55,6 +55,7 @@ from lockwarden.core.review.rows import (
     build_pending_rows,
     index_hash_lines,
 )
+from lockwarden.core.review.unmirrored_hashes import excuse_unmirrored_hashes
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import list_source_problems
@@ -190,6 +191,8 @@ def _evaluate_with_policy(
     if DENIAL_CODES.isdisjoint(denial.code for denial in denials):
         problems = (*problems, *check_enclosing_denials(entry, audit, context.policy))
     rows = annotate_rows(rows, entry, context, foreign)
+    if audit is not None and not foreign:
+        rows = excuse_unmirrored_hashes(rows, entry, evidence, context)
     counts = MappingProxyType(dict(Counter(row.verdict for row in rows)))
     return ProviderReview(
         entry=entry, audit=audit, rows=rows, problems=problems, counts=counts, changes=changes, key_changed=key_changed

@@ -21,6 +21,9 @@ def report_installed_copies(provider: ProviderReview, providers_directories: Col
     for copy in provider.audit.installed_copies:
         if copy.providers_directory in providers_directories:
             provider = _report_copy(provider, copy)
+    for directory, problem in provider.audit.unstartable_copies:
+        if directory in providers_directories:
+            provider = replace(provider, problems=(*provider.problems, problem))
     return provider
 
 

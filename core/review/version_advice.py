@@ -1,12 +1,14 @@
 """Name the version to lock or the constraint to edit, once both the audit and the configuration are known."""
 
 from collections.abc import Collection, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.platform_names import suggest_platform
-from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.branch_advice import rewrite_hints
 from lockwarden.core.review.constraint_conflicts import (
     explain_conflict,
     is_contradictory,
@@ -15,9 +17,16 @@ from lockwarden.core.review.constraint_conflicts import (
 )
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.values import Platform, ProblemCode, Version
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Action, Platform, ProblemCode, Version
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.hints import suggest_unhiding, suggest_version
+from lockwarden.core.values.hints import (
+    ADD_TO_MIRROR_HINT,
+    suggest_adding_directory,
+    suggest_unhiding,
+    suggest_version,
+    suggests,
+)
 
 
 def advise_on_forbidden_version(problem: Problem, audit: Audit, context: ReviewContext) -> Problem:
@@ -51,7 +60,47 @@ def _explain_missing_version(audit: Audit, context: ReviewContext) -> str:
 def advise_from_configuration(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Improve the hints that depend on the root's requirements. It runs again once those have been read."""
     provider = advise_on_missing_platforms(provider, context)
-    return _name_requiring_modules(provider, context)
+    audit = provider.audit
+    # The other hints are for a release that one of the sources could not supply.
+    if audit is None or all(result.outcome is Outcome.ANSWERED for result in audit.source_answers):
+        return provider
+    provider = rewrite_hints(provider, partial(name_mirrored_version, provider=provider, context=context))
+    return _name_requiring_modules(_name_hidden_directory(provider, audit), context)
+
+
+def name_mirrored_version(hint: str, provider: ProviderReview, context: ReviewContext) -> str:
+    """If a directory has replaced the locked version with a newer one, it may hold builds that cannot be copied."""
+    audit, address = provider.audit, provider.address
+    if audit is None or not suggests(hint, Action.FILL_MIRROR, Action.ADD_TO_MIRROR) or suggests(hint, Action.UPGRADE):
+        return hint
+    # `fill-mirror` can copy a confirmed package. Without the configuration, no version is known to be allowed.
+    if provider.counts.get(Verdict.CONFIRMED) or not context.constraints.required.requirements:
+        return hint
+    lacking = (result for result in audit.source_answers if result.outcome is Outcome.NOT_THERE)
+    listed = (version for result in lacking if not result.source.is_origin for version, _ in result.versions or ())
+    newer = [item for item in listed if item > audit.version and not context.policy.find_denial(address, item)]
+    allowed = select_allowed(context.constraints.locate(address), newer)
+    if not allowed:
+        return hint
+    upgrade = f"the mirror has version {allowed[0]}, which is allowed. To lock it, " + suggest_version(
+        address, allowed[0]
+    )
+    return upgrade + f". To keep {audit.version}, " + ADD_TO_MIRROR_HINT
+
+
+def _name_hidden_directory(provider: ProviderReview, audit: Audit) -> ProviderReview:
+    is_found = any(result.outcome is Outcome.ANSWERED for result in audit.source_answers)
+    if is_found or not audit.hidden_mirrors:
+        return provider
+    advice = suggest_adding_directory(audit.address, audit.hidden_mirrors[0])
+    problems = []
+    for problem in provider.problems:
+        # A ban or an edit to the entry keeps its own hint.
+        if problem.source or problem.code is ProblemCode.INSTALL_FAILS:
+            problems.append(replace(problem, hint=advice))
+        else:
+            problems.append(problem)
+    return replace(rewrite_hints(provider, lambda _: advice), problems=tuple(problems))
 
 
 def _name_requiring_modules(provider: ProviderReview, context: ReviewContext) -> ProviderReview:

@@ -5,6 +5,7 @@ Valid content does not prove who published the package.
 
 from collections.abc import Iterator
 from datetime import datetime
+from pathlib import Path
 from typing import Final
 
 from lockwarden.core.archives.facts import ArchiveFacts
@@ -13,6 +14,7 @@ from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.evidence.observations import Basis, ComputedLocally
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
+from lockwarden.core.values.shell_words import quote_word
 
 _LOCKWARDEN_LIMITS: Final = frozenset({OddityCode.TOO_LARGE, OddityCode.TOO_MANY_MEMBERS, OddityCode.RATIO})
 """Anomalies that stop Lockwarden but might not stop Terraform."""
@@ -88,9 +90,48 @@ def find_archive_rejection(metadata: ArchiveFacts, provider_type: str) -> str:
 
 
 def has_executable(names: tuple[str, ...], provider_type: str) -> bool:
-    """Check whether the root files include the provider executable that Terraform looks for."""
+    return bool(find_started_file(names, provider_type))
+
+
+def find_started_file(names: tuple[str, ...], provider_type: str) -> str:
+    """Return the file that both clients start, or an empty string. They take the first match in byte order."""
     prefix = f"terraform-provider-{provider_type}"
-    return any(name.startswith(prefix) and name[len(prefix) : len(prefix) + 1] in {"", "_", "."} for name in names)
+    return next((name for name in names if name == prefix or name.startswith((f"{prefix}_", f"{prefix}."))), "")
+
+
+def find_start_problem(
+    names: tuple[str, ...],
+    without_execute_bit: tuple[str, ...],
+    provider_type: str,
+    *,
+    platform: Platform,
+    source: str = "",
+    directory: Path | None = None,
+) -> Problem | None:
+    """Warn if the client installs the package but cannot run it. `directory` is set for an unpacked package."""
+    started = find_started_file(names, provider_type)
+    is_zip = started.endswith(".zip")
+    # Windows has no execute bit.
+    if not is_zip and (started not in without_execute_bit or platform.os == "windows"):
+        return None
+
+    fault = "has no execute bit"
+    if is_zip:
+        fault = "is a zip"
+    if directory is None:
+        file, hint = f"{started} from the {platform} package", "ask the publisher to package the provider again"
+    elif is_zip:
+        file, hint = str(directory / started), "move the zip out of that directory. Its h1 changes, so lock it again"
+    else:
+        file, hint = str(directory / started), f"run `chmod +x {quote_word(str(directory / started))}`"
+    return Problem(
+        code=ProblemCode.PROVIDER_NOT_EXECUTABLE,
+        severity=Severity.WARNING,
+        message=f"the provider cannot start: the client would run {file}, which {fault}",
+        hint=hint,
+        source=source,
+        subject=str(platform),
+    )
 
 
 def describe_missing_executable(provider_type: str, package: str = "the package") -> str:
@@ -117,6 +158,10 @@ def find_archive_problems(
 ) -> Iterator[Problem]:
     """Report each kind of anomaly in an archive once."""
     if problem := find_executable_problem(metadata.executables, provider_type, platform=platform, source=source):
+        yield problem
+    if problem := find_start_problem(
+        metadata.executables, metadata.without_execute_bit, provider_type, platform=platform, source=source
+    ):
         yield problem
     for anomaly in metadata.oddities:
         if anomaly.code is OddityCode.NO_EXECUTABLE:

@@ -21,6 +21,7 @@ class Action(Enum):
     ADD_OCI_SOURCE = auto()
     ADD_ORIGIN = auto()
     ADD_SOURCE = auto()
+    ADD_TO_MIRROR = auto()
     ALLOW_HTTP = auto()
     ALLOW_REMOVAL = auto()
     ALLOW_TOKEN_HOST = auto()
@@ -130,6 +131,9 @@ def _concatenate(*parts: str) -> Hint:
     return hint
 
 
+ADD_TO_MIRROR_HINT: Final = Hint("add the package to the mirror", Action.ADD_TO_MIRROR)
+
+
 def suggest_fix(purpose: str, arguments: str = "") -> Hint:
     """Recommend `fix` with shell-quoted `arguments`. `purpose` completes "run … to"."""
     suffix = f" {arguments}" if arguments else ""
@@ -174,6 +178,15 @@ def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
     return (
         "`init` does not query the registry for a provider that has a local copy. To use the registry, delete "
         f"{directories}. Otherwise add the missing package there"
+    )
+
+
+def suggest_adding_directory(address: ProviderAddress, directory: str) -> str:
+    """Explain that a `provider_installation` block turns off directories such as `~/.terraform.d/plugins`."""
+    return (
+        f"{directory} has this provider, but `init` ignores that directory because the CLI configuration has a "
+        f'`provider_installation` block. To use it, add `filesystem_mirror {{ path = "{directory}" }}` there, and '
+        f'`exclude = ["{address}"]` to each other method'
     )
 
 

@@ -61,6 +61,7 @@ class ProblemCode(StrEnum):
     LOCK_FILE_NOT_LOOKED_AT = "lock-file-not-looked-at"
     BASE_UNREADABLE = "base-unreadable"
     HASHES_OF_ANOTHER_VERSION = "hashes-of-another-version"
+    ENTRY_RESTORED = "entry-restored"
     # Comparisons across sources
     OTHER_BYTES = "other-bytes"
     REGISTRY_H1_DIFFERS = "registry-h1-differs"
@@ -298,6 +299,7 @@ class ProblemCode(StrEnum):
     TOO_MANY_REPOSITORIES = "too-many-repositories"
     # Unavailable or unusable packages
     NO_EXECUTABLE = "no-executable"
+    PROVIDER_NOT_EXECUTABLE = "provider-not-executable"
     TWO_H1 = "two-h1"
     PACKAGE_NOT_AN_ARCHIVE = "package-not-an-archive"
     PACKAGE_FAILED = "package-failed"

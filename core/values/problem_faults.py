@@ -28,7 +28,7 @@ _NOT_COVERED: Final = (
 )
 MISSING_HASHES: Final = Fault(_NOT_COVERED, remedies=LOCK_ACTIONS)
 MISSING_FROM_MIRROR: Final = Fault(
-    [ProblemCode.INSTALL_FAILS], [ProblemCode.PLATFORM_NOT_COPIED, *_UNVERIFIED], remedies=[Action.FILL_MIRROR]
+    [ProblemCode.INSTALL_FAILS], _UNVERIFIED, remedies=[Action.FILL_MIRROR, Action.ADD_TO_MIRROR]
 )
 FAULTS: Final = (
     Fault(

@@ -17,6 +17,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ADD_OCI_SOURCE: "press ⟨sources⟩ and add the provider's OCI repository as oci://REGISTRY/REPOSITORY",
     Action.ADD_ORIGIN: "press ⟨with origin⟩ to check the origin registry too",
     Action.ADD_SOURCE: "press ⟨sources⟩ and add a source to check against, such as `direct` (the origin registry)",
+    Action.ADD_TO_MIRROR: "add the package to the mirror",
     Action.ALLOW_HTTP: (
         "use HTTPS, or restart with `--insecure-http`; by default plain HTTP is allowed only for loopback addresses"
     ),

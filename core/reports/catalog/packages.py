@@ -13,6 +13,13 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "The package has no executable with the provider's name, so the provider cannot start.",
         "Ask the publisher to include a `terraform-provider-TYPE` executable.",
     ),
+    ProblemCode.PROVIDER_NOT_EXECUTABLE: ProblemDescription(
+        "provider cannot start",
+        "On Linux or macOS, the file that the client would start has no execute bit, or is a zip. `init` succeeds, "
+        "because hashes do not cover permissions, but every later command fails.",
+        "Restore the bit in an unpacked copy, or remove the zip from its directory. For a published zip, ask the "
+        "publisher for a new release.",
+    ),
     ProblemCode.TWO_H1: ProblemDescription(
         "two h1 hashes",
         "The package has different h1 hashes when zipped and when extracted, because its archive has directory "

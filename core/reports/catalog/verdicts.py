@@ -204,6 +204,13 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Run `lockwarden fix` to regenerate the hashes, or revert the provider's `version` in the lock file.",
         severity=Severity.ERROR,
     ),
+    ProblemCode.ENTRY_RESTORED: ProblemDescription(
+        "entry restored from history",
+        "The entry could not be verified, but the same lock file had exactly this entry earlier in the base's "
+        "history. The note names the commit and the hashes that match a mirror's packages. It does not change the "
+        "exit code.",
+        "Use it to decide whether to merge a revert during an outage. Check again when the registry is back.",
+    ),
     # Source comparisons
     ProblemCode.OTHER_BYTES: ProblemDescription(
         "package mismatch",

@@ -12,6 +12,7 @@ from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.review.lock_hints import correct_cell_hints
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.version_advice import name_mirrored_version
 from lockwarden.core.values import Platform, ProblemCode, Severity
 
 _CODES: Final = {
@@ -49,7 +50,8 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
     for cell in cells:
         if cell.installability in _CODES and str(cell.platform) not in failed:
             source = "the configured installation methods" if chain else format_source(cell.source, provider.address)
-            groups[_CODES[cell.installability], cell.platform, cell.reason, cell.hint].append(source)
+            hint = name_mirrored_version(cell.hint, provider, review.context)
+            groups[_CODES[cell.installability], cell.platform, cell.reason, hint].append(source)
     for (code, platform, reason, hint), sources in groups.items():
         target = f"{platform} from {', '.join(sources)}" if len(audit.source_answers) > 1 else platform
         message = f"{'unusable ' if code is ProblemCode.INSTALL_FAILS else ''}on {target}: {reason}"

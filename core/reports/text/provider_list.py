@@ -111,6 +111,10 @@ class _Report:
             sentences.append(f"No {self._describe_search()} in {files}.")
         if undecided:
             sentences.append(f"The signer of {self._count_releases(undecided)} is unknown.")
+        if listing.is_latest_from_mirror and any(source.is_origin for source in listing.sources):
+            sentences.append("For some providers, only a mirror listed versions.")
+        elif listing.is_latest_from_mirror:
+            sentences.append("Only the mirror was asked for versions. Add `--with-origin` to ask the origin registry.")
         if self._search.keys:
             sentences.append("These are today's signatures. A publisher can sign a release again with another key.")
         if listing.unreadable:

@@ -35,6 +35,9 @@ def check_required_platforms(
 
 def _is_conclusive(result: SourceResult, platform: Platform) -> bool:
     """Return False if a request failed, or if the source's own problems already explain a failure."""
+    # A registry that lacks the release has a finding of its own, but a mirror has none.
+    if result.outcome is Outcome.NOT_THERE:
+        return result.source.kind.traits.is_mirror
     package = result.package(platform)
     is_missing = package is None or package.outcome is Outcome.NOT_THERE
     return (
@@ -61,8 +64,10 @@ def _find_failure(
     conclusive = [cell for cell in cells if _is_conclusive(sources[cell.source], platform)]
     rejected = {cell.source: cell for cell in conclusive if cell.outcome is CoverageOutcome.REFUSED}
     for verdict in evaluate_install_chain(entry, audit, settings=settings, platforms=[platform]):
-        if verdict.source in rejected:
+        if verdict.source in rejected or verdict.is_mirror_behind:
             return verdict
+    if audit.lacks_method and any(result.outcome is Outcome.NOT_THERE for result in sources.values()):
+        return None  # The skipped mirror may be the one that has this provider.
     # Otherwise `init` could use any of the sources, so all of them must fail.
     used = [cell for cell in cells if cell.installability is not Installability.UNUSED]
     if all(cell in conclusive and cell.installability is Installability.FAILS for cell in used):

@@ -73,6 +73,8 @@ class ListedRelease(Struct, frozen=True, kw_only=True):
     latest: Version | None = None
     """The newest version that the sources list, not counting pre-releases unless there is nothing else."""
     is_latest_denied: bool = False
+    is_latest_from_mirror: bool = False
+    """Whether only mirrors listed versions, so that the origin registry may have a newer one."""
     signers: tuple[ReleaseSigner, ...] = ()
     is_signer_known: bool = False
     """If False, any key may have signed the release. If True without `signers`, the release is unsigned."""
@@ -108,5 +110,7 @@ class ProviderList(Struct, frozen=True, kw_only=True):
     unlocked_roots: tuple[str, ...]
     """The roots that require a selected provider but do not lock it, so that `init` may install any version."""
     sources: tuple[SourceRef, ...]
+    is_latest_from_mirror: bool = False
+    """Whether that is true of any release, including those that the search left out."""
     notices: tuple[str, ...] = ()
     """Messages about the run itself, such as skipped files."""

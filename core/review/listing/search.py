@@ -128,6 +128,7 @@ def _parse_key(text: str) -> str:
 
 
 def _may_be_outdated(row: ListedRelease) -> bool:
-    if row.has_failed(Column.LATEST):
+    has_no_origin_response = row.is_latest_from_mirror and any(note.cause for note in row.notes)
+    if row.has_failed(Column.LATEST) or has_no_origin_response:
         return True
     return any(version is not None and version > row.version for version in (row.allowed, row.latest))

@@ -209,7 +209,8 @@ def _may_be_air_gapped(audit: Audit) -> bool:
 
 
 def _add_air_gap_hint(hint: str) -> str:
-    return hint + ". In an air-gapped network, " + _BUNDLE_HINT
+    """No bundle can be made during an outage, which looks like an air gap from here."""
+    return hint + ". If the registry is down or the network is air-gapped, add `--evidence` with a bundle made earlier"
 
 
 def suggest_origin(hash_: Hash, audit: Audit) -> str:

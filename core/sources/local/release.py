@@ -26,7 +26,11 @@ from lockwarden.core.evidence.source_answers import (
 from lockwarden.core.sources.checked_packages import CheckedPackages, PackageReporter
 from lockwarden.core.sources.local.layout import LocalPackage, LocalProvider, format_relative_path
 from lockwarden.core.sources.local.reading import DirectoryReader
-from lockwarden.core.sources.package_content import describe_missing_executable, find_executable_problem
+from lockwarden.core.sources.package_content import (
+    describe_missing_executable,
+    find_executable_problem,
+    find_start_problem,
+)
 from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.archive_faults import ArchiveFault, package_code
 from lockwarden.core.values.errors import ArchiveError
@@ -106,6 +110,14 @@ async def check_unpacked_package(
     except ArchiveError as error:
         return _build_failed_result(package, error, source)
     problem = find_executable_problem(metadata.executables, provider_type, platform=package.platform, source=source.id)
+    start_problem = find_start_problem(
+        metadata.executables,
+        metadata.without_execute_bit,
+        provider_type,
+        platform=package.platform,
+        source=source.id,
+        directory=package.path,
+    )
     computed = ComputedLocally(
         source=source.id, platform=package.platform, basis=Basis.DIRECTORY, location=location, package_zh=None
     )
@@ -120,7 +132,7 @@ async def check_unpacked_package(
             client_refusal="" if problem is None else describe_missing_executable(provider_type),
         ),
         observations=((metadata.h1, computed),),
-        problems=() if problem is None else (problem,),
+        problems=tuple(filter(None, (problem, start_problem))),
     )
 
 

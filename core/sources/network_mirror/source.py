@@ -104,8 +104,9 @@ class NetworkMirrorSource:
         except SourceError as failure:
             if failure.code in LOCKWARDEN_ONLY_FAILURES:
                 return None
-            is_missing = failure.code == ProblemCode.MIRROR_CONTRADICTS_ITSELF
-            return Unlisted(failure=f"{version}.json is missing from the mirror" if is_missing else failure.message)
+            if failure.code == ProblemCode.MIRROR_CONTRADICTS_ITSELF:
+                return Unlisted(failure=f"{version}.json is missing from the mirror", is_not_found=True)
+            return Unlisted(failure=failure.message)
         return Unlisted(
             platforms=frozenset(archive.platform for archive in listing.archives if archive.platform is not None)
         )

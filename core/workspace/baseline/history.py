@@ -106,7 +106,7 @@ def find_previous_locks(
         if _has_same_version(entry, sides)
         and not _were_locked_before(entry, added.get(entry.address, ()), by_address[entry.address])
     }
-    for past in _iter_earlier_versions(baseline, lock_file, second_reader) if unresolved else ():
+    for _, past in iter_earlier_versions(baseline, lock_file, second_reader) if unresolved else ():
         for provider in past.providers:
             if provider.address in unresolved:
                 by_address[provider.address].setdefault(VersionHashes.from_entry(provider, location))
@@ -141,7 +141,10 @@ def _were_locked_before(entry: LockedProvider, hashes: Iterable[Hash], locks: It
     return frozenset(hashes) <= frozenset[Hash]().union(*hash_sets)
 
 
-def _iter_earlier_versions(baseline: Baseline, lock_file: LockFile, second_reader: SecondReader) -> Iterator[LockFile]:
+def iter_earlier_versions(
+    baseline: Baseline, lock_file: LockFile, second_reader: SecondReader
+) -> Iterator[tuple[str, LockFile]]:
+    """Yield the file's versions in the base's history, newest first, each with a commit ID."""
     try:
         history = baseline.repository.list_earlier_versions(
             Path(lock_file.path), limit=MAX_STATES, current_data=lock_file.data, start=baseline.merge_base
@@ -153,7 +156,8 @@ def _iter_earlier_versions(baseline: Baseline, lock_file: LockFile, second_reade
             data = baseline.repository.read_regular_file(revision.revision, revision.path)
             if data is not None:
                 name = revision.revision.id
-                yield parse_base_lock_file(data, second_reader, path=lock_file.path, name=name, client=lock_file.client)
+                path, client = lock_file.path, lock_file.client
+                yield name, parse_base_lock_file(data, second_reader, path=path, name=name, client=client)
         except GitError:
             continue
 

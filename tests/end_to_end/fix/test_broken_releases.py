@@ -58,7 +58,7 @@ def republish(project: Project) -> int:
 
 
 def serve_wrong_key(project: Project) -> int:
-    project.releases["wrong"] = replace(project.releases["old, other key"], offered=project.releases["new"].offered)
+    project.releases["wrong"] = replace(project.releases["old"], offered=project.releases["old, other key"].offered)
     project.publish("wrong", "new")
     return 1
 

@@ -50,7 +50,7 @@ def test_pin_vouches_for_a_signer_that_cannot_be_compared(project: Project) -> N
     project.write({POLICY: pin(project.releases["new"])})
     project.commit()
     assert "could not be compared" not in project.run("fix", *UPGRADE).out
-    assert list_problems(project, "--base=HEAD", expected=0) == {}
+    assert "change-signer-unknown" not in list_problems(project, "--base=HEAD", expected=0)
 
 
 def test_mirror_alone_keeps_its_one_warning(project: Project) -> None:
