@@ -74,7 +74,7 @@ VARIABLES: Final[Definitions] = (
     ("TG_TF_PATH, TERRAGRUNT_TFPATH", "The client that Terragrunt units run."),
     ("TG_DOWNLOAD_DIR, TERRAGRUNT_DOWNLOAD", "Terragrunt's cache, whose installed providers are checked."),
     (
-        "PRE_COMMIT_FROM_REF, PRE_COMMIT_TO_REF, PRE_COMMIT_LOCAL_BRANCH",
+        "PRE_COMMIT_FROM_REF, PRE_COMMIT_TO_REF, PRE_COMMIT_LOCAL_BRANCH, PRE_COMMIT_REMOTE_NAME",
         "The commits that the hooks check at a push or with `--from-ref`. pre-commit sets them.",
     ),
     ("TG_TF_DEFAULT_REGISTRY_HOST", "The registry for Terragrunt's `tfr:///` sources."),

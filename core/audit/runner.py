@@ -241,7 +241,7 @@ class AuditRunner:
             replace(
                 apply_dev_override(release, configured.installation),
                 hidden_mirrors=self.find_hidden_mirrors(release.address),
-                lacks_method=bool(configured.skipped_mirrors),
+                has_all_methods=chained,
             )
             for release in planned
         )

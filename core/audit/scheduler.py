@@ -121,8 +121,8 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     """See `Audit.hiding_mirrors`."""
     hidden_mirrors: tuple[str, ...] = ()
     """See `Audit.hidden_mirrors`."""
-    lacks_method: bool = False
-    """See `Audit.lacks_method`."""
+    has_all_methods: bool = False
+    """See `Audit.has_all_methods`."""
     installations: tuple[Installation, ...] = ()
     """The roots in which to look for a modified copy of the release."""
 
@@ -533,7 +533,7 @@ class _ReleaseAudit:
             registry_date=self._registry_date,
             unstartable_copies=self._unstartable_copies,
             hidden_mirrors=release.hidden_mirrors,
-            lacks_method=release.lacks_method,
+            has_all_methods=release.has_all_methods,
             package_probe=self._package_probe,
             trusts_registry_hashes=self._trust is RegistryTrust.ON,
         )

@@ -35,14 +35,14 @@ class DefaultBranch:
     def mark_inherited(self, file: LoadedLockFile) -> LoadedLockFile:
         """Mark the entries that the change takes from this branch. The user's older rules must not block them."""
         lock_file, context = file.lock_file, file.context
-        if lock_file is None or not context.has_base or context.has_other_registry:
+        if lock_file is None or not context.has_base:
             return file
         accepted = self._read_accepted(lock_file)
         if accepted is None:
             return file
 
         # Outside a merge, an entry that the change leaves alone still gets the checks that CI gives it.
-        is_merging = len(context.sides) > 1
+        is_merging = len(context.sides) > 1 and not context.has_other_registry
         before = context.sides[0]
         is_edited = before.lock_file is None or before.lock_file.data != lock_file.data or bool(before.renamed_from)
         takes_whole_file = is_edited and accepted.data == lock_file.data

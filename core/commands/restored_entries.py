@@ -25,7 +25,12 @@ def note_restored_entries(file: FileResult, finder: ContextFinder) -> FileResult
     review = file.review
     if review is None:
         return file
-    unverified = [item for item in review.providers if item.changes and item.exit_code is ExitCode.INCOMPLETE]
+    # Only an entry whose hashes were locked before is worth a search of this file's history.
+    unverified = []
+    for provider in review.providers:
+        was_locked = not provider.entry.hash_set.isdisjoint(review.context.find_previously_locked(provider.entry))
+        if was_locked and provider.exit_code is ExitCode.INCOMPLETE:
+            unverified.append(provider)
     if not unverified:
         return file
     path = Path(review.lock_file.path)

@@ -83,7 +83,7 @@ def suggest_filling(mirror: SourceRef, audit: Audit, platform: Platform) -> str:
     """Say how to copy a package from the origin registry to a mirror. Return an empty string if that cannot work."""
     origin = audit.origin
     is_unpublished = audit.is_unpublished(platform) or (origin is not None and origin.outcome is Outcome.NOT_THERE)
-    if is_unpublished or audit.recorded is not None or is_placeholder_host(audit.address.hostname.ascii):
+    if is_unpublished or is_placeholder_host(audit.address.hostname.ascii):
         return ""
     if mirror.kind is SourceKind.FILESYSTEM_MIRROR:
         hint = suggest_fill_mirror(mirror.location, platform) + " to copy it"

@@ -358,8 +358,8 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
     """A warning for each `.terraform/providers` directory whose copy the client cannot run."""
     hidden_mirrors: tuple[str, ...] = ()
     """Plugin directories that have the provider, but that a `provider_installation` block turns off."""
-    lacks_method: bool = False
-    """Whether `init` also uses a mirror that was skipped, because the change under review can modify it."""
+    has_all_methods: bool = False
+    """Whether the sources include every method that `init` uses. `--source` and a skipped mirror make that unknown."""
     package_probe: Outcome | None = None
     """For an alternative, whether its packages exist and start like a zip. It confirms no hash."""
     alternatives: "tuple[Audit, ...] | None" = None

@@ -36,10 +36,6 @@ from lockwarden.core.values.source_redaction import redact_source
 
 _MODULES_HINT: Final = "run `terraform init` or `tofu init` in the root module to create the lock file"
 _UNIT_HINT: Final = "run `terragrunt init` in the unit to create the lock file"
-ONLY_MIRROR_ASKED: Final = MirrorLag(
-    message="only the mirror was asked for newer versions",
-    hint=Hint("add `--with-origin` to ask the origin registry too", Action.ADD_ORIGIN),
-)
 
 
 class NoMatchingVersionError(FixRefusedError):
@@ -214,7 +210,10 @@ async def find_mirror_lag(
     if not is_mirrored or is_placeholder_host(address.hostname.ascii):
         return None
     if not releases.queries_origin(address):
-        return ONLY_MIRROR_ASKED
+        hint = ""
+        if not any(audit.is_offline for audit in releases.audits.values()):
+            hint = Hint("add `--with-origin` to ask the origin registry too", Action.ADD_ORIGIN)
+        return MirrorLag(message="only the mirror was asked for newer versions", hint=hint)
     published = await releases.list_origin_versions(address)
     if published is None:
         return MirrorLag(message="only the mirror listed versions, and the origin registry did not", hint="")

@@ -8,17 +8,24 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.checks.denials import DENIAL_CODES, LEAVE_HINT, check_denied_release, check_denied_signers
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Action, ProviderAddress, Severity
-from lockwarden.core.values.hints import find_arguments
+from lockwarden.core.values import Action, Hint, ProviderAddress, Severity
+from lockwarden.core.values.hints import find_arguments, suggest_fix
+from lockwarden.core.values.shell_words import quote_word
 
 _COMMIT_ID: Final = re.compile(r"[0-9a-f]{7,64}")
 _MERGE_PIN_HINT: Final = (
     "this change pins the key, but only the base's policy applies. Commit and merge the pin in a pull request of its "
     "own. Then update this branch"
+)
+_MERGE_POLICY_HINT: Final = (
+    "this change lifts the ban, but only the base's policy applies. If that is intended, merge the policy in a pull "
+    "request of its own. Then update this branch"
 )
 
 
@@ -57,6 +64,37 @@ def keep_outdated_objections(outdated: ProviderReview, current: ProviderReview, 
         else:
             rows.append(row)
     return replace(outdated, problems=tuple(problems), changes=changes, rows=tuple(rows))
+
+
+def advise_on_unseen_bans(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
+    """`fix` reads the working tree's policy, so it would not leave a release that only the base's policy denies."""
+    if not context.has_base or DENIAL_CODES.isdisjoint(problem.code for problem in provider.problems):
+        return provider
+    on_disk = context.editable_policy
+    denials = list(check_denied_release(provider.address, provider.entry.version, on_disk))
+    if provider.audit is not None:
+        denials += check_denied_signers(provider.audit, on_disk)
+    if any(problem.code in DENIAL_CODES for problem in denials):
+        return provider
+
+    is_behind = any(layer.superseded_on for layer in context.policy.layers)
+    is_moved = any(side.renamed_from or side.lock_file is None for side in context.sides)
+    old_policies = [layer.file_name for layer in context.policy.layers if layer.file_name != on_disk.file_name]
+    advice: str
+    if is_moved and old_policies and not is_behind:
+        option = Hint(f"--policy {quote_word(old_policies[0])}")
+        advice = suggest_fix("leave the release that the old path's policy denies", option)
+    elif is_behind or context.proposed is None:
+        advice = f"{suggest_update(context.sides[0].name)}, which has this ban. Then " + LEAVE_HINT
+    else:
+        advice = _MERGE_POLICY_HINT
+
+    def rewrite(hint: str) -> str:
+        if hint == LEAVE_HINT:
+            return advice
+        return hint
+
+    return rewrite_hints(provider, rewrite)
 
 
 def advise_on_proposed_pins(provider: ProviderReview, proposed: Policy) -> ProviderReview:

@@ -14,7 +14,11 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
-from lockwarden.core.review.branch_advice import advise_on_proposed_pins, keep_outdated_objections
+from lockwarden.core.review.branch_advice import (
+    advise_on_proposed_pins,
+    advise_on_unseen_bans,
+    keep_outdated_objections,
+)
 from lockwarden.core.review.changes.client_changes import reject_unsigned_additions
 from lockwarden.core.review.changes.other_versions import (
     VersionHashes,
@@ -98,7 +102,7 @@ def review_provider(
 def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Add what depends on one root's directory and configuration. It changes no verdict, so roots share the rest."""
     provider = report_installed_copies(provider, context.installed_providers)
-    provider = advise_on_release(provider, context)
+    provider = advise_on_release(advise_on_unseen_bans(provider, context), context)
     provider = advise_from_configuration(provider, context)
     return _mark_ignored(provider, context.ignores)
 

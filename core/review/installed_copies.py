@@ -15,13 +15,14 @@ from lockwarden.core.values.hints import suggest_fix, suggests
 
 def report_installed_copies(provider: ProviderReview, providers_directories: Collection[str]) -> ProviderReview:
     """Add a warning for each modified copy of the provider in the root, and explain a hash that came from it."""
-    if provider.audit is None:
+    audit = provider.audit
+    if audit is None:
         return provider
     # All roots that lock a release share its audit.
-    for copy in provider.audit.installed_copies:
+    for copy in audit.installed_copies:
         if copy.providers_directory in providers_directories:
             provider = _report_copy(provider, copy)
-    for directory, problem in provider.audit.unstartable_copies:
+    for directory, problem in audit.unstartable_copies:
         if directory in providers_directories:
             provider = replace(provider, problems=(*provider.problems, problem))
     return provider

@@ -153,16 +153,18 @@ def add_fix_arguments(hint: str, arguments: str) -> str:
 
 def suggest_fill_mirror(directory: str = "DIR", platform: Platform | None = None) -> Hint:
     """Recommend copying the locked packages to a mirror's directory."""
-    command = f"lockwarden fill-mirror --output {quote_word(directory)}"
-    if platform is not None:
-        command += f" --platform {platform}"
-    return Hint(f"run `{command}`", Action.FILL_MIRROR, command=command)
+    output = quote_word(directory)
+    if platform is None:
+        return Hint(f"run `lockwarden fill-mirror --output {output}`", Action.FILL_MIRROR, output=output)
+    return Hint(
+        f"run `lockwarden fill-mirror --output {output} --platform {platform}`", Action.FILL_MIRROR, output=output
+    )
 
 
 def suggest_version(address: ProviderAddress, version: Version) -> Hint:
     """Recommend locking one version, which may be older than the locked one."""
     name = f"{address.namespace}/{address.type}={version}"
-    return Hint(f"run `lockwarden fix --upgrade {name}`", Action.UPGRADE, name=name)
+    return Hint(f"run `lockwarden fix --upgrade {name}`", Action.UPGRADE, name=f"{address.namespace}/{address.type}")
 
 
 def suggest_pin(fingerprint: str, address: ProviderAddress, policy_path: str = "") -> Hint:

@@ -90,6 +90,7 @@ def unpacked(directory: Path, files: dict[str, bytes], platform: Platform = LINU
     for name, content in files.items():
         (package_dir / name).parent.mkdir(parents=True, exist_ok=True)
         (package_dir / name).write_bytes(content)
+        (package_dir / name).chmod(0o755)
     return package_dir
 
 

@@ -113,6 +113,8 @@ class Project:
         directory.mkdir(parents=True, exist_ok=True)
         if is_unpacked:
             ZipFile(BytesIO(archive)).extractall(directory / release.version / platform)
+            for file in (directory / release.version / platform).iterdir():
+                file.chmod(0o755)
             return directory / release.version / platform
         path = directory / f"terraform-provider-{release.name}_{release.version}_{platform}.zip"
         path.write_bytes(archive)

@@ -21,6 +21,8 @@ class AbandonedError(Exception):
 
 
 def run_command(team: Team, arguments: Sequence[str], *, has_cache: bool = True) -> Run:
+    if arguments[0] == "fix":
+        team.last_fix = arguments
     before = team.read()
     run = team.run(*arguments, has_cache=has_cache)
     after = team.read()
@@ -57,7 +59,7 @@ class Engineer:
             r"`lockwarden ((?:fix|lock|fill-mirror)\b[^`]*)`": self._run_lockwarden,
             r"`git ((?:mv|restore|rm) [^`]*)`": self._run_git,
             r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|\S+\.hcl)': self._pin,
-            r"update this branch": self._update_branch,
+            r"update this branch(, and run `fix` again)?": self._update_branch,
             r"merge the (?:pin|policy) .*pull request of its own": self._split_off_policy,
             r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
             r"(?:add|use) `--with-origin`": self._add_origin,
@@ -121,12 +123,15 @@ class Engineer:
         team.commit()
         self.merge_separately(copy_policies)
 
-    def _update_branch(self, match: re.Match) -> None:
+    def _update_branch(self, match: re.Match) -> Run | None:
         self._require_progress(self.team.is_behind(), "an update")
         self.team.commit()
         if not self.team.merge_main():
             raise AbandonedError("the branch conflicts with main")
         self.team.commit()
+        if match[1] and (run := run_command(self.team, self.team.last_fix)).code != 0:
+            return run
+        return None
 
     def _relax_constraint(self, match: re.Match) -> None:
         path, index = join(match[2]), int(match[3]) - 1

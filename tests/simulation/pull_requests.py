@@ -47,13 +47,18 @@ class PullRequest:
     def _commit(self, before: Tree) -> Run:
         """Commit the change, even if the hook objects, and return CI's result."""
         team = self._team
-        hook = team.run_hook(has_token=_changes_private_provider(team.read(), before))
+        has_token = _changes_private_provider(team.read(), before)
+        hook = team.run_hook(has_token=has_token)
         team.transcript.append(team.git("diff", "--staged", "--name-status"))
         team.commit()
         ci = team.run_ci()
         has_same_base = team.git("rev-parse", "HEAD~") == team.git("rev-parse", MAIN)
         if has_same_base and (hook.code == 0) != (ci.code == 0):
-            raise BrokenPromiseError(5, f"the hook exits {hook.code} and CI exits {ci.code}", hook.alerts ^ ci.alerts)
+            # If CI needs the token too, the two agree.
+            peer = team.run_ci(has_token=has_token)
+            if (hook.code == 0) != (peer.code == 0):
+                cause = f"the hook exits {hook.code} and CI exits {peer.code}"
+                raise BrokenPromiseError(5, cause, hook.alerts ^ peer.alerts)
         return ci
 
     def _update(self) -> Run:
@@ -79,7 +84,7 @@ class PullRequest:
             if team.outside.hosts_down:
                 ci = self._wait_for_end_of_outage(ci)
                 continue
-            if not self._has_failed and not team.is_attacked:
+            if not self._has_failed and not team.is_compromised:
                 team.failed_reports.append(ci)
             self._has_failed = True
             self._follow_hints(ci)
@@ -106,7 +111,7 @@ class PullRequest:
                     raise BrokenPromiseError(4, "four hints were not enough", sorted(report.alerts))
                 report = self._engineer.follow(report)
         except BrokenPromiseError as error:
-            if error.promise == 4 and self._team.is_attacked:
+            if error.promise == 4 and self._team.is_compromised:
                 raise AbandonedError("a source is under attack") from None
             raise
 

@@ -4,7 +4,7 @@ import re
 import shlex
 import shutil
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -57,6 +57,7 @@ class Team:
     recoveries: list[Callable[[], None]] = field(default_factory=list)
     """They end an outage or an attack, after the next pull request."""
     is_attacked: bool = False
+    last_fix: Sequence[str] = ()
     pull_requests: int = 0
     failed_reports: list[Run] = field(default_factory=list)
     """The first report on each honest change that failed."""
@@ -126,14 +127,18 @@ class Team:
             raise BrokenPromiseError(6, "a command wrote in another repository", arguments)
         return run
 
-    def run_ci(self, *options: str, base: str = MAIN) -> Run:
-        return self.run(
-            "check", "--recursive", "--affected-only", "--base", base, *self.options, *options, has_cache=False
-        )
+    def run_ci(self, *options: str, base: str = MAIN, has_token: bool = True) -> Run:
+        arguments = ["--recursive", "--affected-only", "--base", base, *self.options, *options]
+        return self.run("check", *arguments, has_cache=False, **_select_token(has_token))
 
     def run_hook(self, *, has_token: bool = True) -> Run:
-        variables = {} if has_token else {TOKEN_VARIABLE: "expired"}
-        return self.run(*_HOOK_ARGUMENTS, *self.options, "--", *self.stage(), **variables)
+        return self.run(*_HOOK_ARGUMENTS, *self.options, "--", *self.stage(), **_select_token(has_token))
+
+    @property
+    def is_compromised(self) -> bool:
+        """Whether an attack is going on, or has left a package on main with only a warning, for lack of a pin."""
+        locked = "".join(self.main.files.values())
+        return self.is_attacked or any(hash_ in locked for hash_ in self.outside.foreign_hashes)
 
     @property
     def all_roots(self) -> list[str]:
@@ -144,3 +149,9 @@ class Team:
 
     def _read_clone(self) -> dict[str, str]:
         return Tree.read(self.setup, self.top / CLONE / "network").files
+
+
+def _select_token(has_token: bool) -> dict[str, str]:
+    if has_token:
+        return {}
+    return {TOKEN_VARIABLE: "expired"}

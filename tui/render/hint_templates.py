@@ -36,7 +36,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.CHOOSE_PLATFORMS: "press ⟨sources⟩, turn off automatic platforms and select each one that you need",
     Action.DROP_PLATFORM: "quit and run `lockwarden fix {options}` if you no longer need it",
     Action.FETCH_MODULES: "press ⟨fetch modules⟩ to download remote modules and read their requirements",
-    Action.FILL_MIRROR: "run `{command}` in a shell",
+    Action.FILL_MIRROR: "run `lockwarden fill-mirror --output {output}` in a shell",
     Action.FIX: "press ⟨fix⟩ to {purpose}",
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
     Action.GO_ONLINE: "restart without `--offline`",
@@ -47,7 +47,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "press ⟨sources⟩ and select {platform} to check its package, then ask the mirror's administrator "
         "about the mismatch"
     ),
-    Action.INSPECT_RELEASE: "quit and run `lockwarden keys --release {release}` to see the new key",
+    Action.INSPECT_RELEASE: "press ⟨fix⟩ to see the key of {release}",
     Action.INSPECT_SIGNATURES: "press ⟨keys⟩ to see the signatures and why they were not accepted",
     Action.INSTALL_AND_LOCK_MODULE: "run `init` to install the module, then press ⟨accept module⟩ to lock it",
     Action.LIST_MODULES: "press ⟨modules⟩ to list the module calls",
@@ -66,7 +66,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     ),
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
     Action.MOVE_FILE_OUTSIDE: "move the CLI configuration outside the working tree to use it with a base revision",
-    Action.PIN_KEY: "press ⟨keys⟩, then ⟨trust key⟩ to pin it",
+    Action.PIN_KEY: "press ⟨keys⟩, then ⟨trust key⟩ to pin {fingerprint} for {address}",
     Action.PIN_MANUALLY: "edit the Terragrunt `source` by hand and set it to {source}",
     Action.PRUNE: "quit, and run `lockwarden fix --prune` to remove its entry",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨query modules⟩ to query it",

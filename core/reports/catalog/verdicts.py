@@ -210,6 +210,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "history. The note names the commit and the hashes that match a mirror's packages. It does not change the "
         "exit code.",
         "Use it to decide whether to merge a revert during an outage. Check again when the registry is back.",
+        severity=Severity.NOTE,
     ),
     # Source comparisons
     ProblemCode.OTHER_BYTES: ProblemDescription(

@@ -77,7 +77,8 @@ def _list_subjects(findings: Iterable[Finding], code: ProblemCode) -> list[str]:
 def _summarize_missing_hashes(fold: Fold, provider: ProviderReview, policy: Policy) -> Finding:
     worst, members = fold.worst, fold.members
     hints = [worst.hint, *(member.hint for member in members)]
-    if worst.code not in _POLICY_CODES:
+    # A branch that is behind its base may lack the rule, so that `fix` would not apply it.
+    if worst.code not in _POLICY_CODES or not policy.requirements_for(provider.address):
         notes = (member.message for member in members if member is not worst)
         return replace(worst, hint=merge_hints(hints), effects=tuple(notes))
 

@@ -238,7 +238,7 @@ class _EntryIdentifier:
 
     def _identify_unchecked_hash(self, finding: Finding) -> ProblemKey:
         # The hash belongs to a failure that is reported anyway, if nothing else kept it from being checked.
-        causes = [reason.cause for reason in finding.reasons]
+        causes = [reason.cause for reason in omit_rejected_observations(finding.reasons)]
         reported = collect_causes(self._provider.problems).intersection(self._failures)
         if causes and set(causes) <= reported:
             failure = self._failures[causes[0]]

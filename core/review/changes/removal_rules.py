@@ -13,6 +13,7 @@ from lockwarden.core.review.changes.registry_moves import iter_equivalent_addres
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.hints import suggest_fix
 
 ABSENCE_CODES: Final = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.REQUIREMENT_OPEN})
 """Codes for a removed entry that may still be required."""
@@ -127,6 +128,18 @@ def _report_still_required(
         f"{'it' if single else 'them'}. With no locked hashes, `init` will accept any package",
         hint=restore_hint + ", or remove the "
         f"{'provider' if single else 'providers'} from the configuration{module_note if called_by else ''}",
+        unlocked_providers=tuple(addresses),
+    )
+
+
+def report_unlocked_requirements(addresses: Sequence[ProviderAddress], base: str) -> Problem:
+    """Report a deleted lock file whose root now requires other providers than those that it locked."""
+    return Problem(
+        code=ProblemCode.ENTRY_REMOVED,
+        severity=Severity.ERROR,
+        message=f"the root has lost its lock file since {base}, but requires "
+        f"{summarize_names(addresses, _MAX_LISTED_PROVIDERS)}. With no locked hashes, `init` will accept any package",
+        hint=suggest_fix("create the lock file again"),
         unlocked_providers=tuple(addresses),
     )
 

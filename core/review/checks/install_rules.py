@@ -66,8 +66,8 @@ def _find_failure(
     for verdict in evaluate_install_chain(entry, audit, settings=settings, platforms=[platform]):
         if verdict.source in rejected or verdict.is_mirror_behind:
             return verdict
-    if audit.lacks_method and any(result.outcome is Outcome.NOT_THERE for result in sources.values()):
-        return None  # The skipped mirror may be the one that has this provider.
+    if not audit.has_all_methods and any(result.outcome is Outcome.NOT_THERE for result in sources.values()):
+        return None  # `init` may get this provider from another source.
     # Otherwise `init` could use any of the sources, so all of them must fail.
     used = [cell for cell in cells if cell.installability is not Installability.UNUSED]
     if all(cell in conclusive and cell.installability is Installability.FAILS for cell in used):

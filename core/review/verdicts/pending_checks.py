@@ -1,6 +1,7 @@
 """Find the checks that could still confirm a hash, and suggest how to complete them."""
 
 from collections.abc import Iterable, Iterator
+from http import HTTPStatus
 from typing import Final, assert_never
 
 from msgspec.structs import replace
@@ -23,6 +24,7 @@ from lockwarden.core.values.hints import join_hints
 
 _MAX_LISTED_PLATFORMS: Final = 3
 WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)
+_EARLIER_BUNDLE_HINT: Final = Hint("use `--evidence` with a bundle that was made earlier")
 _BUNDLE_HINT: Final = Hint(
     "run `lockwarden bundle --source direct -o evidence.tar` on a machine with network access, and check with "
     "`--evidence evidence.tar`"
@@ -143,7 +145,7 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
         return "add the mirror that the policy trusts to the sources to query, then run the check again"
     if unavailable := _list_unavailable_sources(evidence):
         hint = _collect_hints(unavailable) or "run the check again when the registry or mirror is reachable"
-        return _add_air_gap_hint(hint) if _may_be_air_gapped(evidence.audit) else hint
+        return _add_bundle_hint(hint, evidence.audit) if _may_be_air_gapped(evidence.audit) else hint
     if evidence.origin is None and not evidence.mirror_has_release:
         return suggest_origin(hash_, evidence.audit)
     if not_found_hint := _get_not_found_hint(evidence):
@@ -187,7 +189,7 @@ def suggest_origin_check(audit: Audit) -> str:
         return _BUNDLE_HINT  # `--with-origin` cannot work here.
     if is_placeholder_host(audit.address.hostname.ascii):
         return "if this provider has no registry, verify its packages yourself. Otherwise, " + WITH_ORIGIN_HINT
-    return _add_air_gap_hint(WITH_ORIGIN_HINT)
+    return _add_bundle_hint(WITH_ORIGIN_HINT, audit)
 
 
 def list_source_problems(audit: Audit) -> Iterator[Problem]:
@@ -196,7 +198,8 @@ def list_source_problems(audit: Audit) -> Iterator[Problem]:
         for problem in result.problems:
             is_origin_failure = result.source.is_origin and problem.cause is not None
             if is_origin_failure and _may_be_air_gapped(audit):
-                yield replace(problem, hint=_add_air_gap_hint(problem.hint or "check the connection to the registry"))
+                hint = problem.hint or "check the connection to the registry"
+                yield replace(problem, hint=_add_bundle_hint(hint, audit))
             else:
                 yield problem
 
@@ -208,9 +211,19 @@ def _may_be_air_gapped(audit: Audit) -> bool:
     return any(result.outcome is Outcome.ANSWERED for result in audit.source_answers)
 
 
-def _add_air_gap_hint(hint: str) -> str:
-    """No bundle can be made during an outage, which looks like an air gap from here."""
-    return hint + ". If the registry is down or the network is air-gapped, add `--evidence` with a bundle made earlier"
+def _add_bundle_hint(hint: str, audit: Audit) -> str:
+    """No bundle can be made from a registry that is down, so suggest that only if the network may be at fault."""
+    status = None
+    if audit.origin is not None and audit.origin.cause is not None:
+        status = audit.origin.cause.status
+    if status == HTTPStatus.UNAUTHORIZED:
+        return hint
+    if audit.origin is None:
+        return hint + ". If it is down or the network is air-gapped, " + _EARLIER_BUNDLE_HINT
+    hint = hint + ". If the registry is down, " + _EARLIER_BUNDLE_HINT
+    if status is not None and status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+        return hint
+    return hint + ". In an air-gapped network, " + _BUNDLE_HINT
 
 
 def suggest_origin(hash_: Hash, audit: Audit) -> str:

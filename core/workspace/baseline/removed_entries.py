@@ -20,12 +20,13 @@ from lockwarden.core.lockfile.read import detect_lock_file_client
 from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sides, find_removed_entries
 from lockwarden.core.review.changes.removal_rules import check_removed_entries as evaluate_removals
 from lockwarden.core.review.changes.removal_rules import check_unreadable_removal as evaluate_unreadable_removal
+from lockwarden.core.review.changes.removal_rules import report_unlocked_requirements
 from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.tfconfig.requirements import build_module, merge_requirements
 from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import Hint, ProviderAddress
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.hints import suggest_fix
 from lockwarden.core.values.shell_words import quote_word
@@ -76,6 +77,8 @@ def check_removed_entries(
         or any(_had_configuration(repository, side.commit, base_path) for side in sides)
     )
     still_required = [entry for entry in removed if required.requires(entry.address)]
+    if is_deleted and not still_required and (unlocked := tuple(required.group_by_provider(client))):
+        return (report_unlocked_requirements(unlocked, sides[0].name),)
     restorable = [entry for entry in still_required if may_allow(required, client, entry.address, entry.version)]
     return tuple(
         evaluate_removals(
@@ -97,7 +100,7 @@ def _suggest_restoring(
 ) -> str:
     """Plain `fix` would select the newest versions, so name a command that brings back those of the base."""
     path = quote_word(lock_file.path)
-    restore = f"git restore --source={side.commit[:_SHORT_ID_LENGTH]} --staged --worktree --"
+    restore = Hint(f"git restore --source={side.commit[:_SHORT_ID_LENGTH]} --staged --worktree --")
     is_missing = not os.path.lexists(lock_file.path)
     if is_missing and side.renamed_from:
         old_path = os.path.relpath(repository.root / side.renamed_from)
@@ -112,9 +115,10 @@ def _suggest_restoring(
         return f"run `git add --force -- {path}` to restore the lock file in Git"
 
     # The file may have other edits, which `git restore` would discard.
-    arguments = [f"--upgrade {entry.address.namespace}/{entry.address.type}={entry.version}" for entry in entries]
+    releases = [quote_word(f"{entry.address}={entry.version}") for entry in entries]
+    arguments = [Hint(f"--upgrade {release}") for release in releases]
     if side.name != HEAD:  # The base shows which platforms were locked.
-        arguments.append(f"--base {side.commit[:_SHORT_ID_LENGTH]}")
+        arguments.append(Hint(f"--base {side.commit[:_SHORT_ID_LENGTH]}"))
     return suggest_fix("restore the lock file entries", " ".join(arguments))
 
 

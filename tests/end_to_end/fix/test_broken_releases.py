@@ -98,7 +98,7 @@ def test_hint_leads_to_a_working_release_with_the_same_platforms(project: Projec
 
 def test_rejected_signature_is_reported_once(project: Project) -> None:
     serve_wrong_key(project)
-    assert list_codes(project.check(expected=1).out) == ["install-fails", "signature-unknown-issuer"]
+    assert list_codes(project.check(expected=1).out) == ["signature-unknown-issuer"]
 
 
 def test_named_version_is_allowed_and_neither_broken_nor_denied(project: Project) -> None:

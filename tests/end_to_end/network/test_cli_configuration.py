@@ -177,8 +177,8 @@ class TestSources:
         (two,) = result.provider("two")["chain"]
         assert (two["source"], two["standing"]) == (MIRROR_HOST, "works")
         text = run(lockwarden, "check", "--platform", "linux_amd64", folder=folder).out
-        (warning,) = (line for line in text.splitlines() if line.startswith("warning[install-fails]"))
-        assert all(value in warning for value in ("acme/one 1.4.0", "linux_amd64", MIRROR_HOST))
+        (error,) = (line for line in text.splitlines() if line.startswith("error[install-fails]"))
+        assert all(value in error for value in ("acme/one 1.4.0", "linux_amd64", MIRROR_HOST))
 
     def test_skipped_sources_fall_through_to_next_method(
         self,

@@ -110,7 +110,7 @@ def test_context_without_a_path_ignores_nothing() -> None:
     now = datetime(2027, 1, 1, tzinfo=UTC)
     assert ReviewContext(policy=parse(), now=now, real_path=TOP / "lock").ignores
     assert not ReviewContext(policy=parse(), now=now).ignores
-    assert not ReviewContext(policy=parse('until = "2026-12-31"'), now=now, real_path=TOP / "lock").ignores
+    assert not ReviewContext(policy=parse('until = "2026-12-31"'), now=now, real_path=TOP / "lock").ignores.by_policy
 
 
 @table(

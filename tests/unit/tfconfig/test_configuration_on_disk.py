@@ -100,7 +100,7 @@ def test_directory_without_configuration(repo: Path) -> None:
         ({"root/terragrunt.hcl": ""}, "root: this Terragrunt directory has no module"),
         ({"root/terragrunt.stack.hcl": 'unit "a" {\n  source = "git::x"\n}\n'}, "root: the Terragrunt stack"),
         ({"root/terragrunt.stack.hcl": "unit {"}, "root: cannot read terragrunt.stack.hcl"),
-        ({"root/main.tf": "", "root/b.tfquery.hcl": ""}, "root: Lockwarden does not read b.tfquery.hcl"),
+        ({"root/main.tf": "", "root/b.tfstack.json": ""}, "root: Lockwarden does not read b.tfstack.json"),
     ],
 )
 def test_missing_or_unreadable_configuration_is_a_gap(repo: Path, files: dict[str, str], message: str) -> None:

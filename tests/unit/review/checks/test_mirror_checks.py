@@ -94,10 +94,15 @@ def test_origin_still_disowns_an_unlisted_manifest() -> None:
 
 
 @pytest.mark.parametrize(
-    ("rules", "verdict"), [(NO_POLICY, Verdict.UNCHECKED), (policy(mirror()), Verdict.UNEXPLAINED)]
+    ("rules", "leftover", "verdict"),
+    [
+        (NO_POLICY, zh("other"), Verdict.UNCHECKED),
+        (policy(mirror()), zh("other"), Verdict.UNCHECKED),
+        (policy(mirror()), h1("other"), Verdict.UNEXPLAINED),
+    ],
 )
-def test_leftover_hash_suggests_the_origin(rules: Policy, verdict: Verdict) -> None:
-    row = next(row for row in evaluate(rules, SERVED, extra=(zh("other"),)).rows if row.hash == zh("other"))
+def test_leftover_hash_suggests_the_origin(rules: Policy, leftover, verdict: Verdict) -> None:
+    row = next(row for row in evaluate(rules, SERVED, extra=(leftover,)).rows if row.hash == leftover)
     assert row.verdict is verdict
     assert "--with-origin" in row.reasons[-1].text
 

@@ -35,7 +35,7 @@ UNREACHABLE = replace(silent(DIRECT, "timed out"), problems=(FAILURE,))
 )
 def test_mirror_only_audit(fields, offers_origin: bool, offers_bundle: bool) -> None:
     hint = suggest_origin_check(replace(audit(WIDGET, MIRRORED), **fields))
-    assert (suggests(hint, Action.ADD_ORIGIN), BUNDLE in hint) == (offers_origin, offers_bundle)
+    assert (suggests(hint, Action.ADD_ORIGIN), "--evidence" in hint) == (offers_origin, offers_bundle)
 
 
 @pytest.mark.parametrize(("other", "offers_bundle"), [(MIRRORED, True), (silent(MIRROR, "timed out"), False)])
