@@ -37,6 +37,7 @@ class Proposal(NamedTuple):
 
     edits: Sequence[FileEdit]
     notes: tuple[str, ...]
+    on_written: Callable[[], object] | None = None
 
 
 def get_content(file: Policy | Approvals) -> bytes | None:

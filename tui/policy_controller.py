@@ -73,7 +73,6 @@ class PolicyController:
         """Prompt for providers, preview the change and pin the key in the policy."""
         signed = dict.fromkeys(signing.address for signing in use.signings if signing.is_issuer)
         offered = dict.fromkeys(signing.address for signing in use.signings)
-        owner = use.key.user_ids[0] if use.key.user_ids else ""
         releases = {(signing.address, signing.version) for signing in use.signings}
         users = self._select_reviews(lambda provider: (provider.address, provider.entry.version) in releases)
         policies = dict.fromkeys(review.context.policy for review in users)
@@ -81,19 +80,34 @@ class PolicyController:
 
         def on_dismiss(patterns: tuple[ProviderPattern, ...] | None) -> None:
             if patterns:
-                files = self._app.files
-                self._app.show(replace(files, own_pins=files.own_pins | {use.key.fingerprint}))
-                self._change_policies(
-                    "the pin",
-                    [review for review in users if _locks_any(review, patterns)] or users,
-                    lambda policy: with_signing_key(policy, use.key.fingerprint, owner, patterns),
-                    "Keys that are already pinned stay pinned. Any other key is rejected for these providers",
-                    warning,
-                    _BASE_POLICY_NOTE,
-                )
+                reviews = [review for review in users if _locks_any(review, patterns)] or users
+                self.pin_key(use.key, patterns, reviews, warning=warning)
 
         title = f"Pin key {format_fingerprint(use.key.fingerprint)} for which providers?"
         self._host.push_screen(PatternsScreen(title, tuple(signed or offered), warning=warning), on_dismiss)
+
+    def pin_key(
+        self,
+        key: KeySeen,
+        patterns: Sequence[ProviderPattern],
+        reviews: Sequence[Review],
+        *,
+        warning: str = "",
+        on_written: Callable[[], object] | None = None,
+    ) -> None:
+        """Preview the pin, and write it to the policy of each review."""
+        files = self._app.files
+        self._app.show(replace(files, own_pins=files.own_pins | {key.fingerprint}))
+        owner = next(iter(key.user_ids), "")
+        self._change_policies(
+            "the pin",
+            reviews,
+            lambda policy: with_signing_key(policy, key.fingerprint, owner, patterns),
+            "Keys that are already pinned stay pinned. Any other key is rejected for these providers",
+            warning,
+            _BASE_POLICY_NOTE,
+            on_written=on_written,
+        )
 
     def unpin_key(self, fingerprint: str) -> None:
         """Preview and remove the key's pins from every open policy."""
@@ -131,6 +145,9 @@ class PolicyController:
         is_denied: Callable[[Policy], bool],
         add_rule: Callable[[Policy, str], bytes],
     ) -> None:
+        # Only the nearest policy applies, so each one needs the ban, even if its roots do not lock the release yet.
+        with_policy = (review for review in iter_reviews(self._app.files) if review.context.editable_policy.path)
+        reviews = [*reviews, *with_policy]
         # Every root of an edited policy is affected, not only those that led to it.
         paths = {
             review.context.editable_policy.path for review in reviews if not is_denied(review.context.editable_policy)
@@ -193,11 +210,16 @@ class PolicyController:
         )
 
     def _change_policies(
-        self, name: str, reviews: Sequence[Review], edit: Callable[[Policy], bytes], *notes: str
+        self,
+        name: str,
+        reviews: Sequence[Review],
+        edit: Callable[[Policy], bytes],
+        *notes: str,
+        on_written: Callable[[], object] | None = None,
     ) -> None:
         build = partial(edit_policies, self._store, reviews, lambda policy, *_: edit(policy))
         sentences = ("Adds one rule to the policy", *map(format_sentence, filter(None, notes)))
-        self.preview(name, lambda: Proposal(build(), sentences))
+        self.preview(name, lambda: Proposal(build(), sentences, on_written))
 
     def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None:
         """Prompt for a reason, preview the change and record an approval of the hashes."""
@@ -259,7 +281,7 @@ class PolicyController:
 
     async def _preview_and_write(self, name: str, propose: Callable[[], Proposal], follow_up: str) -> None:
         try:
-            edits, notes = await asyncio.to_thread(propose)
+            edits, notes, on_written = await asyncio.to_thread(propose)
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Nothing was written", error))
             return
@@ -274,6 +296,8 @@ class PolicyController:
             self._host.push_screen(build_error_dialog(title, error))
             return
         self._app.show_message(f"wrote {name_edits(edits)}{follow_up}")
+        if on_written is not None:
+            on_written()
 
     def save_armor(self, key: KeySeen, path: Path) -> None:
         """Save the ASCII-armored key exactly as it was published."""

@@ -29,7 +29,8 @@ class FixesOnDisk:
         from lockwarden.core.commands.fix import fix_lock_files
 
         options = apply_session_choice(self._options, self._runtime, sources, platforms)
-        options = replace(options, fetch_modules=True)
+        is_implied = options.is_recursion_implied or selection.is_recursion_implied
+        options = replace(options, fetch_modules=True, is_recursion_implied=is_implied)
         return await fix_lock_files(
             selection.paths, options, self._runtime, recursive=selection.recursive, upgrade=upgrade, dry_run=True
         )

@@ -78,12 +78,15 @@ def run_app(review: LaunchOptions) -> int:
 def _print_result(app: LockwardenApp) -> None:
     """Leave the result and the written files in the terminal, after the TUI's screen is gone."""
     from lockwarden.core.reports.text.report import render_conclusion
-    from lockwarden.core.reports.text.styling import Line, StyledText
-    from lockwarden.tui.render.run_result import conclude_session
+    from lockwarden.core.reports.text.styling import Line, Style, StyledText
+    from lockwarden.tui.render.run_result import conclude_session, state_commit_verdict
     from lockwarden.tui.render.text import format_relative_path
 
-    written = [Line(f"Wrote {format_relative_path(path)}") for path in app.written]
-    print_styled(StyledText.from_blocks((*written, render_conclusion(conclude_session(app.files, app.setup)))))
+    lines = [Line(f"Wrote {format_relative_path(path)}") for path in app.written]
+    lines.append(render_conclusion(conclude_session(app.files, app.setup)))
+    if verdict := state_commit_verdict(app.files):
+        lines.append(Line(label=verdict, styles=(Style.BOLD,)))
+    print_styled(StyledText.from_blocks(lines))
 
 
 def _report_abnormal_exit(app: LockwardenApp) -> None:

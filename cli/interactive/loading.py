@@ -115,6 +115,8 @@ class _Load:
 
     def read(self, is_cancelled: Callable[[], bool]) -> LoadResult:
         """Blocks."""
+        from lockwarden.core.commands.pending_commit import describe_commit  # Not needed for the first screen.
+
         runtime = self._loader.runtime
         with self.watch.recording():
             state = self._load_state(is_cancelled)
@@ -125,12 +127,15 @@ class _Load:
                 runtime.evidence.check_lock_files(files)
             # A bundle has no evidence for the versions at HEAD.
             state = describe_change(state, self._finder, shows_uncommitted=runtime.evidence is None)
+            commit = describe_commit(state, self._finder)
             heads = _read_heads(state, self._finder)
 
         readable = ((file.lock_file, file.context) for file in state.files if file.lock_file is not None)
         groups = plan_audit(readable, self._options, runtime)
         sources = {lock_file.path: group.sources for group in groups for lock_file, _ in group.files}
-        result = LoadResult(state=state, sources=sources, heads=heads, has_changed=self.watch.has_changed)
+        result = LoadResult(
+            state=state, sources=sources, heads=heads, commit=commit, has_changed=self.watch.has_changed
+        )
         if state.rules is not None and state.rules.has_effect and self._options.base:
             return replace(result, check_rules=partial(self._check_rules, state.rules, state.selection))
         return result
@@ -150,6 +155,7 @@ class _Load:
         paths = self._loader.paths
         recursive = self._loader.recursive or should_recurse(paths)
         selection = Selection(paths=paths, recursive=recursive, base=self._options.base)
+        selection = replace(selection, is_recursion_implied=recursive and not self._loader.recursive)
         on_progress = partial(self._continue_after, is_cancelled)
         return load_state(selection, self._finder, defer_configurations=defer_configurations, on_progress=on_progress)
 

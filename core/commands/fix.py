@@ -181,6 +181,8 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
         after=lock_file.data if is_changed else None,
         fixes=tuple(fixes),
         pruned=pruned,
+        original=target.lock_file,
+        other_audits=job.list_other_audits(),
         holds=tuple(job.holds),
         lags=tuple(job.lags.items()),
         too_new=job.too_new,

@@ -29,6 +29,7 @@ class Selection(Struct, frozen=True, kw_only=True):
 
     paths: tuple[str, ...]
     recursive: bool = False
+    is_recursion_implied: bool = False
     base: str = ""
     affected_only: bool = False
     """Whether to leave out the roots that the change since `base` does not affect."""

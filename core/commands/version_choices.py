@@ -18,6 +18,7 @@ from lockwarden.core.fix.targets import load_targets
 from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
 from lockwarden.core.fix.versions import select_version
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.changes.signer_rules import has_other_signer
 from lockwarden.core.review.checks.denials import check_denied_signers
 from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.repair_rules import may_allow
@@ -81,15 +82,16 @@ async def _inspect_releases(
     available: Sequence[Version],
     allowed: Version | None,
 ) -> None:
-    """Fetch the signatures and dates that the policy's rules depend on."""
+    """Fetch the signatures, and the dates that the policy's rules depend on."""
     landmarks = [*available[:1], allowed]
     if (locked := target.lock_file.entry(address)) is not None:
         landmarks.append(locked.version)
+    has_signatures = releases.queries_origin(address)
     requests = []
     for landmark in filter(None, landmarks):
         for version in [other for other in available if other <= landmark][:_INSPECTED_PER_LANDMARK]:
             needs_date = target.context.policy.find_age_rule(address, version) is not None
-            if needs_date or target.context.policy.denies_signers_of(address, version):
+            if needs_date or has_signatures or target.context.policy.denies_signers_of(address, version):
                 entry = LockedProvider(address=address, version=version, constraints="", hashes=(), line=0)
                 requests.append(AuditRequest(entry, needs_date=needs_date))
     await releases.audit(requests)
@@ -109,6 +111,10 @@ def _iter_obstacles(
         if policy.denies_signers_of(address, version) or policy.find_age_rule(address, version) is not None:
             yield Obstacle.UNCHECKED
         return
+    locked = target.lock_file.entry(address)
+    current = locked and releases.audits.get((address, locked.version))
+    if current and has_other_signer(current, audit):
+        yield Obstacle.NEW_SIGNER
     found = {
         Obstacle.KEY_DENIED: list(check_denied_signers(audit, policy)),
         Obstacle.TOO_NEW: list(check_release_age(context.apply_policy_to(audit).audit, policy, context.now)),

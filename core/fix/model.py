@@ -6,7 +6,7 @@ from pathlib import Path
 from msgspec import Struct
 
 from lockwarden.core.audit.scheduler import PlatformChoice
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
@@ -179,6 +179,10 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     fixes: tuple[EntryFix, ...] = ()
     pruned: tuple[LockedProvider, ...] = ()
     """The entries that `--prune` removed."""
+    original: LockFile | None = None
+    """The parsed file before the fix."""
+    other_audits: tuple[Audit, ...] = ()
+    """The audits of the releases that were replaced or refused, for a preview."""
     holds: tuple[Hold, ...] = ()
     lags: tuple[tuple[ProviderAddress, MirrorLag], ...] = ()
     too_new: Mapping[ProviderAddress, tuple[Version, ...]] = {}

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.batch import build_review
 from lockwarden.core.audit.registry_trust import decide_registry_trust
 from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.fix.entries import (
     complete_entry,
     cover_mirrored_platforms,
@@ -69,6 +69,10 @@ class FixJob(Struct, kw_only=True):
         context, trust = self.target.context, self.decide_trust(entry.address)
         needs_date = context.needs_release_date(entry)
         return AuditRequest(entry, choice or self.platforms, trust, needs_date, context.installed_providers)
+
+    def list_other_audits(self) -> tuple[Audit, ...]:
+        entries = (*_list_known_entries(self), *(entry for entry, _ in self.refusals))
+        return tuple(filter(None, (self.releases.audits.get((entry.address, entry.version)) for entry in entries)))
 
     def is_outgoing(self, entry: LockedProvider) -> bool:
         """Return whether another version was selected for the entry's provider."""

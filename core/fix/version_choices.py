@@ -14,6 +14,7 @@ class Obstacle(StrEnum):
     DENIED = "denied"
     KEY_DENIED = "signed by a denied key"
     TOO_NEW = "too new"
+    NEW_SIGNER = "another signer"
     EXCLUDED = "excluded by a constraint"
     UNCHECKED = "signer or age not checked"
 

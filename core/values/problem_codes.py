@@ -149,6 +149,7 @@ class ProblemCode(StrEnum):
     ALLOWED_SIGNERS_VOID = "allowed-signers-void"
     # The lock file on disk
     LOCK_FILE_UNREADABLE = "lock-file-unreadable"
+    STAGED_COPY_DIFFERS = "staged-copy-differs"
     LOCK_FILE_NAME_ALIKE = "lock-file-name-alike"
     FIX_REFUSED = "fix-refused"
     FIX_INCOMPLETE = "fix-incomplete"

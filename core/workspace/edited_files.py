@@ -21,7 +21,7 @@ from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
 
-_MAX_BYTES: Final = 16 * 1024 * 1024
+MAX_FILE_BYTES: Final = 16 * 1024 * 1024
 
 
 class FileKind(StrEnum):
@@ -29,6 +29,8 @@ class FileKind(StrEnum):
     APPROVALS = "approvals"
     MODULE_LOCK = "module lock"
     LOCK_FILE = "lock file"
+    STAGED = "staged file"
+    """Any of the others, compared with its copy in Git's index."""
 
 
 class EditedFile(Struct, frozen=True, kw_only=True):
@@ -88,10 +90,10 @@ def _compare(candidates: dict[Path, FileKind], baseline: Baseline, directory: Pa
         try:
             if git_path in committed:
                 before = repository.read_regular_file(commit, os.fsdecode(git_path))
-            after = _read_from_disk(path)
+            after = read_from_disk(path)
         except (GitError, OwnFileError):
             continue  # The check that needs the file reports why it cannot be read.
-        if _normalize(before) != _normalize(after):
+        if normalize_line_ends(before) != normalize_line_ends(after):
             shown = os.path.relpath(path, os.path.realpath(directory))
             edit = EditedFile(kind=candidates[path], path=shown, base=name, before=before, after=after)
             yield _add_new_pins(edit, path.parent)
@@ -115,14 +117,14 @@ def _read_pins(data: bytes | None, directory: Path) -> tuple[TrustedKey, ...]:
         return ()  # The diff still shows the edit.
 
 
-def _read_from_disk(path: Path) -> bytes | None:
+def read_from_disk(path: Path) -> bytes | None:
     # A change can replace `.lockwarden` with a symlink, to make the diff show another file of this machine.
     if path.parent.is_symlink():
         return None
-    return read_project_file(path, name=path.name, limit=_MAX_BYTES, error=OwnFileError)
+    return read_project_file(path, name=path.name, limit=MAX_FILE_BYTES, error=OwnFileError)
 
 
-def _normalize(data: bytes | None) -> bytes | None:
+def normalize_line_ends(data: bytes | None) -> bytes | None:
     """Git may convert line endings on checkout, which is no edit."""
     if data is None:
         return None

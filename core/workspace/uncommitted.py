@@ -1,6 +1,6 @@
 """Compare loaded lock files with HEAD for display, without changing which policy and approvals apply."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -9,8 +9,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.git.history import find_default_branch
 from lockwarden.core.git.revisions import count_commits_since
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.edited_files import EditedFile
 from lockwarden.core.workspace.lock_files import LoadedLockFile, load_removed_lock_files, search_lock_files
 
 HEAD: Final = "HEAD"
@@ -21,6 +24,24 @@ class BranchAhead(Struct, frozen=True, kw_only=True):
 
     default_branch: str
     commits: int
+
+
+class PendingCommit(Struct, frozen=True, kw_only=True):
+    """The inputs of the commit hook, if all changes in the working tree were staged."""
+
+    has_changes: bool = False
+    """Whether an uncommitted change affects an open root or its rules."""
+    contexts: Mapping[Path, ReviewContext] = {}
+    """The lock files that the hook would check, each with HEAD as its base."""
+    unlocked_roots: tuple[FileResult, ...] = ()
+    """The roots without a lock file that the hook would reject."""
+    staged: tuple[EditedFile, ...] = ()
+    """The files whose staged copy differs from both HEAD and the working tree."""
+    unopened: int = 0
+    """The number of changed lock files outside the review."""
+
+
+NO_COMMIT: Final = PendingCommit()
 
 
 def attach_head(file: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:

@@ -138,7 +138,9 @@ def strip_replay_details(value: Any) -> Any:
         case str():
             text = _MATCHED.sub("match", _COMPUTED.sub("computed locally", value)).replace("matches", "match")
             # `--with-origin` cannot be combined with a bundle, so a replay does not suggest it.
-            text = text.replace(f"{WITH_ORIGIN_HINT}. In an air-gapped network, ", "")
+            text = re.sub(
+                f"{WITH_ORIGIN_HINT}.*?made earlier|run `lockwarden bundle .*?--evidence evidence.tar`", "", text
+            )
             return _LOCAL_PATH.sub("(a local path)", text)
         case _:
             return value

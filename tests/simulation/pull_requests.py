@@ -5,13 +5,14 @@ from functools import partial
 
 from simulation.adoption import VAULT
 from simulation.engineer import AbandonedError, Engineer
-from simulation.files import Tree
+from simulation.files import LOCK_FILE, POLICY, Tree
 from simulation.judge import judge_passed_change
 from simulation.steps import MERGES_MAIN, UP_TO_DATE, require
 from simulation.team import MAIN, BrokenPromiseError, Run, Team
 
 MAX_HINTS = 4
 _INCOMPLETE = 3
+_READY = "Ready to commit"
 
 
 class PullRequest:
@@ -47,12 +48,15 @@ class PullRequest:
     def _commit(self, before: Tree) -> Run:
         """Commit the change, even if the hook objects, and return CI's result."""
         team = self._team
+        verdict = self._ask_tui()
         has_token = _changes_private_provider(team.read(), before)
         hook = team.run_hook(has_token=has_token)
         team.transcript.append(team.git("diff", "--staged", "--name-status"))
         team.commit()
         ci = team.run_ci()
         has_same_base = team.git("rev-parse", "HEAD~") == team.git("rev-parse", MAIN)
+        if has_same_base and verdict.startswith(_READY) != (ci.code == 0) and (verdict or ci.code != 0):
+            raise BrokenPromiseError(5, f"the TUI disagrees with CI, which exits {ci.code}", verdict)
         if has_same_base and (hook.code == 0) != (ci.code == 0):
             # If CI needs the token too, the two agree.
             peer = team.run_ci(has_token=has_token)
@@ -60,6 +64,19 @@ class PullRequest:
                 cause = f"the hook exits {hook.code} and CI exits {peer.code}"
                 raise BrokenPromiseError(5, cause, hook.alerts ^ peer.alerts)
         return ci
+
+    def _ask_tui(self) -> str:
+        """Return the verdict once the index no longer has a third version of a file."""
+        team = self._team
+        verdict = team.ask_tui()
+        status = team.git("status", "--porcelain").splitlines()
+        is_partly_staged = any(line.startswith("MM") and line.endswith((LOCK_FILE, POLICY)) for line in status)
+        if not is_partly_staged:
+            return verdict
+        if not verdict or verdict.startswith(_READY):
+            raise BrokenPromiseError(5, "the TUI ignores the index", verdict)
+        team.stage()
+        return team.ask_tui()
 
     def _update(self) -> Run:
         team = self._team

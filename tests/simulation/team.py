@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import yaml
+from end_to_end.tui_state import tui_without_screen
 from fakes.git_commands import git
 from servers.installed import Lockwarden
 
@@ -133,6 +134,11 @@ class Team:
 
     def run_hook(self, *, has_token: bool = True) -> Run:
         return self.run(*_HOOK_ARGUMENTS, *self.options, "--", *self.stage(), **_select_token(has_token))
+
+    def ask_tui(self) -> str:
+        """Return the TUI's verdict on the commit, which is empty if it sees no change."""
+        with tui_without_screen():
+            return self.run(*self.all_roots, *self.options).text.partition("Header: ")[2].strip()
 
     @property
     def is_compromised(self) -> bool:

@@ -163,3 +163,22 @@ def plant_hash(team: Team, rng: Random) -> None:
     line = f'    "{entry.hashes[-1]}",\n'
     path = join(root, LOCK_FILE)
     team.write(path, tree.files[path].replace(line, f'{line}    "{planted}",\n'))
+
+
+@change("partly staged lock file")
+def stage_planted_hash(team: Team, rng: Random) -> None:
+    """Stage a planted hash, and take it out of the working tree only."""
+    before = team.read()
+    plant_hash(team, rng)
+    for path in team.stage():
+        team.write(path, before.files[path] + "\n")
+
+
+@change("partly staged policy", impossible_with=("no policy",))
+def stage_empty_policy(team: Team, rng: Random) -> None:
+    tree = team.read()
+    require(tree.policies)
+    path = rng.choice(tree.policies)
+    team.write(path, "")
+    team.stage()
+    team.write(path, tree.files[path] + "# Reviewed.\n")

@@ -103,6 +103,17 @@ def _rank_key(key: ListedKey) -> tuple[object, ...]:
     return not key.is_distrusted, not has_signed, key.use.key.user_ids[:1], key.use.key.fingerprint
 
 
+def concerns_provider(item: KeyItem, provider: ProviderReview) -> bool:
+    """Return whether an item is about this release, or is a key that signed or is pinned for its provider."""
+    if isinstance(item, UnusedPin):
+        return any(pattern.matches(provider.address) for block in item.blocks for pattern in block.providers)
+    if isinstance(item, ListedKey):
+        pins = (pin for scope in item.scopes for pin in scope.policy.keys_for(provider.address))
+        is_pinned = any(pin.fingerprint == item.use.key.fingerprint for pin in pins)
+        return is_pinned or any(signing.address == provider.address for signing in item.use.signings)
+    return rank_for_release(item, provider) != _UNRELATED
+
+
 def rank_for_release(item: KeyItem, provider: ProviderReview | None) -> int:
     """Rank an item by how much it says about a release. Its signer ranks first, and an unrelated item last."""
     if provider is None or provider.audit is None:

@@ -150,19 +150,23 @@ def _get_owner(key: KeySeen) -> str:
     return key.user_ids[0] if key.user_ids else "no user ID"
 
 
-def render_key_detail(use: KeyUse, others: Sequence[KeyUse], scopes: Sequence[PolicyScope], width: int) -> Content:
+def render_key_detail(
+    use: KeyUse, others: Sequence[KeyUse], scopes: Sequence[PolicyScope], width: int, *, follows_table: bool = False
+) -> Content:
     """Render a key's properties, trust, signatures and signed hashes.
 
-    `others` is searched for look-alike keys.
+    `others` is searched for look-alike keys. `follows_table` leaves out what the table of a rotation has.
     """
-    return join_lines(*_render_key_lines(use, others, scopes, width))
-
-
-def _render_key_lines(
-    use: KeyUse, others: Sequence[KeyUse], scopes: Sequence[PolicyScope], width: int
-) -> Iterator[Content]:
     key = use.key
-    indicator = KEYS[key.state]
+    if follows_table:
+        fields = [("other user ID", user_id) for user_id in key.user_ids[1:]] + [("algorithm", key.algorithm)]
+        identity = [line for name, value in fields for line in render_field(name, value, width)]
+    else:
+        identity = list(_render_identity(key, width))
+    return join_lines(*identity, *_render_key_lines(use, others, scopes, width))
+
+
+def _render_identity(key: KeySeen, width: int) -> Iterator[Content]:
     yield from render_field("fingerprint", render_plain(format_fingerprint(key.fingerprint), "bold"), width)
     yield from render_field("key ID", key.key_id, width)
     for number, user_id in enumerate(key.user_ids or ("none",)):
@@ -170,6 +174,13 @@ def _render_key_lines(
     yield from render_field("algorithm", key.algorithm, width)
     yield from render_field("created", format_date(key.created), width)
     yield from render_field("expires", format_date(key.expires) if key.expires else "never", width)
+
+
+def _render_key_lines(
+    use: KeyUse, others: Sequence[KeyUse], scopes: Sequence[PolicyScope], width: int
+) -> Iterator[Content]:
+    key = use.key
+    indicator = KEYS[key.state]
     yield from render_field(
         "valid now", render_plain(f"{indicator.glyph} {_describe_validity(use)}", indicator.style), width
     )

@@ -50,7 +50,10 @@ def render_rotation(review: Review, provider: ProviderReview, new: KeySeen, widt
         yield from _render_table([new_cells], width - _LABEL_WIDTH)
     else:
         yield from _render_table([old_cells, new_cells], column_width)
-    yield Content.styled("Details of the new key", "bold $text-primary")
+
+
+def has_new_key(review: Review, provider: ProviderReview) -> bool:
+    return any(_find_replaced_key(review, provider, signer) for signer in list_signer_fingerprints(provider.audit))
 
 
 def _find_replaced_key(review: Review, provider: ProviderReview, fingerprint: str) -> _Column | None:

@@ -19,10 +19,10 @@ from lockwarden.core.review.signers.other_signatures import OtherSigning
 from lockwarden.core.review.signers.trusted_keys import AWAITS_MERGE
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.tui.keys import render
-from lockwarden.tui.keys.items import KeyItem, ListedKey, collect_key_items, rank_for_release
+from lockwarden.tui.keys.items import KeyItem, ListedKey, collect_key_items, concerns_provider, rank_for_release
 from lockwarden.tui.keys.other_signatures import render_signature_detail, render_signature_row
 from lockwarden.tui.keys.render import KeylessRelease
-from lockwarden.tui.keys.rotation import render_rotation
+from lockwarden.tui.keys.rotation import has_new_key, render_rotation
 from lockwarden.tui.keys.unused_pins import UnusedPin, render_pin_detail, render_pin_row
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
@@ -125,6 +125,8 @@ class KeyTab(Vertical):
             self.query_one(VerticalScroll).scroll_home(animate=False)
         self._review, self._provider = review, provider
         self._items = dict(sorted(self._collected.items(), key=lambda pair: rank_for_release(pair[1], provider)))
+        if review is not None and provider is not None and has_new_key(review, provider):
+            self._items = {id_: item for id_, item in self._items.items() if concerns_provider(item, provider)}
         self._draw()
 
     def keep_selection(self) -> None:
@@ -145,10 +147,12 @@ class KeyTab(Vertical):
             case None:
                 return
             case ListedKey():
+                table = []
                 if self._review is not None and self._provider is not None:
-                    yield from render_rotation(self._review, self._provider, item.use.key, width)
-                others = [other.use for other in self._items.values() if isinstance(other, ListedKey)]
-                details = render.render_key_detail(item.use, others, item.scopes, width)
+                    table = list(render_rotation(self._review, self._provider, item.use.key, width))
+                yield from table
+                others = [other.use for other in self._collected.values() if isinstance(other, ListedKey)]
+                details = render.render_key_detail(item.use, others, item.scopes, width, follows_table=bool(table))
             case UnknownIssuer():
                 details = render.render_unknown_issuer_detail(item, width)
             case OtherSigning():

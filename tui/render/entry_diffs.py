@@ -67,6 +67,18 @@ def render_diffs(
         yield from wrap_hanging(Content(""), Content("The diff is cut off here. Select a row to see its part."), width)
 
 
+def render_proposed_diffs(
+    overview: Overview, diffs: Sequence[EntryDiff], width: int, *, is_unfolded: bool
+) -> Iterator[Content]:
+    """Render the diffs of a preview. A single one needs no title, because the facts above it name it."""
+    for index, diff in enumerate(diffs):
+        if index:
+            yield Content("")
+        if len(diffs) > 1:
+            yield from _render_title(overview, diff, width)
+        yield from _render_rows(diff.rows, width, is_unfolded=is_unfolded)
+
+
 def render_edit(edit: EditedFile, width: int) -> Iterator[Content]:
     """Render the plain diff of a deleted lock file, a policy, an approvals file or a module lock."""
     title = render_plain(edit.path, "bold") + render_plain(f", since {edit.base}", QUIET)
@@ -84,7 +96,9 @@ def render_edit(edit: EditedFile, width: int) -> Iterator[Content]:
 def _render_title(overview: Overview, diff: EntryDiff, width: int) -> Iterator[Content]:
     subject = "The top of the file" if diff.entry is None else overview.name_provider(diff.entry.key.address)
     roots = f" in {summarize_names(map(name_root, diff.paths), _MAX_NAMED_ROOTS)}" if overview.has_several_roots else ""
-    title = render_plain(f"{subject}{roots}", "bold") + render_plain(f", since {diff.base}", QUIET)
+    title = render_plain(f"{subject}{roots}", "bold")
+    if diff.base:
+        title += render_plain(f", since {diff.base}", QUIET)
     if diff.entry is None or not diff.entry.summary.concerns:
         return wrap_hanging(Content(""), title, width)
     indicator = ATTENTION[diff.attention]

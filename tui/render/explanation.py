@@ -11,7 +11,7 @@ from lockwarden.core.reports.model.entry_concerns import KEY_CODES
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Action, Severity
+from lockwarden.core.values import Action, ProblemCode, Severity
 from lockwarden.core.values.hints import suggests
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import format_sentence, wrap_hanging
@@ -70,6 +70,8 @@ def choose_step(concern: Concern, situation: Situation, *, is_dropped: bool = Fa
     """Return what the user can do about a problem. Fixing is offered only where it is expected to work."""
     if is_dropped:
         return expand_keys("you chose to drop it. Press ⟨write⟩ to write the lock file")
+    if concern.code is ProblemCode.STAGED_COPY_DIFFERS:
+        return concern.hint
     if situation.can_restore and concern.attention.is_problem:
         return expand_keys("press ⟨restore⟩ to restore the lock file")
     if concern.awaits_merge:

@@ -10,8 +10,8 @@ from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import EntrySummary
 from lockwarden.core.reports.model.platform_concerns import list_platforms
-from lockwarden.core.reports.model.release_groups import Edit, RootEntry, summarize_roots
-from lockwarden.core.reports.model.upgrades import MAJOR, Upgrade
+from lockwarden.core.reports.model.release_groups import Edit, RootEntry, group_entries, summarize_roots
+from lockwarden.core.reports.model.upgrades import MAJOR, Upgrade, index_locked_versions, summarize_upgrade
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.checks.release_age import describe_age
@@ -26,7 +26,7 @@ from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.links import render_link
 from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION, MAJOR_STYLE
-from lockwarden.tui.render.text import render_plain
+from lockwarden.tui.render.text import join_spaced, render_plain
 
 _LABEL_WIDTH: Final = 11
 _KEY_ID_DIGITS: Final = 16
@@ -38,8 +38,8 @@ _STANDINGS: Final = {
 }
 _SIGNER_CHANGES: Final = {
     SignerChange.SAME: "same as {old}",
-    SignerChange.DIFFERENT: "did not sign {old}",
-    SignerChange.ADDITIONAL: "one of them did not sign {old}",
+    SignerChange.DIFFERENT: "a new key since {old}",
+    SignerChange.ADDITIONAL: "one of them is new since {old}",
     SignerChange.OLD_UNKNOWN: "the signer of {old} is unknown",
 }
 _SHOWN_AS_FACTS: Final = frozenset(
@@ -94,6 +94,32 @@ def list_facts(review: Review, entry: RootEntry, upgrade: Upgrade | None) -> Ite
     yield from _list_constraint_changes(review, provider)
     if upgrade is not None:
         yield from _list_upgrade_facts(upgrade)
+
+
+def list_proposed_facts(entry: RootEntry, name: str, edit: str, roots: str) -> Iterator[Fact]:
+    """Yield the evidence for an entry that is about to be written. `edit` says what changes besides the version."""
+    provider = entry.provider
+    place = render_plain(roots, QUIET)
+    release = render_plain(f"{name} {entry.key.version}", "bold")
+    if provider is None:
+        yield Fact("Remove", join_spaced(release, place))
+        return
+    if entry.key.edit is Edit.VERSION:
+        (group,) = group_entries([entry])
+        label, step = _describe_step(summarize_upgrade(group, index_locked_versions([entry.review.lock_file])))
+        yield Fact(label, join_spaced(render_plain(f"{name} ", "bold") + step, render_plain(edit), place))
+    elif entry.key.edit is Edit.ADDED:
+        yield Fact("Add", join_spaced(release, render_plain(edit), place))
+    else:
+        yield Fact("Edit", join_spaced(release, render_plain(edit), place))
+    if provider.audit is None:
+        return
+    yield Fact("Signer", render_plain(_describe_signers(entry.review, provider)))
+    yield Fact("Hashes", _describe_hashes(provider, entry.summary))
+    locked = [row.disposition for row in provider.rows if row.locked]
+    listed = sum(disposition.reported_by_registry for disposition in locked)
+    verified = sum(disposition.verified_locally for disposition in locked)
+    yield Fact("", Content(f"{listed} listed by the registry, {verified} verified locally"))
 
 
 def list_notes(review: Review, entry: RootEntry) -> Iterator[Fact]:

@@ -13,7 +13,6 @@ from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.reports.catalog.lookup import PROBLEM_CATEGORIES
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM
 from lockwarden.core.values.labels import LabelledEnum
@@ -193,11 +192,6 @@ def iter_glossary_sections() -> Iterator[tuple[str, Definitions]]:
     yield "Signatures and keys", (*_to_definitions(SUMMARIES), *_to_definitions(SIGNATURES), *_to_definitions(KEYS))
     yield "Platform coverage", _to_definitions(COVERAGE)
     yield "Modules", (*_to_definitions(PINNING), *_to_definitions(INSTALLED))
-    for subject, table in PROBLEM_CATEGORIES.items():
-        yield (
-            f"Problems: {subject}",
-            tuple((description.title, description.description) for description in table.values()),
-        )
 
 
 def _expand_definitions(definitions: Definitions) -> Definitions:

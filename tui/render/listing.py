@@ -173,6 +173,9 @@ class RowLayout:
             if self._is_edit(row):
                 return EDITED
             return SEVERITIES[Severity.NOTE]
+        # A problem that all roots of a release share has its mark in the row above.
+        if row.kind is RowKind.ROOTS and row.group is not None and row.concerns:
+            return ATTENTION[row.concerns[0].attention]
         is_removed = row.group is not None and row.group.key.edit is Edit.REMOVED
         has_nothing_to_verify = is_removed or (not row.entries and row.attention is Attention.PASSED)
         return REMOVED if has_nothing_to_verify else ATTENTION[row.attention]

@@ -13,7 +13,9 @@ from lockwarden.core.reports.text.conclusion import build_conclusion, conclude
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.tui.render.checked_sources import list_sources
+from lockwarden.tui.render.result_line import list_results
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
+from lockwarden.tui.state.overview import OverviewBuilder
 from lockwarden.tui.state.ports import ReviewSetup
 from lockwarden.tui.state.session import Session
 
@@ -60,3 +62,13 @@ def conclude_session(files: Files, setup: ReviewSetup) -> Conclusion:
         return conclude(attention, "The files had not been read yet.")
     result = build_run_result(files, setup)
     return build_conclusion(result, summarize_run(result), files.exit_code)
+
+
+def state_commit_verdict(files: Files) -> str:
+    """Return the header's answer about the uncommitted changes, or an empty string if it has none."""
+    if files.freshness is not Freshness.CURRENT or not (files.commit.has_changes or files.commit.staged):
+        return ""
+    overview = OverviewBuilder().build(files)
+    if overview.verdict is None:
+        return ""
+    return list_results(overview)[0]

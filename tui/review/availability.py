@@ -103,8 +103,6 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
     """Return the footer's actions, starting with what there is to do. The tabs show their own keys."""
     state = view.state
     is_in_tab = state.pane is Pane.DETAIL and state.tab is not Tab.HASHES
-    if is_in_tab and state.tab is Tab.KEY:
-        return ["trust", "unpin", "deny_key", "copy", "export", "finding(1)", "app.help", "close", "leave"]
 
     def is_enabled(action: str) -> bool:
         return not explain_disabled(action, view, setup)
@@ -112,6 +110,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
     offered = {
         "resolve": is_enabled("resolve"),
         "write": is_enabled("write"),
+        "undo": bool(view.files.history) and is_enabled("undo"),
         "restore": is_enabled("restore"),
         "fix": can_fix,
         "decide": is_enabled("decide"),
@@ -124,6 +123,9 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
         "detail": state.is_hash_focused,
         "screen.detail": is_in_tab and state.tab is Tab.DIFF,
     }
+    if is_in_tab and state.tab is Tab.KEY:
+        next_steps = [action for action in ("undo", "fix") if offered[action] and view.files.history]
+        return ["trust", *next_steps, "unpin", "deny_key", "copy", "export", "finding(1)", "app.help", "close", "leave"]
     actions = [action for action, is_offered in offered.items() if is_offered]
     actions += filter(is_enabled, ("versions", "deny"))
     actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "ask_again", "modules"]

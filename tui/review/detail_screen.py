@@ -10,6 +10,7 @@ from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.content import Content
 
+from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
@@ -18,6 +19,7 @@ from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.drift import render_file_drift
 from lockwarden.tui.render.explanation import Situation, choose_step, render_concern
 from lockwarden.tui.render.facts import list_facts, render_facts
+from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.reasons import collect_configuration_notes, collect_file_notes, format_provider_name
 from lockwarden.tui.render.root_names import name_root
 from lockwarden.tui.render.text import join_lines, render_plain
@@ -180,6 +182,8 @@ class DetailScreen(BaseScreen):
         """Render every problem in full, since the review screen may have had room for only the first."""
         for concern in self._review_screen.view.concerns:
             yield from render_concern(concern, choose_step(concern, Situation()), width)
+            meaning = f"{concern.code}: {describe_problem_code(concern.code).description}"
+            yield from wrap_hanging(Content("  "), render_plain(meaning, QUIET), width)
             yield Content("")
 
     def _render_facts(self, width: int) -> Iterator[Content]:

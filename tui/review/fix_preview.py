@@ -1,7 +1,7 @@
 """The preview of `fix`. It starts with what will change, and can be narrowed to the selected row."""
 
-from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain, starmap
 from typing import ClassVar, Final
 
 from msgspec import Struct
@@ -12,9 +12,10 @@ from lockwarden.core.fix.model import EntryFix, FixedFile
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.diffs import DiffLine, compute_file_diffs
 from lockwarden.core.reports.model.grouping import ProviderNames
-from lockwarden.core.reports.model.release_groups import summarize_roots
-from lockwarden.core.reports.model.summary import Summary
-from lockwarden.core.values import Severity
+from lockwarden.core.reports.model.release_groups import RootEntry, summarize_roots
+from lockwarden.core.reports.model.summary import SharedConcern, Summary
+from lockwarden.core.review.checks.denials import check_denials
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
@@ -22,9 +23,10 @@ from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_heading, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION, SEVERITIES
 from lockwarden.tui.render.text import render_plain
-from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.lock_preview import LockPreviewScreen
+from lockwarden.tui.state.previews import Preview
 
-_MAX_CHANGES: Final = 6
+_MAX_REMAINING: Final = 3
 _MAX_NAMES: Final = 3
 _BULLET: Final = SEVERITIES[Severity.NOTE]
 
@@ -34,6 +36,8 @@ class FixPlan(Struct, frozen=True, kw_only=True):
     """The files that would change, those of the selected row first."""
     row_files: tuple[FixedFile, ...]
     """The same for the selected row's repairs alone. Empty if it has none, or if there are no others."""
+    preview: Preview
+    row_preview: Preview
     names: ProviderNames
     afterwards: Summary
     """The result once all `files` are written."""
@@ -43,7 +47,7 @@ class FixPlan(Struct, frozen=True, kw_only=True):
     has_several_roots: bool = False
 
 
-class FixScreen(FileDiffScreen):
+class FixScreen(LockPreviewScreen):
     """Returns True if the user confirms writing `files`."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -53,7 +57,7 @@ class FixScreen(FileDiffScreen):
     ]
 
     def __init__(self, plan: FixPlan) -> None:
-        super().__init__(_diff_files(plan.files), title="Diff")
+        super().__init__(plan.preview, _diff_files(plan.files))
         self._plan = plan
         self.files = plan.files
 
@@ -65,33 +69,67 @@ class FixScreen(FileDiffScreen):
         return action != "narrow" or bool(self._plan.row_files)
 
     def action_narrow(self) -> None:
-        self.files = self._plan.files if self._is_narrowed else self._plan.row_files
+        if self._is_narrowed:
+            self.files, self.preview = self._plan.files, self._plan.preview
+        else:
+            self.files, self.preview = self._plan.row_files, self._plan.row_preview
         self.replace_diff(_diff_files(self.files))
 
     def render_header(self, width: int) -> Iterator[Content]:
-        plan = self._plan
-        title = Content.styled(f"This will change {format_count(len(self.files), 'lock file')}.", "bold")
-        if plan.row_files:
+        title = render_plain(self._build_title(), "bold")
+        if self._plan.row_files:
             choice = "include all repairs" if self._is_narrowed else f"fix only {self._name_row()}"
-            title += Content.styled(expand_keys(" Press y to write, or ⟨fix⟩ to "), QUIET)
-            title += render_plain(f"{choice}.", QUIET)
+            title += Content.styled(expand_keys(". Press ⟨fix⟩ to "), QUIET) + render_plain(choice, QUIET)
         yield from wrap_hanging(Content(""), title, width)
 
-        changes = self._list_changes()
-        for change in changes[:_MAX_CHANGES]:
-            yield from render_message(_BULLET, change, width)
-        if len(changes) > _MAX_CHANGES:
-            yield Content(f"  and {format_count(len(changes) - _MAX_CHANGES, 'more change')}, listed below the diff")
-        for warning in dict.fromkeys(note for file in self.files for fix in file.fixes for note in fix.notes):
+        # On a short terminal the end of the header scrolls away, so the problems come first.
+        if not self._is_narrowed:
+            remaining = self._list_remaining()
+            yield from self._render_remaining(remaining[:_MAX_REMAINING], width)
+            if rest := remaining[_MAX_REMAINING:]:
+                yield Content(f"  and {format_count(len(rest), 'more problem')}, listed below the diff")
+            hints = list(dict.fromkeys(hint for _, hint in self._plan.refusals))
+            if len(hints) == 1:
+                yield from render_hint(hints[0], width)
+        for warning in dict.fromkeys(chain.from_iterable(map(_list_warnings, self.files))):
             yield from render_message(SEVERITIES[Severity.WARNING], warning, width)
+        yield from self.render_evidence(width)
+        if reformatted := [file.result.path for file in self.files if not file.fixes]:
+            text = f"rewrite the file in the standard format{self._name_roots(reformatted, ' in ')}"
+            yield from render_message(_BULLET, text, width)
 
-        if not self._is_narrowed and plan.afterwards.attention <= Attention.INCOMPLETE:
-            reason = " The reasons are below the diff." if plan.refusals else ""
-            problems = plan.afterwards.problems
-            first = problems[0].describe() if problems else plan.afterwards.sentence
-            lead = f"{len(problems)} problems will remain, such as" if len(problems) > 1 else "This will remain:"
-            text = f"{lead} {first}.{reason}"
-            yield from render_message(ATTENTION[plan.afterwards.attention], text, width)
+    def _build_title(self) -> str:
+        fixes = [fix for file in self.files for fix in file.fixes]
+        verb = "Fix"
+        if fixes and all(fix.before is not None and fix.before.version < fix.after.version for fix in fixes):
+            verb = "Upgrade"
+        roots = self._name_roots([file.result.path for file in self.files], ": ")
+        return f"{verb} {format_count(len(self.files), 'lock file')}{roots}"
+
+    def _name_roots(self, paths: Sequence[str], prefix: str) -> str:
+        if not self._plan.has_several_roots:
+            return ""
+        return prefix + summarize_roots(paths, _MAX_NAMES)
+
+    def _list_remaining(self) -> list[SharedConcern]:
+        return [item for item in self._plan.afterwards.problems if item.concern.attention <= Attention.INCOMPLETE]
+
+    def _render_remaining(self, problems: Iterable[SharedConcern], width: int) -> Iterator[Content]:
+        for concern, release, paths, _ in problems:
+            lead = "Will still fail"
+            if concern.attention is Attention.INCOMPLETE:
+                lead = "Will stay unchecked"
+            if concern.code is ProblemCode.FIX_REFUSED:
+                lead = "Will stay as it is"
+            text = f"{lead}{self._name_roots(paths, ' in ')}: {concern.phrase}"
+            if release is not None:
+                text += f" ({self._plan.names[release.address]} {release.version})"
+            yield from render_message(ATTENTION[concern.attention], text, width)
+
+    def describe_edit(self, entry: RootEntry) -> str:
+        files = (file for file in self.files if file.result.path == entry.path)
+        own = ((file, fix) for file in files for fix in file.fixes if fix.after.address == entry.key.address)
+        return ", ".join(starmap(_describe_fix, own))
 
     def _name_row(self) -> str:
         """Name the selected row's repairs by their roots or, in a single root, by their providers."""
@@ -103,26 +141,27 @@ class FixScreen(FileDiffScreen):
         return f"{name} in {summarize_roots([file.result.path for file in files], 1)}"
 
     def render_footer(self, width: int) -> Iterator[Content]:
-        if others := [*self._list_changes()[_MAX_CHANGES:], *self._plan.notes]:
+        yield from super().render_footer(width)
+        if self._plan.notes:
             yield from render_heading("More about this fix", width)
-            for text in others:
+            for text in self._plan.notes:
                 yield from render_message(_BULLET, text, width)
+        yield from self._render_remaining(self._list_remaining()[_MAX_REMAINING:], width)
         if self._plan.refusals:
             yield from render_heading("Not fixed", width)
             for message, hint in self._plan.refusals:
                 yield from render_message(SEVERITIES[Severity.ERROR], message, width)
                 yield from render_hint(hint, width)
 
-    def _list_changes(self) -> list[str]:
-        """Describe each distinct change once, with its roots."""
-        paths: defaultdict[str, list[str]] = defaultdict(list)
-        for file in self.files:
-            changes = [f"{self._plan.names[fix.after.address]}: {_describe_fix(file, fix)}" for fix in file.fixes]
-            for change in changes or ["rewrite the file in the standard format"]:
-                paths[change].append(file.result.path)
-        if not self._plan.has_several_roots:
-            return list(paths)
-        return [f"{change} in {summarize_roots(roots, _MAX_NAMES)}" for change, roots in paths.items()]
+
+def _list_warnings(file: FixedFile) -> list[str]:
+    """Leave out the warning that the old version was denied. That is the reason for the fix."""
+    warnings = [note for fix in file.fixes for note in fix.notes]
+    if not warnings or file.result.review is None:
+        return warnings
+    policy = file.result.review.context.policy
+    denials = tuple(problem.message for audit in file.other_audits for problem in check_denials(audit, policy))
+    return [warning for warning in warnings if not warning.endswith(denials)]
 
 
 def _diff_files(files: Sequence[FixedFile]) -> tuple[DiffLine, ...]:
@@ -131,11 +170,15 @@ def _diff_files(files: Sequence[FixedFile]) -> tuple[DiffLine, ...]:
 
 def _describe_fix(file: FixedFile, fix: EntryFix) -> str:
     before, after = fix.before, fix.after
+    if fix.replaces:
+        return f"in place of {fix.replaces}"
     if before is None:
-        return f"lock version {after.version}" + (f" in place of {fix.replaces}" if fix.replaces else "")
+        if fix.previous is None or fix.previous.version == after.version:
+            return ""
+        if fix.is_major:
+            return f"a major step from the committed {fix.previous.version}"
+        return f"in place of the committed {fix.previous.version}"
     steps = []
-    if before.version != after.version:
-        steps.append(f"{'upgrade' if before.version < after.version else 'downgrade'} to {after.version}")
     if fix.removed:
         steps.append(f"remove {format_count(len(fix.removed), 'bad hash', 'bad hashes')}")
     if before.version == after.version and after.hash_set - before.hash_set:

@@ -2,11 +2,11 @@
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Coroutine, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -24,19 +24,25 @@ from lockwarden.core.values import Action, ProblemCode, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.tui.file_edits import FileEdit
 from lockwarden.tui.render.explanation import Situation
+from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.prose import format_sentence
 from lockwarden.tui.review.fix_preview import FixPlan, FixScreen
+from lockwarden.tui.review.key_change import KeyChange, KeyChangeScreen, find_key_change
 from lockwarden.tui.review.restoring import list_restorable
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.listing import RowKind
 from lockwarden.tui.state.ports import Fixes
+from lockwarden.tui.state.previews import Preview, ProposedFile, build_preview
 from lockwarden.tui.state.review_state import Pane, Tab
 from lockwarden.tui.state.view import View
 
 _REFUSAL_CODES: Final = frozenset({ProblemCode.FIX_REFUSED, ProblemCode.FIX_INCOMPLETE})
+_NO_FIX: Final = "there is no automatic fix for this"
 _MAX_NAMED_ROOTS: Final = 3
 
 
@@ -173,14 +179,32 @@ class Fixer:
                     run_in_worker(screen.app, partial(self._save, fixes, preview.files), group="write")
 
             screen.app.push_screen(preview, on_dismiss)
+        elif change := find_key_change(result):
+            screen.hide_message()
+            self._offer_pin(change, partial(self._preview, view, selection, upgrade))
         elif plan.refusals:
             screen.hide_message()
             dialog = Confirmation(title="Cannot fix the lock file", rows=plan.refusals, safe="Back")
             screen.app.push_screen(ConfirmScreen(dialog))
         elif upgrade:
-            app.show_message("this version is already locked")
+            app.show_message("; ".join(("this version is already locked", *_describe_lags(result))))
         else:
             app.show_message("nothing to fix automatically")
+
+    def _offer_pin(self, change: KeyChange, resume: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        app = self._screen.app
+
+        def on_dismiss(confirmed: bool | None) -> None:
+            if confirmed:
+                self._screen.lockwarden.policy_controller.pin_key(
+                    change.key,
+                    [ProviderPattern.parse(str(change.provider.address))],
+                    change.reviews,
+                    warning=change.warning,
+                    on_written=lambda: run_in_worker(app, resume, group="fix"),
+                )
+
+        app.push_screen(KeyChangeScreen(change), on_dismiss)
 
     def _build_plan(self, view: View, result: FixResult) -> FixPlan:
         address = _get_selected_provider(view)
@@ -189,7 +213,6 @@ class Fixer:
         # The preview starts with what the user was looking at.
         row_paths = {file.result.path for file in row_files}
         files = sorted(result.changed, key=lambda file: file.result.path not in row_paths)
-        files = [_put_first(file, address) for file in files]
 
         # Narrowing to the row is offered only if that leaves something out.
         is_everything = [file.after for file in row_files] == [file.after for file in files]
@@ -200,12 +223,23 @@ class Fixer:
         return FixPlan(
             files=tuple(files),
             row_files=tuple(row_files),
+            preview=self._build_preview(view, files, address),
+            row_preview=self._build_preview(view, row_files, address),
             names=names,
             afterwards=_summarize_remaining(result),
-            notes=tuple(describe_skipped_versions(result.files, names)),
+            notes=(*describe_skipped_versions(result.files, names), *_describe_lags(result)),
             refusals=_list_refusals(result),
             has_several_roots=view.files.has_multiple,
         )
+
+    def _build_preview(self, view: View, files: Sequence[FixedFile], first: ProviderAddress | None) -> Preview:
+        proposed = [
+            ProposedFile(file.original, file.after, file.result.review, file.other_audits)
+            for file in files
+            if file.original and file.after and file.result.review
+        ]
+        preview = build_preview(proposed, view.files, self._screen.lockwarden.setup.second_reader)
+        return preview._replace(entries=sorted(preview.entries, key=lambda group: group[0].key.address != first))
 
     def _list_row_repairs(self, view: View, result: FixResult, address: ProviderAddress | None) -> list[FixedFile]:
         """Return the repairs of the selected row. A row of folded releases has none of its own."""
@@ -244,8 +278,8 @@ class Fixer:
             for entry in root.entries:
                 address = entry.key.address
                 was_refused = entry.summary.is_fixable and address not in repaired
-                if was_refused:
-                    self._refusals[entry.path, address] = _Refusal(_explain_refusal(file, address), entry.summary)
+                if was_refused and (reason := _explain_refusal(file, address)):
+                    self._refusals[entry.path, address] = _Refusal(reason, entry.summary)
 
     async def _save(self, fixes: Fixes, files: Sequence[FixedFile]) -> None:
         app = self._screen.lockwarden
@@ -279,11 +313,26 @@ def _get_selected_provider(view: View) -> ProviderAddress | None:
 
 
 def _explain_refusal(file: FixedFile, address: ProviderAddress) -> str:
-    if file.result.review is not None:
-        for problem in reversed(file.result.review.problems):
-            if problem.code in _REFUSAL_CODES and problem.subject == str(address):
-                return problem.message
-    return "there is no automatic fix for this"
+    """Return what the pane says in place of "press f", or an empty string if that is still the next step."""
+    review = file.result.review
+    if review is None:
+        return _NO_FIX
+    for problem in reversed(review.problems):
+        if problem.code not in _REFUSAL_CODES or problem.subject != str(address):
+            continue
+        if suggests(problem.hint, Action.PIN_KEY):
+            return ""
+        # The refusal often quotes the error that the pane has just stated.
+        message = problem.message.removeprefix(f"cannot fix {address}: ")
+        for stated in (item for provider in review.providers for item in provider.problems):
+            message = message.replace(f" ({stated.message})", "")
+        sentences = (f"cannot fix this: {message}", render_hint_text(problem.hint))
+        return " ".join(format_sentence(sentence) for sentence in sentences if sentence)
+    return _NO_FIX
+
+
+def _describe_lags(result: FixResult) -> list[str]:
+    return list(dict.fromkeys(lag.message for file in result.files for _, lag in file.lags))
 
 
 def _summarize_remaining(result: FixResult) -> Summary:
@@ -291,10 +340,6 @@ def _summarize_remaining(result: FixResult) -> Summary:
     summary = summarize_run(result.run)
     problems = tuple(problem for problem in summary.problems if problem.concern.code not in _REFUSAL_CODES)
     return replace(summary, problems=problems or summary.problems)
-
-
-def _put_first(file: FixedFile, address: ProviderAddress | None) -> FixedFile:
-    return replace(file, fixes=tuple(sorted(file.fixes, key=lambda fix: fix.after.address != address)))
 
 
 def _list_refusals(result: FixResult) -> tuple[tuple[str, str], ...]:

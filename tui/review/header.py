@@ -13,6 +13,8 @@ from textual.widget import Widget
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.workspace.edited_files import FileKind
+from lockwarden.tui.render.result_line import list_results, rate_result
 from lockwarden.tui.render.styles import ATTENTION
 from lockwarden.tui.render.text import measure_width, render_plain, shorten, shorten_middle
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
@@ -34,6 +36,8 @@ class Headline(Struct, frozen=True, kw_only=True):
     results: tuple[str, ...] = ("",)
     """Ways to state the result, longest first."""
     attention: Attention = Attention.PENDING
+    is_verdict: bool = False
+    """Whether the result says if the change can be committed."""
     done: float | None = None
     """The finished share of a running audit."""
 
@@ -62,8 +66,9 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
         scope=scope,
         comparison=comparison + note,
         short_comparison=short_comparison + note,
-        results=_list_results(overview, progress.summary if progress.running else ""),
-        attention=overview.summary.attention,
+        results=list_results(overview, progress.summary if progress.running else ""),
+        attention=rate_result(overview),
+        is_verdict=overview.verdict is not None,
         done=progress.done / max(1, progress.total) if progress.running else None,
     )
 
@@ -81,51 +86,9 @@ def _name_base(files: Files) -> str:
     """Name the base revision, or both sides of a merge, abbreviating full commit IDs."""
     sides = next((review.context.sides for review in iter_reviews(files) if review.context.sides), ())
     edits = (session.edit for session in files.sessions.values() if session.edit is not None)
+    edits = (edit for edit in edits if edit.kind is not FileKind.STAGED)
     names = [side.name for side in sides] or [next((edit.base for edit in edits), files.sessions[files.current].base)]
     return " and ".join(name[:_SHORT_COMMIT_LENGTH] if _COMMIT.fullmatch(name) else name for name in names)
-
-
-def _is_pass(overview: Overview) -> bool:
-    summary = overview.summary
-    return summary.attention in {Attention.WARNING, Attention.PASSED} and not summary.is_pending
-
-
-def _list_results(overview: Overview, progress: str) -> tuple[str, ...]:
-    """Even the shortest result counts the most urgent findings and the changes to review."""
-    summary = overview.summary
-    label = summary.label
-    if summary.attention is Attention.PASSED and not overview.groups:
-        return f"{label}: no providers", label
-
-    to_review = short_to_review = ""
-    if count := summary.changes_to_review:
-        to_review, short_to_review = f"{format_count(count, 'change')} to review", f"{count:,} to review"
-    most_urgent, _, _ = summary.tally.partition(", ")
-    counts = (
-        _join(summary.tally, to_review),
-        _join(summary.tally, short_to_review),
-        _join(most_urgent, short_to_review),
-    )
-    results = [_state_result(label, text) for text in counts]
-    if progress and summary.attention <= Attention.INCOMPLETE:
-        return f"{results[0]} ({progress})", *(f"{result} (still checking)" for result in results)
-    if progress:
-        return f"{results[0]} ({progress})", *results
-
-    caveats = _join(*summary.caveats, "some modules not read" if overview.partly_read else "")
-    if _is_pass(overview) and caveats:  # A bare "Passed" would claim too much.
-        return f"{results[0]} ({caveats})", *(_state_result(f"{label} with limits", text) for text in counts)
-    return tuple(results)
-
-
-def _join(*parts: str) -> str:
-    return ", ".join(filter(None, parts))
-
-
-def _state_result(label: str, counts: str) -> str:
-    if not counts:
-        return label
-    return f"{label}: {counts}"
 
 
 class Header(Widget):
@@ -141,7 +104,9 @@ class Header(Widget):
         comparison = headline.short_comparison
         if headline.attention <= Attention.INCOMPLETE:
             comparison = headline.comparison
-        wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH) + measure_width(comparison)
+        wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH)
+        if not headline.is_verdict:
+            wanted += measure_width(comparison)
         text = next((text for text in headline.results if len(text) + wanted <= available), headline.results[-1])
         result = render_plain(text, f"bold {ATTENTION[headline.attention].style}")
         if result.cell_length > available:
@@ -162,7 +127,10 @@ class Header(Widget):
         scope, comparison = self.headline.scope, self.headline.comparison
         room = max(0, available - min(measure_width(scope), _MIN_SCOPE_WIDTH))
         if measure_width(comparison) > room:
-            comparison = shorten(self.headline.short_comparison, room)
+            comparison = self.headline.short_comparison
+        if measure_width(comparison) > room and self.headline.is_verdict:
+            comparison = ""
+        comparison = shorten(comparison, room)
         available = max(0, available - measure_width(comparison))
         if measure_width(scope) > available:
             scope = scope.removesuffix(f"/{LOCK_FILE_NAME}")  # The directory says more.

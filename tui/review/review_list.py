@@ -1,6 +1,7 @@
 """The list of what needs attention."""
 
 from collections.abc import Hashable, Mapping
+from functools import lru_cache
 from itertools import islice
 from typing import ClassVar, NamedTuple
 
@@ -9,12 +10,15 @@ from textual.content import Content
 from textual.message import Message
 
 from lockwarden.tui.render.listing import RowLayout
-from lockwarden.tui.render.release_columns import Line
+from lockwarden.tui.render.release_columns import Line, measure_line
 from lockwarden.tui.state.listing import Listing
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.widgets.line_list import LineList
 
 _CURSOR = "▸"
+_FRAME_WIDTH = 3
+"""The border and the scroll bar."""
+_measure_line = lru_cache(maxsize=10_000)(measure_line)
 
 
 class LineKey(NamedTuple):
@@ -49,6 +53,7 @@ class ReviewList(LineList[LineKey]):
         super().__init__(id="list")
         self._inputs: tuple[Listing, Overview, Mapping[str, int]] | None = None
         self._selected: Hashable = None
+        self._width_range: tuple[int, int] | None = None
         self._laid_out: tuple[Listing | None, int] = (None, 0)
         self._layout: RowLayout | None = None
         self._lines: dict[LineKey, Line] = {}
@@ -63,12 +68,29 @@ class ReviewList(LineList[LineKey]):
             return
         listing, overview, drifting = self._inputs
         width = self.line_width if self.size.width else self.app.size.width
+        if self._width_range is not None:
+            width = self._width_range[1] - _FRAME_WIDTH
         if self._laid_out[0] is not listing or self._laid_out[1] != width:
             self._laid_out = (listing, width)
             previous, self._layout = self._layout, RowLayout(overview, width - len(_CURSOR), drifting)
             rows = self._layout.lay_out(listing.rows, previous)
             self._lines = {LineKey(row.key, number): line for row, lines in rows for number, line in enumerate(lines)}
+            self._fit_to_content()
         self.show_entries(tuple(self._lines), None if self._selected is None else LineKey(self._selected))
+
+    def limit_width(self, width_range: tuple[int, int] | None) -> None:
+        """Be as wide as the longest row, within the range. With None, the stylesheet decides."""
+        if width_range != self._width_range:
+            self._width_range, self._laid_out = width_range, (None, 0)
+            self._update_lines()
+
+    def _fit_to_content(self) -> None:
+        if self._width_range is None:
+            self.styles.width = None
+            return
+        narrowest, widest = self._width_range
+        longest = max(map(_measure_line, self._lines.values()), default=0)
+        self.styles.width = min(widest, max(narrowest, longest + len(_CURSOR) + _FRAME_WIDTH))
 
     def on_resize(self) -> None:
         self._update_lines()

@@ -49,6 +49,7 @@ from lockwarden.tui.widgets.notice import Notice
 
 _SIDE_BY_SIDE_WIDTH: Final = 116
 """The narrowest terminal on which the hash table keeps all its columns beside the list."""
+_DETAIL_WIDTH: Final = 75
 
 
 class ReviewScreen(BaseScreen):
@@ -106,6 +107,7 @@ class ReviewScreen(BaseScreen):
     # Drawing
 
     def on_mount(self) -> None:
+        self._limit_list_width(self.app.size.width)
         self.follow("files", self._handle_files_change)
 
     def _handle_files_change(self, _: Files | None, files: Files) -> None:
@@ -173,6 +175,13 @@ class ReviewScreen(BaseScreen):
 
     def on_resize(self) -> None:
         self.set_class(self.size.width >= _SIDE_BY_SIDE_WIDTH, "-beside")
+        self._limit_list_width(self.size.width)
+
+    def _limit_list_width(self, width: int) -> None:
+        if width < _SIDE_BY_SIDE_WIDTH:
+            self._list.limit_width(None)
+        else:
+            self._list.limit_width((_SIDE_BY_SIDE_WIDTH - _DETAIL_WIDTH, width - _DETAIL_WIDTH))
 
     @on(ReviewList.Scrolled)
     def _count_hidden_problems(self) -> None:

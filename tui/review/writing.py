@@ -17,6 +17,7 @@ from lockwarden.tui.screens.file_diff import RESULTS_CHANGED
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.file_changes import PendingChange, build_pending_changes, get_preview_key
 from lockwarden.tui.state.history import Write
+from lockwarden.tui.state.previews import ProposedFile, build_preview
 
 
 def open_write_preview(screen: BaseScreen, confirmed: Sequence[PendingChange] | None = None) -> None:
@@ -28,11 +29,13 @@ async def _preview_or_write(screen: BaseScreen, confirmed: Sequence[PendingChang
     app, host = screen.lockwarden, screen.app
     try:
         changed = await asyncio.to_thread(build_pending_changes, app.files, app.setup.second_reader)
+        if confirmed is not None and get_preview_key(confirmed) == get_preview_key(changed):
+            app.writer.write_all(changed)
+            return
+        proposed = [ProposedFile(change.before, change.after, change.review) for change in changed]
+        preview = await asyncio.to_thread(build_preview, proposed, app.files, app.setup.second_reader)
     except LockwardenError as error:
         host.push_screen(build_error_dialog("Cannot write the lock file", error))
-        return
-    if confirmed is not None and get_preview_key(confirmed) == get_preview_key(changed):
-        app.writer.write_all(changed)
         return
     if not changed:
         app.show_message("no unsaved changes")
@@ -46,7 +49,7 @@ async def _preview_or_write(screen: BaseScreen, confirmed: Sequence[PendingChang
 
     notes = () if confirmed is None else (RESULTS_CHANGED,)
     title = "" if app.files.has_multiple else app.lock_file_title
-    host.push_screen(DiffScreen(changed, title=title, notes=notes), on_dismiss)
+    host.push_screen(DiffScreen(changed, preview, title=title, notes=notes), on_dismiss)
 
 
 def open_revert_preview(screen: BaseScreen) -> None:

@@ -8,6 +8,7 @@ from textual.content import Content
 
 from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
 from lockwarden.core.reports.model.hash_results import get_hash_result
+from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.editing.write_warnings import WriteWarning
 from lockwarden.core.review.editing.writing import WriteConcern, find_write_concerns
@@ -25,23 +26,29 @@ from lockwarden.tui.render.warnings import (
     render_write_warnings,
 )
 from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.lock_preview import LockPreviewScreen
 from lockwarden.tui.state.file_changes import PendingChange
+from lockwarden.tui.state.previews import Preview
 
 _MAX_ABOVE_DIFF: Final = 5
 """Any further hashes that need attention are listed below the diff."""
+_MAX_NAMED_ROOTS: Final = 3
 _HASH_WIDTH: Final = 18
 
 
-class DiffScreen(FileDiffScreen):
+class DiffScreen(LockPreviewScreen):
     """Returns True if the user confirms writing all the files."""
 
-    def __init__(self, changed: Sequence[PendingChange], *, title: str = "", notes: tuple[str, ...] = ()) -> None:
+    def __init__(
+        self, changed: Sequence[PendingChange], preview: Preview, *, title: str = "", notes: tuple[str, ...] = ()
+    ) -> None:
         """Pass a `title` if only one lock file is open. Otherwise the diff names each file."""
         if title:
             lines = compute_diff(changed[0].before.data, changed[0].after)
         else:
             lines = compute_file_diffs((str(file.path), file.before.data, file.after) for file in changed)
-        super().__init__(lines, title=title or format_count(len(changed), "lock file"), notes=notes)
+        super().__init__(preview, lines, notes=notes)
+        self._title = title or summarize_roots([str(file.path) for file in changed], _MAX_NAMED_ROOTS)
         self._changed, self._names_roots = changed, not title
         self._warnings = tuple(dict.fromkeys(warning for file in changed for warning in file.warnings))
         self._remaining = [(file.path, item) for file in changed for item in find_write_concerns(file.review)]
@@ -66,12 +73,14 @@ class DiffScreen(FileDiffScreen):
             yield from self._render_remaining(path, item, width)
         if len(self._remaining) > _MAX_ABOVE_DIFF:
             yield Content(f"  and {len(self._remaining) - _MAX_ABOVE_DIFF} more below the diff")
+        yield from self.render_evidence(width)
 
     def render_footer(self, width: int) -> Iterator[Content]:
         """Render the warnings and hashes that did not fit above the diff."""
         yield from render_overflow_warnings(self._warnings, width)
         for path, item in self._remaining[_MAX_ABOVE_DIFF:]:
             yield from self._render_remaining(path, item, width)
+        yield from super().render_footer(width)
 
     def _render_remaining(self, path: Path, item: WriteConcern, width: int) -> Iterator[Content]:
         """Render a bad hash that stays in the file, or a hash that the user adds although nothing suggests it."""

@@ -84,8 +84,13 @@ class FileDiffScreen(GuardedScreen[bool]):
 
     def replace_diff(self, difference: tuple[DiffLine, ...]) -> None:
         self._diff_lines = difference
+        self.redraw()
+
+    def redraw(self) -> None:
         self.query_one("#summary ProseView", ProseView).show(lambda width: join_lines(*self.render_header(width)))
-        self.query_one("#diff ProseView", ProseView).show(lambda width: join_lines(*self._render_rows(width)))
+        self.query_one("#diff ProseView", ProseView).show(
+            lambda width: (*self.render_diff(width), *self.render_footer(width))
+        )
 
     def render_header(self, width: int) -> Iterator[Content]:
         for number, note in enumerate(self._notes):
@@ -99,7 +104,7 @@ class FileDiffScreen(GuardedScreen[bool]):
     def render_footer(self, width: int) -> Iterator[Content]:  # noqa: ARG002 - used by subclasses
         return iter(())
 
-    def _render_rows(self, width: int) -> Iterator[Content]:
+    def render_diff(self, width: int) -> Iterator[Content]:
         for line in self._diff_lines[:MAX_LINES]:
             style = _STYLES[line.sign]
             if line.sign in {Sign.FILE, Sign.HUNK}:
@@ -108,7 +113,6 @@ class FileDiffScreen(GuardedScreen[bool]):
                 yield from wrap_hanging(Content.styled(f"{line.sign} ", style), render_plain(line.text, style), width)
         if len(self._diff_lines) > MAX_LINES:
             yield Content(f"… and {format_count(len(self._diff_lines) - MAX_LINES, 'more line')}")
-        yield from self.render_footer(width)
 
     @on(Button.Pressed)
     def _handle_button(self, event: Button.Pressed) -> None:

@@ -66,6 +66,8 @@ class _Entry(Struct, frozen=True, kw_only=True):
     term: str
     text: str
     style: str = "bold $text-accent"
+    is_current: bool = False
+    """Whether this is a key of the screen that the user came from. Only a search shows the other entries."""
 
     def matches(self, terms: Sequence[str]) -> bool:
         """Return True if the entry contains all of the lower-case terms."""
@@ -106,10 +108,12 @@ class HelpScreen(GuardedDialog[None]):
 
     def _show(self) -> None:
         matches = [entry for entry in self._entries if entry.matches(self._search_terms)]
+        if not self._search_terms:
+            matches = [entry for entry in matches if entry.is_current]
         subtitle = (
             f"{len(matches)} of {len(self._entries)} entries, esc to show all"
             if self._search_terms
-            else "/ to search, esc to close"
+            else "/ to search all keys and terms, esc to close"
         )
         self.query_one("#help-box").border_subtitle = Content(subtitle)
         for line in self.query(FilterLine):
@@ -144,7 +148,9 @@ class HelpScreen(GuardedDialog[None]):
         )
         for name in ungrouped_ids:
             binding = next(candidate for candidate in active if candidate.id == name)
-            yield _Entry(section="On this screen", term=self._format_keys(binding, active), text=binding.tooltip)
+            yield _Entry(
+                section="On this screen", term=self._format_keys(binding, active), text=binding.tooltip, is_current=True
+            )
         first_group = SIGNING_KEYS if SIGNING_KEYS in active_groups else None  # The review's keys also work in its tab.
         for group in sorted(
             (*GROUPS, SIGNING_KEYS, SOURCES, MIRROR, MODULES, RESOLVING),
@@ -153,11 +159,14 @@ class HelpScreen(GuardedDialog[None]):
             for binding in all_bindings:
                 if binding.group == group and binding.tooltip:
                     yield _Entry(
-                        section=group.description, term=self._format_keys(binding, active), text=binding.tooltip
+                        section=group.description,
+                        term=self._format_keys(binding, active),
+                        text=binding.tooltip,
+                        is_current=group in active_groups,
                     )
             extra = _BUILTIN_KEYS if group is GROUPS[0] else ()
             for term, text in extra:
-                yield _Entry(section=group.description, term=term, text=text)
+                yield _Entry(section=group.description, term=term, text=text, is_current=True)
 
     def _format_keys(self, binding: Binding, active: Iterable[Binding]) -> str:
         """Return the keys currently bound to an action, including keymap overrides."""

@@ -14,9 +14,11 @@ from lockwarden.core.evidence.pulse import ProgressSnapshot
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.file_edits import FileEdit, Proposal
 from lockwarden.tui.state.file_changes import PendingChange
@@ -87,6 +89,17 @@ class PolicyActions(Protocol):
 
     def trust_key(self, use: KeyUse) -> None:
         """Pin a key in the policy."""
+
+    def pin_key(
+        self,
+        key: KeySeen,
+        patterns: Sequence[ProviderPattern],
+        reviews: Sequence[Review],
+        *,
+        warning: str = "",
+        on_written: Callable[[], object] | None = None,
+    ) -> None:
+        """Preview a pin for these providers, and write it to the policy of each review."""
 
     def unpin_key(self, fingerprint: str) -> None: ...
 

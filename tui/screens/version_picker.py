@@ -13,17 +13,25 @@ from textual.widgets.option_list import Option
 
 from lockwarden.core.fix.model import Upgrade
 from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
+from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.values import Severity, Version
 from lockwarden.core.values.amounts import format_count
-from lockwarden.tui.render.prose import QUIET
+from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.styles import MAJOR_STYLE, SEVERITIES
-from lockwarden.tui.render.text import join_spaced, render_plain
+from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.widgets.picker import VimList
 
 _VERSION_WIDTH: Final = 10
-_SEVERITIES: Final = {Obstacle.EXCLUDED: Severity.NOTE, Obstacle.UNCHECKED: Severity.NOTE}
+_MAX_ROW_WIDTH: Final = 90
+_DIALOG_MARGIN: Final = 16
+_MAX_NAMED_ROOTS: Final = 2
+_SEVERITIES: Final = {
+    Obstacle.NEW_SIGNER: Severity.WARNING,
+    Obstacle.EXCLUDED: Severity.NOTE,
+    Obstacle.UNCHECKED: Severity.NOTE,
+}
 """The policy forbids a version with any other obstacle."""
 
 
@@ -43,7 +51,8 @@ class VersionPickerScreen(GuardedDialog[Upgrade]):
         self._title = f"Choose another version of {name} {locked}"
         if root_count > 1:
             self._title += f" for {format_count(root_count, 'root')}"
-        self._rows = [(Upgrade(choice.version), render_choice(choice, locked, root_count)) for choice in choices]
+        width = min(_MAX_ROW_WIDTH, self.app.size.width - _DIALOG_MARGIN)
+        self._rows = [(Upgrade(choice.version), render_choice(choice, locked, root_count, width)) for choice in choices]
 
         allowed = [index for index, choice in enumerate(choices) if choice.newest_allowed_in]
         self._start = next(iter(allowed), 0)
@@ -79,22 +88,26 @@ class VersionPickerScreen(GuardedDialog[Upgrade]):
         self.dismiss(None)
 
 
-def render_choice(choice: VersionChoice, locked: Version, root_count: int) -> Content:
+def render_choice(choice: VersionChoice, locked: Version, root_count: int, width: int = _MAX_ROW_WIDTH) -> Content:
     mark = Content(" ")
     if choice.obstacles.keys() - _SEVERITIES.keys():
         error = SEVERITIES[Severity.ERROR]
         mark = Content.styled(error.glyph, error.style)
+    elif Obstacle.NEW_SIGNER in choice.obstacles:
+        warning = SEVERITIES[Severity.WARNING]
+        mark = Content.styled(warning.glyph, warning.style)
     version = render_plain(f" {choice.version!s:<{_VERSION_WIDTH}}", QUIET if choice.obstacles else "bold")
-    return join_spaced(mark + version, Content(", ").join(_iter_labels(choice, locked, root_count)))
+    labels = Content("; ").join(_iter_labels(choice, locked, root_count))
+    return join_lines(*wrap_hanging(mark + version + "  ", labels, width))
 
 
 def _iter_labels(choice: VersionChoice, locked: Version, root_count: int) -> Iterator[Content]:
     for obstacle in Obstacle:
         if paths := choice.obstacles.get(obstacle):
             style = SEVERITIES[_SEVERITIES.get(obstacle, Severity.ERROR)].style
-            yield Content.styled(obstacle + _name_share(paths, root_count), style)
+            yield render_plain(obstacle + _name_share(paths, root_count), style)
     if choice.newest_allowed_in:
-        yield Content.styled(f"newest allowed{_name_share(choice.newest_allowed_in, root_count)}", "$text-accent")
+        yield render_plain(f"newest allowed{_name_share(choice.newest_allowed_in, root_count)}", "$text-accent")
     if choice.is_latest:
         yield Content("latest")
     if choice.version == locked:
@@ -106,4 +119,4 @@ def _iter_labels(choice: VersionChoice, locked: Version, root_count: int) -> Ite
 def _name_share(paths: Sequence[str], root_count: int) -> str:
     if len(paths) == root_count:
         return ""
-    return f" in {format_count(len(paths), 'root')}"
+    return f" in {summarize_roots(paths, _MAX_NAMED_ROOTS)}"

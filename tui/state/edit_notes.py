@@ -11,6 +11,7 @@ from lockwarden.core.reports.model.concerns import Attention, Concern, convert_p
 from lockwarden.core.reports.model.problems import ProblemKey
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.workspace.edited_files import EditedFile, FileKind
 
 _KEY_ID_DIGITS: Final = 16
@@ -61,6 +62,15 @@ def describe_edit(edit: EditedFile, *, has_base: bool, own_pins: Collection[str]
         sentence=sentence,
         consequence=consequence,
         hint=hint,
+    )
+
+
+def report_staged_copy(copy: EditedFile) -> Problem:
+    return Problem(
+        code=ProblemCode.STAGED_COPY_DIFFERS,
+        severity=Severity.WARNING,
+        message="Git's index has another version of this file, and `git commit` would commit that one",
+        hint=f"run `git add {quote_word(copy.path)}`",
     )
 
 

@@ -24,7 +24,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.rule_comparison import RuleComparison
 from lockwarden.core.values import ClientSettings, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.workspace.uncommitted import BranchAhead
+from lockwarden.core.workspace.uncommitted import NO_COMMIT, BranchAhead, PendingCommit
 from lockwarden.tui.state import session as transitions
 from lockwarden.tui.state.history import Write
 from lockwarden.tui.state.ports import AuditGroup
@@ -65,6 +65,7 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     freshness: Freshness = Freshness.CURRENT
     loading: str = ""
     """The progress of a running load, such as "40 of 900 lock files read"."""
+    commit: PendingCommit = NO_COMMIT
     branch_ahead: BranchAhead | None = None
     rules: RuleComparison | None = None
     history: tuple[Write, ...] = ()

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup, RootEntry, Variant, group_entries
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.tui.state.filters import NO_FILTER, Filter, apply_root_terms, matches_provider
 from lockwarden.tui.state.overview import Overview, RootResult
 
@@ -104,6 +104,7 @@ class _ListingBuilder:
         groups = self._overview.groups
         if self._options.filter.active:
             groups = group_entries(self._filter_entries(_iter_entries(groups)))
+        groups = [group for group in groups if not _is_reported_as_unlocked(group)]
         blocks = [*self._list_root_problems(), *self._list_edits(), *self._fold_unchanged(groups)]
         blocks += self._list_idle_roots(groups)
         blocks += self._list_unread_modules()
@@ -339,6 +340,17 @@ class _ListingBuilder:
             row = self._build_row((path, entry.key), RowKind.RELEASE, group, group.variants, entry.summary.concerns)
             block.append(replace(row, depth=1))
         return block
+
+
+def _is_reported_as_unlocked(group: ReleaseGroup) -> bool:
+    """A removed entry that its roots still require already has a row for that problem."""
+    if group.key.edit is not Edit.REMOVED:
+        return False
+    for entry in group.entries:
+        errors = (problem for problem in entry.review.context.problems if problem.severity is Severity.ERROR)
+        if not any(group.key.address in problem.unlocked_providers for problem in errors):
+            return False
+    return True
 
 
 def _iter_entries(groups: Iterable[ReleaseGroup]) -> Iterator[RootEntry]:

@@ -3,14 +3,14 @@
 from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.reports.model.commit_concerns import CommitChecker
+from lockwarden.core.reports.model.commit_concerns import CommitChecker, describe_commit_problems
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem, sort_concerns
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
@@ -30,11 +30,14 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hints import Action, suggests
 from lockwarden.core.workspace.edited_files import FileKind
+from lockwarden.tui.state.commit_verdict import CommitJudge, CommitVerdict
 from lockwarden.tui.state.edit_notes import describe_edit, describe_rule_problem
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session, count_unsaved_decisions
+
+_RULE_KINDS: Final = frozenset({FileKind.POLICY, FileKind.APPROVALS, FileKind.MODULE_LOCK})
 
 
 class RootResult(Struct, frozen=True, kw_only=True, eq=False, dict=True):
@@ -88,6 +91,8 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     """The kinds of the other files that the change edits, such as the policy."""
     root_paths: Sequence[Path]
     """The keys of `roots`, in an order that does not depend on the results."""
+    verdict: CommitVerdict | None = None
+    """None if nothing is uncommitted, or the audit has not finished."""
     _locked: dict[ProviderAddress, LockedVersions] = msgspec.field(default_factory=dict)
 
     def get_upgrade(self, entry: RootEntry) -> Upgrade | None:
@@ -122,17 +127,21 @@ class OverviewBuilder:
     """Summarises only the lock files whose results have changed since the last call."""
 
     def __init__(self) -> None:
-        self._latest: tuple[Mapping[Path, Session], Phase, Overview] | None = None
+        self._latest: tuple[Files, Overview] | None = None
+        self._judge = CommitJudge()
         self._roots: dict[Path, _CachedRoot] = {}
         self._keys: dict[ReleaseKey, ReleaseKey] = {}
         self._summaries: dict[EntrySummary, EntrySummary] = {}
         self._commit_checker = CommitChecker()
 
     def build(self, files: Files) -> Overview:
-        latest, phase = self._latest, files.progress.phase
-        if latest is None or latest[0] is not files.sessions or latest[1] is not phase:
-            self._latest = latest = (files.sessions, phase, self._build(files))
-        return latest[2]
+        if self._latest is not None:
+            old, overview = self._latest
+            has_same_inputs = old.sessions is files.sessions and old.commit is files.commit
+            if has_same_inputs and old.progress.phase is files.progress.phase:
+                return overview
+        self._latest = (files, self._build(files))
+        return self._latest[1]
 
     def _build(self, files: Files) -> Overview:
         summarizer = EntrySummarizer()
@@ -161,7 +170,8 @@ class OverviewBuilder:
             partly_read=sum(root.unread_modules is not None for root in roots.values()),
             unsaved=sum(root.unsaved for root in roots.values()),
             has_several_roots=files.has_multiple,
-            edited_kinds=tuple(dict.fromkeys(edit.kind for edit in edits if edit.kind is not FileKind.LOCK_FILE)),
+            edited_kinds=tuple(dict.fromkeys(edit.kind for edit in edits if edit.kind in _RULE_KINDS)),
+            verdict=self._judge.decide(files, is_pending=summary.is_pending),
         )
 
     def _get_root(self, files: Files, path: Path, summarizer: EntrySummarizer) -> RootResult:
@@ -221,7 +231,7 @@ def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> R
         # One row is enough for a file with many syntax errors. The detail pane lists them.
         concerns = [_merge_concerns(concerns, placeholder.phrase)]
     rule_warnings = sort_concerns(map(describe_rule_problem, session.rule_problems))
-    if session.edit is not None:
+    if session.edit is not None and session.edit.kind is not FileKind.STAGED:
         note = describe_edit(session.edit, has_base=bool(session.base), own_pins=own_pins)
         if concerns:
             concerns = [_merge_concerns(concerns, _describe_deletion(note, concerns))]
@@ -230,7 +240,7 @@ def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> R
         elif not rule_warnings:
             result = replace(result, edit_note=note)
     counted = frozenset[ProblemKey]().union(*(part.counted for part in parts))
-    concerns[:0] = rule_warnings
+    concerns[:0] = (*describe_commit_problems(session.commit_problems, concerns), *rule_warnings)
     if session.base:  # Without a base, `check` does not compare the rules, so the warnings are changes to review.
         counted = counted.union(*(warning.keys for warning in rule_warnings))
     result = replace(result, is_reading=session.is_comparing_rules)

@@ -28,6 +28,7 @@ from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.terminals import GlyphSet
+from lockwarden.core.workspace.uncommitted import NO_COMMIT, PendingCommit
 
 if TYPE_CHECKING:
     from lockwarden.core.approvals.model import Approvals
@@ -76,6 +77,7 @@ class LoadResult(Struct, frozen=True, kw_only=True):
     error: LockwardenError | None = None
     sources: Mapping[str, Hashable] = {}
     """The sources that the configuration and the policy select, by lock file path."""
+    commit: PendingCommit = NO_COMMIT
     heads: Mapping[Path, Hashable] = {}
     """Identifies HEAD, by the top directory of each repository."""
     check_rules: CheckRules | None = None

@@ -1,6 +1,6 @@
 """Apply a newly loaded state to the sessions, keeping the audits and decisions that still apply."""
 
-from collections.abc import Callable, Hashable, Iterator, Mapping
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from pathlib import Path
 from types import MappingProxyType
 from typing import NamedTuple
@@ -10,16 +10,18 @@ from msgspec.structs import replace
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.reuse import covers_hashes, describe_audit_inputs, has_earlier_audits
 from lockwarden.core.commands.loading import LoadedState
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rule_comparison import RuleComparison
-from lockwarden.core.values import ClientSettings
+from lockwarden.core.values import ClientSettings, ProblemCode
 from lockwarden.core.workspace.edited_files import EditedFile, FileKind
 from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.uncommitted import PendingCommit
+from lockwarden.tui.state.edit_notes import report_staged_copy
 from lockwarden.tui.state.file_comparison import compare_files
 from lockwarden.tui.state.files import Files, Freshness, attribute_foreign_hashes, with_sessions
 from lockwarden.tui.state.placeholders import (
@@ -58,7 +60,7 @@ def apply_load(files: Files, loaded: LoadResult, settings_for: SettingsFor) -> F
     files = replace(
         files, selection=loaded.state.selection, branch_ahead=loaded.state.branch_ahead, rules=loaded.state.rules
     )
-    files = _follow_heads(files, loaded.heads)
+    files = _follow_heads(replace(files, commit=loaded.commit), loaded.heads)
     is_same = sessions.keys() == files.sessions.keys() and all(
         session is files.sessions[path] for path, session in sessions.items()
     )
@@ -151,7 +153,25 @@ class _SessionBuilder:
             sessions[Path(edit.path)] = replace(self._blank, edit=edit)
         if state.rules is not None:
             self._add_rule_problems(sessions, state.rules)
+        self._add_commit_problems(sessions, self._loaded.commit)
         return {path: self._keep_if_equal(path, session) for path, session in sessions.items()}
+
+    def _add_commit_problems(self, sessions: dict[Path, Session], commit: PendingCommit) -> None:
+        def add(path: Path, problems: Iterable[Problem], default: Session) -> None:
+            session = sessions.get(path, default)
+            sessions[path] = replace(session, commit_problems=(*session.commit_problems, *problems))
+
+        if not self._blank.base:  # With a base, these are findings of the review itself.
+            for root in commit.unlocked_roots:
+                add(Path(root.path).with_name(LOCK_FILE_NAME), root.problems, self._blank)
+            for path, context in commit.contexts.items():
+                unread = (item for item in context.problems if item.code is ProblemCode.MODULE_CHANGE_UNCHECKED)
+                add(path, unread, self._blank)
+        if commit.staged:
+            keys = {path.absolute(): path for path in sessions}
+            for copy in commit.staged:
+                path = Path(copy.path)
+                add(keys.get(path.absolute(), path), [report_staged_copy(copy)], replace(self._blank, edit=copy))
 
     def _add_rule_problems(self, sessions: dict[Path, Session], rules: RuleComparison) -> None:
         problems = index_rule_problems(rules, {})

@@ -12,13 +12,17 @@ from typing import Final, NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.reports.model.entry_concerns import KEY_CODES
+from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.stale_rows import build_hash_keys, find_hash_row
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import ProblemCode, ProviderAddress
+from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
+from lockwarden.core.values.problem_faults import MISSING_HASHES
 from lockwarden.tui.state.filters import NO_FILTER, Filter, apply_root_terms, matches_row
 from lockwarden.tui.state.listing import Listing, ListOptions, Row, RowKind
 
@@ -250,19 +254,32 @@ def with_next_problem(state: ReviewState, listing: Listing, *, step: int) -> Rev
         position = positions[(start + step * offset) % len(positions)]
         if position.is_problem:
             moved = without_marks(with_row(state, position.row))
-            if state.tab is not Tab.HASHES:
-                return moved
-            pane = Pane.LIST if position.hash is None else Pane.DETAIL
-            return replace(moved, hash=position.hash, pane=pane)
+            if position.hash is not None:
+                return replace(moved, tab=Tab.HASHES, hash=position.hash, pane=Pane.DETAIL)
+            return replace(moved, tab=_choose_tab(position.row), hash=None, pane=Pane.LIST)
     return state
 
 
+def _choose_tab(row: Row) -> Tab:
+    """Return the tab that explains a row's most urgent problem."""
+    if not row.entries or not row.entries[0].summary.concerns:
+        return Tab.HASHES
+    code = row.entries[0].summary.concerns[0].code
+    if code in KEY_CODES or code in SIGNATURE_ERRORS or code is ProblemCode.KEY_DENIED:
+        return Tab.KEY
+    if code in MISSING_HASHES.causes or code is ProblemCode.PLATFORM_MISSING:
+        return Tab.PLATFORMS
+    if any(code is kind.code for kind in ChangeKind):
+        return Tab.DIFF
+    return Tab.HASHES
+
+
 def _iter_positions(state: ReviewState, listing: Listing) -> Iterator[_Position]:
-    """Yield each bad hash, and each row that has none. The other tabs show no hashes, so they step by row."""
+    """Yield each bad hash, and each row that has none."""
     for row in listing.selectable:
         provider = row.entries[0].provider if row.entries else None
         bad_hashes: Sequence[HashKey] = ()
-        if provider is not None and row.attention.is_problem and state.tab is Tab.HASHES:
+        if provider is not None and row.attention.is_problem:
             bad_rows = [item for item in get_visible_rows(state, provider) if item.is_blocking and not item.awaits_pin]
             bad_hashes = build_hash_keys(provider, bad_rows)
         if bad_hashes:

@@ -16,7 +16,11 @@ def index_rule_problems(rules: RuleComparison | None, edited: Mapping[str, ExitC
     by_path: dict[Path, list[Problem]] = {}
     if rules is not None:
         for problem in list_rule_problems(rules, edited):
-            by_path.setdefault(Path(problem.path), []).append(problem)
+            # A nested policy that misses a new ban has no row, because the change does not edit it.
+            path = problem.path
+            if all(edit.path != path for edit in rules.edits):
+                path = rules.edits[0].path
+            by_path.setdefault(Path(path), []).append(problem)
     return by_path
 
 

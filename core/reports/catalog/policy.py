@@ -257,6 +257,12 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         severity=Severity.NOTE,
     ),
     # The lock file on disk
+    ProblemCode.STAGED_COPY_DIFFERS: ProblemDescription(
+        "another version is staged",
+        "Git's index has a version of this file that is neither the one in HEAD nor the one on disk. `git commit` "
+        "would commit that version, which was not checked. Only the TUI reports this.",
+        "Run `git add` on the file.",
+    ),
     ProblemCode.LOCK_FILE_NAME_ALIKE: ProblemDescription(
         "lock file name collision",
         "A file has almost the same name as the lock file, such as `.Terraform.lock.hcl`. On macOS or "

@@ -4,18 +4,19 @@ Without a base, the working tree's policy and approvals apply. The commit hook u
 approval makes the review pass while the commit is still rejected. These concerns never decide an exit code.
 """
 
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import WOULD_FAIL, Attention, Concern, convert_problem, sort_concerns
 from lockwarden.core.reports.model.entry_summaries import EntrySummary, summarize_entry
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 _MAY_NOT_PASS: Final = "`lockwarden check --base HEAD` may not pass"
 
@@ -39,7 +40,17 @@ def iter_root_rejections(context: ReviewContext) -> Iterator[Concern]:
     for problem in head.problems:
         concern = convert_problem(problem)
         is_reported = bool(problem.unlocked_providers) and unlocked.issuperset(problem.unlocked_providers)
-        if _is_rejection(concern) and problem not in context.problems and not is_reported:
+        if is_rejection(concern) and problem not in context.problems and not is_reported:
+            yield _convert_to_warning(concern)
+
+
+def describe_commit_problems(problems: Iterable[Problem], shown: Sequence[Concern]) -> Iterator[Concern]:
+    """Yield a warning for each problem that stands in the way of a commit, and that no error shows already."""
+    failing = {concern.code for concern in shown if is_rejection(concern)}
+    for concern in map(convert_problem, problems):
+        if concern.code is ProblemCode.STAGED_COPY_DIFFERS:
+            yield concern
+        elif is_rejection(concern) and concern.code not in failing:
             yield _convert_to_warning(concern)
 
 
@@ -88,11 +99,11 @@ def _add_rejections(
     )
     already_marked = {concern.code for concern in summary.concerns if concern.consequence == WOULD_FAIL}
     concerns = summarize_entry(replace(review, context=head), at_head).concerns
-    rejections = [concern for concern in concerns if _is_rejection(concern) and concern.code not in already_marked]
+    rejections = [concern for concern in concerns if is_rejection(concern) and concern.code not in already_marked]
     if not rejections:
         return summary
 
-    edited_rules = _name_edited_rules(context, head)
+    edited_rules = name_edited_rules(context, head)
     if edited_rules:
         warnings = [_advise_two_commits(rejections[0], edited_rules)]
     else:
@@ -100,11 +111,11 @@ def _add_rejections(
     return replace(summary, attention=Attention.WARNING, concerns=sort_concerns((*warnings, *summary.concerns)))
 
 
-def _is_rejection(concern: Concern) -> bool:
+def is_rejection(concern: Concern) -> bool:
     return concern.attention <= Attention.INCOMPLETE
 
 
-def _name_edited_rules(context: ReviewContext, head: ReviewContext) -> str:
+def name_edited_rules(context: ReviewContext, head: ReviewContext) -> str:
     names = []
     if head.policy.data != context.policy.data:
         names.append("policy")
@@ -128,7 +139,7 @@ def _advise_two_commits(concern: Concern, edited_rules: str) -> Concern:
         # The keys of a warning that `check` counts would hide this one from the changes to review.
         keys=frozenset(replace(key, details=(edited_rules, key.details)) for key in concern.keys),
         phrase=f"commit the {edited_rules} first",
-        sentence=f"this passes only with your uncommitted {edited_rules} (at HEAD: {concern.phrase})",
+        sentence=f"this passes only with your uncommitted {edited_rules}, which the commit hook does not apply",
         hint=f"commit the {edited_rules} first, and the lock files after that",
         hashes=frozenset(),
         awaits_merge=True,

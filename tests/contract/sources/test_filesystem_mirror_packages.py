@@ -48,7 +48,9 @@ from lockwarden.core.values.severity import Severity
 )
 def test_install_requires_provider_executable(name: str, usable: bool, tmp_path: Path) -> None:
     unpacked(tmp_path, {name: b"x"})
-    archive_path(tmp_path, platform=DARWIN).write_bytes(Zip(entries=[Entry(name=name, content=b"x")]).bytes())
+    archive_path(tmp_path, platform=DARWIN).write_bytes(
+        Zip(entries=[Entry(name=name, content=b"x", mode=0o100755)]).bytes()
+    )
     result = query_directory(tmp_path, platforms=[LINUX, DARWIN])
     for platform in (LINUX, DARWIN):
         package = get_package(result, platform)

@@ -175,6 +175,7 @@ def test_directories_differing_only_in_case_are_reported(tmp_path: Path) -> None
         directory = tmp_path / "example.test" / name / "demo" / "1.2.3" / "linux_amd64"
         directory.mkdir(parents=True)
         (directory / BINARY).write_bytes(name.encode())
+        (directory / BINARY).chmod(0o755)
     result = query_directory(tmp_path)
     assert get_package(result).location == str(tmp_path / "example.test/Acme/demo/1.2.3/linux_amd64")
     assert codes(result) == ["twin-folders", "several-copies"]

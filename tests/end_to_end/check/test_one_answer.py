@@ -3,7 +3,6 @@
 Set REPOSITORY_CASES to run more seeds than the default sample.
 """
 
-import asyncio
 import os
 import posixpath
 import random
@@ -15,14 +14,11 @@ from builders.thorough import THOROUGH
 from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS, render_configuration, render_header
 from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, REMOTE_MODULE, Project, render_rule, require_widget
 from end_to_end.remote_modules import render_call
+from end_to_end.tui_state import audit_in_tui_state
 
 from lockwarden import api
 from lockwarden.core.reports.model.findings import collect_run_findings
 from lockwarden.tui.render.run_result import build_run_result
-from lockwarden.tui.state import files as transitions
-from lockwarden.tui.state.ports import LoadRequest
-from lockwarden.tui.state.progress import Phase
-from lockwarden.tui.state.reloading import apply_load, create_files
 
 REGRESSIONS = (441,)
 """`fix` reported a missing lock file for a unit that inherits a shared one."""
@@ -153,19 +149,6 @@ def read_api_result(result: api.CheckResult) -> set[Found]:
     # The other results describe platform coverage apart from their findings.
     findings = (finding for finding in result.findings if finding.code != "h1-missing")
     return select((finding.path, finding.code, finding.severity) for finding in findings)
-
-
-def audit_in_tui_state(setup) -> transitions.Files:
-    """Load and audit the files through the TUI's ports and state transitions, without drawing anything."""
-    loaded = asyncio.run(setup.load(LoadRequest(), lambda _: None))
-    files = transitions.restart_audit(apply_load(create_files(setup), loaded, setup.settings_for))
-
-    def report(settings, event) -> None:
-        nonlocal files
-        files = transitions.apply_events(files, settings, [event])
-
-    asyncio.run(setup.audit(files.groups, setup.sources, setup.platforms, report))
-    return transitions.end_audit(files, Phase.FINISHED)
 
 
 def read_tui_state(setup) -> set[Found]:

@@ -14,6 +14,7 @@ def vendor(project: Project, root: str, address: str, version: str) -> str:
     """Vendor an unpacked package, and return its lock file entry."""
     directory = f"{root}/terraform.d/plugins/{address}/{version}/{LINUX}"
     project.write({f"{directory}/terraform-provider-{address.rpartition('/')[2]}_v{version}": f"build {version}"})
+    next((project.directory / directory).iterdir()).chmod(0o755)
     h1 = api.hash_package(project.directory / directory).h1
     return f'\nprovider "{address}" {{\n  version = "{version}"\n  hashes = [\n    "{h1}",\n  ]\n}}\n'
 

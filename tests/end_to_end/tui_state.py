@@ -1,0 +1,44 @@
+"""Run the TUI's loading, audit and state without drawing anything."""
+
+import asyncio
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from unittest.mock import patch
+
+from fakes.sessions import create_files
+from msgspec.structs import replace
+
+from lockwarden.cli.interactive.launch import build_app
+from lockwarden.tui.render.run_result import state_commit_verdict
+from lockwarden.tui.state import files as transitions
+from lockwarden.tui.state.ports import LoadRequest
+from lockwarden.tui.state.progress import Phase
+from lockwarden.tui.state.reloading import apply_load
+
+
+def audit_in_tui_state(setup) -> transitions.Files:
+    """Load and audit the files through the TUI's ports and state transitions, without drawing anything."""
+    loaded = asyncio.run(setup.load(LoadRequest(base=setup.base), lambda _: None))
+    files = transitions.restart_audit(apply_load(create_files(setup), loaded, setup.settings_for))
+
+    def report(settings, event) -> None:
+        nonlocal files
+        files = transitions.apply_events(files, settings, [event])
+
+    asyncio.run(setup.audit(files.groups, setup.sources, setup.platforms, report))
+    return transitions.end_audit(files, Phase.FINISHED)
+
+
+@contextmanager
+def tui_without_screen() -> Iterator[None]:
+    """Make `lockwarden` finish its audit, print the header's verdict on the commit, and quit."""
+
+    def run_app(options) -> int:
+        files = audit_in_tui_state(build_app(options).setup)
+        files = replace(files, freshness=transitions.Freshness.CURRENT)
+        sys.stdout.write(f"Header: {state_commit_verdict(files)}\n")
+        return int(files.exit_code)
+
+    with patch.multiple("lockwarden.cli.interactive.review", is_interactive=lambda: True, run_app=run_app):
+        yield

@@ -1,0 +1,122 @@
+"""When `fix` stops at a new signing key, show that key beside the old one, and offer to pin it."""
+
+from collections.abc import Iterator, Sequence
+from typing import ClassVar, Final, NamedTuple
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import VerticalScroll
+from textual.content import Content
+
+from lockwarden.core.fix.model import FixedFile, FixResult
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.reports.model.findings import format_release
+from lockwarden.core.reports.model.release_groups import summarize_roots
+from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.review.signers.trusted_keys import build_trust_warning
+from lockwarden.core.review.verdicts.reasons import format_fingerprint
+from lockwarden.core.values import Action
+from lockwarden.core.values.hints import find_arguments
+from lockwarden.core.values.signing_keys import KeySeen
+from lockwarden.tui.keys.rotation import render_rotation
+from lockwarden.tui.render.explanation import render_status
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.prose import render_field
+from lockwarden.tui.render.styles import ATTENTION
+from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.lifecycle import GuardedScreen
+from lockwarden.tui.screens.review_app import get_review_app
+from lockwarden.tui.state.previews import compare_with_file
+from lockwarden.tui.widgets.footer import KeyFooter
+from lockwarden.tui.widgets.prose_view import ProseView
+
+_MAX_NAMED_ROOTS: Final = 3
+
+
+class KeyChange(NamedTuple):
+    key: KeySeen
+    provider: ProviderReview
+    """The release that the key signed."""
+    reviews: Sequence[Review]
+    """The lock files that wait for the pin, each with its current content as the base."""
+    warning: str
+    """Why the key needs extra care, for the preview of the pin."""
+
+
+def find_key_change(result: FixResult) -> KeyChange | None:
+    """Return the first key that a refusal asks to pin. The fix is resumed after that, and finds the next."""
+    changes = [change for file in result.files for change in _iter_key_changes(file)]
+    if not changes:
+        return None
+    first = changes[0]
+    same_provider = (change for change in changes if change.provider.address == first.provider.address)
+    reviews = [change.reviews[0] for change in same_provider if change.key.fingerprint == first.key.fingerprint]
+    return first._replace(reviews=reviews)
+
+
+def _iter_key_changes(file: FixedFile) -> Iterator[KeyChange]:
+    review = file.result.review
+    if review is None or file.original is None:
+        return
+    for problem in review.problems:
+        pin = find_arguments(problem.hint, Action.PIN_KEY)
+        release = find_arguments(problem.hint, Action.INSPECT_RELEASE).get("release")
+        audit = next((item for item in file.other_audits if f"{item.address}={item.version}" == release), None)
+        if audit is None or not pin:
+            continue
+        entry = LockedProvider(address=audit.address, version=audit.version, constraints="", hashes=(), line=0)
+        compared = compare_with_file(review, file.original, file.other_audits)
+        for use in collect_key_uses([audit]):
+            if use.key.fingerprint == pin["fingerprint"]:
+                provider = review_provider(entry, audit, settings=review.settings, platforms=frozenset())
+                yield KeyChange(use.key, provider, [compared], build_trust_warning(review.context.policy, use))
+
+
+class KeyChangeScreen(GuardedScreen[bool]):
+    """Returns True if the user wants to pin the new key."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding(
+            "t", "answer(True)", "Pin key and continue", id="keys.trust", tooltip="Pin the key, and resume the fix"
+        ),
+        Binding("y", "copy", "Copy fingerprint", id="keys.copy", tooltip="Copy the new key's fingerprint"),
+        bind_help("key_change"),
+        Binding("escape,q", "answer(False)", "Back", id="key_change.close", tooltip="Go back without pinning"),
+    ]
+    DEFAULT_CSS = "KeyChangeScreen > VerticalScroll { border: round $primary; padding: 0 1; }"
+
+    def __init__(self, change: KeyChange) -> None:
+        super().__init__()
+        self._change = change
+
+    def compose(self) -> ComposeResult:
+        with VerticalScroll():
+            yield ProseView()
+        yield KeyFooter()
+
+    def on_mount(self) -> None:
+        self.query_one(VerticalScroll).border_title = Content("The fix needs a new signing key")
+        self.query_one(ProseView).show(lambda width: tuple(self._render_body(width)))
+
+    def _render_body(self, width: int) -> Iterator[Content]:
+        key, provider, reviews, _ = self._change
+        roots = summarize_roots([review.lock_file.path for review in reviews], _MAX_NAMED_ROOTS)
+        text = f"{format_release(provider)} is signed by a new key, so it was not locked"
+        if roots != ".":
+            text += f" in {roots}"
+        text += ". Either the publisher rotated its key, or someone else published this release."
+        step = expand_keys("confirm the fingerprint with the publisher, then press ⟨trust key⟩ to pin it and continue")
+        yield from render_status(ATTENTION[Attention.WARNING], text, step, width)
+        yield Content("")
+        table = list(render_rotation(reviews[0], provider, key, width))
+        yield from table or render_field("fingerprint", format_fingerprint(key.fingerprint), width)
+
+    def action_copy(self) -> None:
+        get_review_app(self).launcher.copy(self._change.key.fingerprint)
+
+    def action_answer(self, pins: bool) -> None:
+        self.dismiss(pins)

@@ -1,0 +1,82 @@
+"""Preview edits to lock files with their evidence, in the facts and the diff of the main screen."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import islice
+from typing import ClassVar, Final
+
+from textual.binding import Binding, BindingType
+from textual.content import Content
+
+from lockwarden.core.reports.model.diffs import DiffLine
+from lockwarden.core.reports.model.release_groups import RootEntry, summarize_roots
+from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.entry_diffs import render_proposed_diffs
+from lockwarden.tui.render.facts import list_proposed_facts, render_facts
+from lockwarden.tui.render.prose import QUIET, render_heading
+from lockwarden.tui.screens.file_diff import MAX_LINES, FileDiffScreen
+from lockwarden.tui.state.previews import Preview
+
+_MAX_NAMED_ROOTS: Final = 3
+_SCREEN_LINES_PER_ENTRY: Final = 12
+"""The facts of an entry take four lines, and may fill a third of the screen."""
+
+
+class LockPreviewScreen(FileDiffScreen):
+    """Returns True if the user confirms the write."""
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("d", "toggle_raw", "Raw diff", id="diff.raw", tooltip="Show the raw diff, or the result of each hash"),
+        Binding("space", "toggle_fold", "Unfold", id="diff.unfold", tooltip="List or fold the confirmed hashes"),
+    ]
+
+    def __init__(self, preview: Preview, raw: tuple[DiffLine, ...], *, notes: tuple[str, ...] = ()) -> None:
+        super().__init__(raw, title="Diff", notes=notes)
+        self.preview = preview
+        self._is_raw = False
+        self._is_unfolded = False
+
+    def action_toggle_raw(self) -> None:
+        self._is_raw = not self._is_raw
+        self.redraw()
+
+    def action_toggle_fold(self) -> None:
+        self._is_raw, self._is_unfolded = False, not self._is_unfolded
+        self.redraw()
+
+    def describe_edit(self, entry: RootEntry) -> str:  # noqa: ARG002 - used by subclasses
+        return ""
+
+    def render_diff(self, width: int) -> Iterator[Content]:
+        overview, diffs, _ = self.preview
+        # An edit to the format alone changes no entry.
+        if self._is_raw or not diffs:
+            yield from super().render_diff(width)
+            return
+        lines = render_proposed_diffs(overview, diffs, width, is_unfolded=self._is_unfolded)
+        yield from islice(lines, MAX_LINES)
+        if next(lines, None) is not None:
+            yield Content("… and more lines")
+
+    def render_evidence(self, width: int) -> Iterator[Content]:
+        """Render the facts of the entries that fit above the diff."""
+        limit = self._count_entries_above()
+        yield from self._render_entries(self.preview.entries[:limit], width)
+        if rest := self.preview.entries[limit:]:
+            yield Content.styled(f"and {format_count(len(rest), 'more change')}, listed below the diff", QUIET)
+
+    def render_footer(self, width: int) -> Iterator[Content]:
+        if rest := self.preview.entries[self._count_entries_above() :]:
+            yield from render_heading("More changes", width)
+            yield from islice(self._render_entries(rest, width), MAX_LINES)
+
+    def _count_entries_above(self) -> int:
+        return max(1, self.app.size.height // _SCREEN_LINES_PER_ENTRY)
+
+    def _render_entries(self, groups: Iterable[Sequence[RootEntry]], width: int) -> Iterator[Content]:
+        overview = self.preview.overview
+        for entries in groups:
+            first, roots = entries[0], ""
+            if len(overview.roots) > 1 and len(self.preview.entries) > 1:
+                roots = f"in {summarize_roots([entry.path for entry in entries], _MAX_NAMED_ROOTS)}"
+            name = overview.name_provider(first.key.address)
+            yield from render_facts(list_proposed_facts(first, name, self.describe_edit(first), roots), width)
