@@ -89,7 +89,7 @@ def _plan_alternative(
 ) -> ReleasePlan:
     """Test the candidate where the releases that it would replace have failed, because publishers repeat mistakes."""
     packages = [package for audit, _ in replaced if audit.origin for package in audit.origin.packages]
-    missing = {package.platform for package in packages if package.outcome is Outcome.NO_ANSWER}
+    missing = {package.platform for package in packages if package.outcome in {Outcome.NO_ANSWER, Outcome.NOT_THERE}}
     rejected = {package.platform for package in packages if package.client_refusal}
     platforms = _NO_PACKAGES
     if may_download:  # Only the whole package shows a wrong checksum or a missing executable.

@@ -266,9 +266,15 @@ async def _audit(jobs: Sequence[FixJob], select: Callable[[FixJob], Iterable[Aud
 def review_file(job: FixJob, lock_file: LockFile, finder: ContextFinder | None) -> Review:
     """Review a lock file as `check` would. Without `finder`, it is not compared with the configuration."""
     context, releases = job.target.context, job.releases
+    context = replace(context, problems=tuple(item for item in context.problems if not _is_restored(item, lock_file)))
     if finder is not None and finder.configurations is not None:
         context = finder.configurations.add_problems(lock_file, context)
     context = replace(context, problems=(*job.problems, *context.problems))
     return build_review(
         lock_file, releases.audits, releases.settings, job.platforms, context, shared_evaluator=releases.evaluator
     )
+
+
+def _is_restored(problem: Problem, lock_file: LockFile) -> bool:
+    """With a base, the context reports the entries that were missing before the fix."""
+    return bool(problem.unlocked_providers) and all(map(lock_file.entry, problem.unlocked_providers))

@@ -18,6 +18,10 @@ MAIN = "refs/remotes/origin/main"
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'
 
 
+def render_ban(version: str) -> str:
+    return f'deny {{\n  providers = ["acme/widget"]\n  versions = "{version}"\n  reason = "Advisory"\n}}\n'
+
+
 def read_ci_arguments() -> list[str]:
     """Return the first command in ci.md, without its report files."""
     command = re.search(r"^lockwarden (check .*?) --report", (ROOT / "docs/ci.md").read_text(), re.MULTILINE)

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from unittest.mock import patch
 
-from fakes.sessions import create_files
 from msgspec.structs import replace
 
 from lockwarden.cli.interactive.launch import build_app
@@ -14,7 +13,8 @@ from lockwarden.tui.render.run_result import state_commit_verdict
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.ports import LoadRequest
 from lockwarden.tui.state.progress import Phase
-from lockwarden.tui.state.reloading import apply_load
+from lockwarden.tui.state.reloading import apply_load, create_files
+from lockwarden.tui.state.rule_review import with_rule_outcomes
 
 
 def audit_in_tui_state(setup) -> transitions.Files:
@@ -27,7 +27,10 @@ def audit_in_tui_state(setup) -> transitions.Files:
         files = transitions.apply_events(files, settings, [event])
 
     asyncio.run(setup.audit(files.groups, setup.sources, setup.platforms, report))
-    return transitions.end_audit(files, Phase.FINISHED)
+    files = transitions.end_audit(files, Phase.FINISHED)
+    if loaded.check_rules is None:
+        return files
+    return with_rule_outcomes(files, asyncio.run(loaded.check_rules(setup.sources, setup.platforms)))
 
 
 @contextmanager

@@ -20,6 +20,7 @@ from lockwarden.core.fix.model import FixResult
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import summarize_entry
+from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.exit_codes import ExitCode
@@ -33,6 +34,8 @@ from lockwarden.tui.review.header import build_headline
 from lockwarden.tui.state import review_state
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.listing import RowKind
+from lockwarden.tui.state.overview import OverviewBuilder
+from lockwarden.tui.state.previews import Preview
 from lockwarden.tui.state.review_state import Tab
 
 WIDTH = 200
@@ -271,7 +274,11 @@ def check_diff(repository):
 def check_fix_preview(repository):
     """A fix that leaves the repository in this state must say so."""
     afterwards = _summarize_remaining(FixResult(run=repository.run, files=()))
-    screen = FixScreen(FixPlan(files=(), row_files=(), names={}, afterwards=afterwards))
+    nothing = Preview(OverviewBuilder().build(Files()), (), ())
+    names = abbreviate_providers(repository.run)
+    screen = FixScreen(
+        FixPlan(files=(), row_files=(), preview=nothing, row_preview=nothing, names=names, afterwards=afterwards)
+    )
     marks = {line.plain[0] for line in screen.render_header(WIDTH)}
 
     assert afterwards.label == LABELS[repository.run.exit_code]

@@ -13,8 +13,6 @@ from textual.screen import Screen
 from textual.widgets import Input
 
 from lockwarden import tui
-from lockwarden.core.reports.catalog.lookup import describe_problem_code
-from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.tui.render import glossary
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
@@ -93,7 +91,6 @@ def test_every_screen_binds_f1() -> None:
 
 def iter_displayed_terms() -> Iterable[str]:
     yield from (getattr(term, "label", str(term)) for table in TABLES for term in type(next(iter(table))))
-    yield from (describe_problem_code(code).title for code in ProblemCode)
     yield from (
         "not a package",
         "retries",

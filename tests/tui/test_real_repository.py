@@ -100,7 +100,7 @@ def test_approval_applies_once_committed_to_base(tmp_path: Path) -> None:
         await d.press("i")
         await d.until_shown("this change adds the approvals file .lockwarden/approvals.hcl")
 
-    drive(make_app(lock_file), scenario)
+    drive(make_app(lock_file), scenario, size=(120, 50))
     git(tmp_path, "add", "--all")
     git(tmp_path, "commit", "--quiet", "--message", "Approve")
 

@@ -67,6 +67,10 @@ TERMS: Final[Definitions] = (
     ("Incomplete", "there are no errors, but some checks could not be completed"),
     ("Checking", "the audit is still running, with no errors so far"),
     ("Passed", "all checks completed without errors"),
+    ("Ready to commit", "the commit hook would accept the uncommitted changes"),
+    ("to review", "a change that is worth a look, such as a downgrade, but that `check` does not count as a warning"),
+    ("package mismatch", "a mirror serves another package than the origin registry for the same platform"),
+    ("registry h1 mismatch", "the h1 that the registry reports is not the one that was computed from its package"),
 )
 OUTCOMES: Final[Mapping[Outcome, str]] = MappingProxyType(
     {

@@ -50,6 +50,8 @@ from lockwarden.tui.widgets.notice import Notice
 _SIDE_BY_SIDE_WIDTH: Final = 116
 """The narrowest terminal on which the hash table keeps all its columns beside the list."""
 _DETAIL_WIDTH: Final = 75
+_MIN_DETAIL_WIDTH: Final = 64
+_WIDE_TERMINAL: Final = 132
 
 
 class ReviewScreen(BaseScreen):
@@ -180,8 +182,12 @@ class ReviewScreen(BaseScreen):
     def _limit_list_width(self, width: int) -> None:
         if width < _SIDE_BY_SIDE_WIDTH:
             self._list.limit_width(None)
-        else:
-            self._list.limit_width((_SIDE_BY_SIDE_WIDTH - _DETAIL_WIDTH, width - _DETAIL_WIDTH))
+            return
+        # On a wide terminal, a long row may take the room that the hash table can give up without losing a column.
+        reserved = _DETAIL_WIDTH
+        if width >= _WIDE_TERMINAL:
+            reserved = _MIN_DETAIL_WIDTH
+        self._list.limit_width((_SIDE_BY_SIDE_WIDTH - _DETAIL_WIDTH, width - reserved))
 
     @on(ReviewList.Scrolled)
     def _count_hidden_problems(self) -> None:

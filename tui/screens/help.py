@@ -67,7 +67,7 @@ class _Entry(Struct, frozen=True, kw_only=True):
     text: str
     style: str = "bold $text-accent"
     is_current: bool = False
-    """Whether this is a key of the screen that the user came from. Only a search shows the other entries."""
+    """Whether this is a verdict, or a key of the screen below. Only a search shows the other entries."""
 
     def matches(self, terms: Sequence[str]) -> bool:
         """Return True if the entry contains all of the lower-case terms."""
@@ -125,7 +125,11 @@ class HelpScreen(GuardedDialog[None]):
         for verdict, definition in VERDICT_DEFINITIONS.items():
             indicator = VERDICTS[verdict]
             yield _Entry(
-                section="Verdicts", term=f"{indicator.glyph} {verdict}", text=definition, style=indicator.style
+                section="Verdicts",
+                term=f"{indicator.glyph} {verdict}",
+                text=definition,
+                style=indicator.style,
+                is_current=True,
             )
         yield _Entry(section="Verdicts", term=f"{APPROVED.glyph} approved", text=_APPROVED, style=APPROVED.style)
         for title, definitions in iter_glossary_sections():

@@ -59,6 +59,8 @@ class LockPreviewScreen(FileDiffScreen):
 
     def render_evidence(self, width: int) -> Iterator[Content]:
         """Render the facts of the entries that fit above the diff."""
+        if not self.preview.entries:
+            return
         limit = self._count_entries_above()
         yield from self._render_entries(self.preview.entries[:limit], width)
         if rest := self.preview.entries[limit:]:

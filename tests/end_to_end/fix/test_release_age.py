@@ -267,3 +267,11 @@ class TestFix:
         project.lock_file.unlink()
         project.run("fix", "--client=terraform")
         assert 'version = "1.1.0"' in project.lock_file.read_text()
+
+
+def test_fix_steps_back_from_a_denied_version_whose_successor_is_too_new(project: Project) -> None:
+    publish(project, old=90, new=60, newest=1)
+    project.lock_file.write_text(project.render("new"))
+    ban = 'deny {\n  providers = ["acme/widget"]\n  versions = "1.1.0"\n  reason = "Advisory"\n}\n'
+    project.write({".lockwarden.hcl": render_rule("require", "min_age_days = 7") + ban})
+    project.assert_fixed(project.render("old"))

@@ -1,12 +1,13 @@
 """Choose a version, deny, unpin and restore in the TUI. `check` judges what was written."""
 
 import shutil
+import subprocess
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
+from builders.versioned_releases import LINUX, LOCK_FILE
 from end_to_end.fix_project import ADDRESS, Project, render_rule
 from end_to_end.live_review import POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
@@ -14,9 +15,12 @@ from fakes.driver import Driver
 from lockwarden.core.fix.version_choices import Obstacle
 from lockwarden.core.values import ProblemCode, ProviderAddress
 from lockwarden.demo.world import Response
+from lockwarden.tui.review.fix_preview import FixScreen
+from lockwarden.tui.review.key_change import KeyChangeScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.reason import ReasonScreen
 from lockwarden.tui.screens.version_picker import VersionPickerScreen
+from lockwarden.tui.state.review_state import Tab
 
 BILLING = Path("billing", LOCK_FILE)
 NETWORK = Path("network", LOCK_FILE)
@@ -62,7 +66,7 @@ def test_version_is_chosen_for_every_root_of_the_release(repository: LiveReposit
         await d.select(WIDGET, BILLING)
         await d.press("u")
         await d.reach(VersionPickerScreen)
-        await d.until(lambda: "2.0.0 newest allowed, latest, major 1.1.0 1.0.0 locked now" in d.prose)
+        await d.until(lambda: "2.0.0 newest allowed; latest; major ▲ 1.1.0 another signer 1.0.0 locked now" in d.prose)
         await open_preview(d, "enter")
         await confirm(d)
         assert project.read_lock("billing") == project.read_lock("network") == project.render("newest")
@@ -95,21 +99,21 @@ def test_version_list_marks_what_fix_would_refuse(repository: LiveRepository) ->
         repository.require("billing", "< 2.0")
         assert await list_choices(d) == {
             "2.0.0": ({Obstacle.EXCLUDED}, 1, True),
-            "1.1.0": (set(), 1, False),
+            "1.1.0": ({Obstacle.NEW_SIGNER}, 1, False),
             "1.0.0": (set(), 0, False),
         }
         repository.require("billing", "")
         project.write({POLICY: denied_version + denied_key})
         assert await list_choices(d) == {
             "2.0.0": ({Obstacle.DENIED}, 0, True),
-            "1.1.0": ({Obstacle.KEY_DENIED}, 0, False),
+            "1.1.0": ({Obstacle.KEY_DENIED, Obstacle.NEW_SIGNER}, 0, False),
             "1.0.0": (set(), 2, False),
         }
 
         project.write({POLICY: render_rule("require", "min_age_days = 7")})
         assert await list_choices(d) == {
             "2.0.0": ({Obstacle.TOO_NEW}, 0, True),
-            "1.1.0": (set(), 2, False),
+            "1.1.0": ({Obstacle.NEW_SIGNER}, 2, False),
             "1.0.0": (set(), 0, False),
         }
 
@@ -236,3 +240,87 @@ def test_broken_release_names_the_key_that_leaves_it(repository: LiveRepository)
         assert "press u" in d.prose.lower()
 
     repository.open(scenario)
+
+
+def test_upgrade_preview_shows_the_evidence_and_keeps_the_raw_diff(repository: LiveRepository) -> None:
+    new_h1 = repository.project.releases["newest"].packages[LINUX].h1
+
+    async def scenario(d: Driver) -> None:
+        await d.press("u")
+        await d.reach(VersionPickerScreen)
+        await open_preview(d, "y")
+        assert "acme/widget 1.0.0 → 2.0.0 major" in d.prose
+        assert f"{repository.fingerprint('newest')[-16:]}, not pinned, same as 1.0.0" in d.prose
+        assert "✓ 6 of 6 confirmed" in d.prose
+        assert new_h1 not in d.text
+        await d.press("d")
+        assert new_h1 in d.text
+        await confirm(d)
+        d.review_screen.hide_message()
+        await d.until(lambda: "Undo" in d.lines[-1])
+
+    repository.open(scenario)
+
+
+def test_next_problem_opens_the_key_tab_and_details_explain_the_code(repository: LiveRepository) -> None:
+    repository.pin("old")
+    repository.project.commit()
+    repository.lock("billing", "new, other key")
+
+    async def scenario(d: Driver) -> None:
+        await d.press("n")
+        assert d.state.tab is Tab.KEY
+        assert "unknown owner" not in d.text
+        await d.press("i")
+        await d.until_shown("key-changed: ")
+
+    repository.open(scenario)
+
+
+def test_ban_reaches_a_nested_policy(repository: LiveRepository) -> None:
+    repository.project.write({POLICY: "# Top\n", f"network/{POLICY}": "# Nested\n"})
+    repository.lock("network", "new, other key")
+    repository.project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.select(WIDGET, BILLING)
+        await d.press("K")
+        await enter_reason(d, "leaked")
+        await confirm(d)
+
+    repository.open(scenario)
+    for name in (POLICY, f"network/{POLICY}"):
+        assert repository.fingerprint("old") in (repository.project.directory / name).read_text()
+
+
+@pytest.mark.parametrize("client", [None, pytest.param("terraform", marks=pytest.mark.integration)])
+def test_leaked_key_is_replaced_without_leaving(repository: LiveRepository, client: str | None) -> None:
+    if client and not shutil.which(client):
+        pytest.skip(f"needs {client}")
+    project = repository.project
+    repository.pin("old")
+    project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.press("K")
+        await enter_reason(d, "leaked")
+        await confirm(d)
+        await d.press("f")
+        await d.reach(KeyChangeScreen)
+        await d.until_shown("Old key (signed 1.0.0)", "New key (signed 1.1.0)")
+        await d.press("escape", "f")
+        await d.reach(KeyChangeScreen)
+        assert repository.fingerprint("new, other key") not in (project.directory / POLICY).read_text()
+        await open_preview(d, "t")
+        await d.press("y")
+        await d.reach(FixScreen)
+        await d.until_shown("pinned, a new key since 1.0.0")
+        assert "had a problem" not in d.prose
+        await confirm(d)
+        assert "Commit the policy first" in d.lines[0]
+
+    repository.open(scenario)
+    assert project.read_lock("billing") == project.read_lock("network") == project.render("new, other key")
+    if client:
+        command = [client, "init", "-lockfile=readonly"]
+        subprocess.run(command, cwd=project.directory / "billing", env=project.lockwarden.environment, check=True)

@@ -231,7 +231,7 @@ def test_pin_that_head_lacks_is_marked_until_it_is_committed(repository: LiveRep
         assert "commit the policy first, and the lock files after that" in d.detail.lower()
         assert (d.app.files.exit_code, await repository.list_rejected("HEAD")) == (0, {str(BILLING)})
         await d.pilot.resize_terminal(40, 24)
-        await d.until(lambda: "1 to review" in d.lines[0])
+        await d.until(lambda: "Commit the policy first" in d.lines[0])
 
         repository.git("commit", "--message", "Pin", POLICY)
         await follow_disk(d)

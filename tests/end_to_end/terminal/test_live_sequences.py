@@ -182,7 +182,11 @@ class Sequence:
         assert driver.app.files.exit_code == code, context
         header = driver.lines[0]
         # An invalid policy stops `check` before it prints a report.
-        assert (label or "Failed") in header, context
+        verdict = driver.view.overview.verdict
+        if verdict is None:
+            assert (label or "Failed") in header, context
+        else:
+            assert (verdict.label in header, driver.view.overview.summary.label) == (True, label), context
         assert not label or find_counts(header) == counts, context
 
     async def compare_with_head(self) -> None:
@@ -199,7 +203,9 @@ class Sequence:
             else:
                 assert all(concern.consequence != WOULD_FAIL for concern in concerns), context
         assert rejected <= set(map(str, driver.view.overview.roots)), context
-        assert not rejected or re.search("Failed|Incomplete|warning|to review", driver.lines[0]), context
+        assert not rejected or re.search("[Ff]ailed|[Ii]ncomplete|warning|to review|Cannot| first", driver.lines[0]), (
+            context
+        )
 
 
 @pytest.mark.parametrize("seed", SEEDS)

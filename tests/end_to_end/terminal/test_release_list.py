@@ -175,11 +175,11 @@ def test_fix_narrows_to_the_selected_row_and_keeps_all_other_results(project: Pr
         await d.press("f")
         await d.reach(FixScreen)
         assert [Path(file.result.path).parent.name for file in d.screen.files] == ["b", "a"]
-        assert d.text.index("acme/widget: remove") < d.text.index("acme/gadget: remove")
+        assert d.prose.index("acme/widget 1.1.0 remove") < d.prose.index("acme/gadget 1.0.0 remove")
         for expected in (1, 2, 1):
             await d.press("f")
             assert len(d.screen.files) == expected
-        assert "gadget: remove" not in d.text
+        assert "gadget" not in d.text
 
         spy.audited.clear()
         await d.press("y")
@@ -321,7 +321,7 @@ def test_rotated_key_is_one_finding_and_its_pin_reaches_every_policy(project: Pr
         await d.press("y")
         await d.settle()
         await d.press("escape")
-        assert "Passed" in d.lines[0]
+        assert "Ready to commit" in d.lines[0]
 
     run(project, world, scenario, size=(120, 40))
     project.check("-r")

@@ -87,6 +87,7 @@ def test_write_shows_diff_and_saves_all_files() -> None:
         await drop_the_planted_hash(d)
         await d.press("w")
         assert "Writing drops 3 hashes in 3 files" in d.text
+        await d.press("d")
         diff_lines = [line for line in d.lines if "/.terraform.lock.hcl" in line or PLANTED.text[:20] in line]
         assert len(diff_lines) == 6
         assert [".terraform.lock.hcl" in line for line in diff_lines] == [True, False] * 3

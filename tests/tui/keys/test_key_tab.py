@@ -60,8 +60,8 @@ def test_untrusted_key_is_listed_first_with_its_lookalike() -> None:
         await d.press("K")
         assert d.shows_tab(Tab.KEY)
         assert f"▸✗ {NAMESAKE[-16:]}" in d.text
-        assert "not pinned" in d.text
-        assert "0B5E 7C9F 1A3D 5284 6E7F 90A1 B2C3 D4E5 F607 1829" in d.text
+        assert "not the pinned key" in d.text
+        assert d.text.count("0B5E 7C9F 1A3D 5284 6E7F") == d.text.count("90A1 B2C3 D4E5 F607 1829") == 1
         assert "✗ this key signed acme/kiln, but .lockwarden.hcl line 2 pins a different key" in d.prose
         assert "another key has the same user ID: 6A1B 5E0C" in d.prose
         await d.press("end")

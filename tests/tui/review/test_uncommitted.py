@@ -49,7 +49,7 @@ def build_app(root: Path, *names: str) -> LockwardenApp:
 
 def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
-        assert "changed since HEAD" in driver.lines[0]
+        assert "Cannot commit" in driver.lines[0]
         assert not driver.review.context.policy.keys_for(NULL.address)
         assert driver.listed.index(KILN.address) < driver.listed.index(NULL.address)
         await driver.select(GAUGE.address)

@@ -46,7 +46,7 @@ def test_only_the_root_that_crosses_a_major_version_is_called_major():
     assert "major in 1 of 2" in read_list(view)[0]
     assert facts["down"]["Downgrade"] == "2.0.0 → 1.2.0  major"
     assert facts["up"]["Upgrade"] == "1.1.0 → 1.2.0"
-    assert facts["down"]["Signer"].endswith("pinned, did not sign 2.0.0")
+    assert facts["down"]["Signer"].endswith("pinned, a new key since 2.0.0")
     assert facts["up"]["Signer"].endswith("pinned, same as 1.1.0")
 
 

@@ -218,11 +218,11 @@ def test_next_problem_visits_bad_hashes_and_other_problems_and_wraps_around() ->
     assert go_to_problem(first, review, -1).provider == NULL.address
 
 
-def test_next_problem_stays_in_the_open_tab() -> None:
+def test_next_problem_opens_the_hashes_for_a_bad_hash() -> None:
     review = audited()
     moved = go_to_problem(state.with_tab(initial_view(review), Tab.DIFF), review, 1)
 
-    assert (moved.provider, moved.tab, moved.pane) == (EDGE.address, Tab.DIFF, Pane.DETAIL)
+    assert (moved.provider, moved.tab, moved.pane) == (EDGE.address, Tab.HASHES, Pane.DETAIL)
 
 
 def test_next_problem_does_nothing_without_problems() -> None:

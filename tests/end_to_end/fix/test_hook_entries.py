@@ -1,0 +1,80 @@
+"""The hook verifies the entries that CI verifies, and skips those that come from the default branch."""
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.fix_project import (
+    PLANTED_ZH,
+    require_widget,
+)
+from end_to_end.rule_changes import MAIN, POLICY, Team, render_ban
+
+HOOK = ("check", "--names-follow", "--base", "HEAD", "--", f"dev/{LOCK_FILE}")
+
+
+@pytest.fixture
+def behind(two_roots: Team) -> Team:
+    """Main has pinned a new key and upgraded `dev`. The branch has a commit of its own."""
+    team = two_roots
+    team.project.publish("old", "new, other key")
+    team.merge({POLICY: team.render_pins("old")})
+    team.lock("dev", "new, other key")
+    team.merge({POLICY: team.render_pins("old", "new, other key")})
+    team.git("checkout", "-b", "work", "HEAD~")
+    team.project.write({"README.md": "Text\n"})
+    team.project.commit()
+    return team
+
+
+def run_range(team: Team, expected: int, **variables: str) -> None:
+    start, end = team.git("rev-parse", "HEAD~", "HEAD").split()
+    variables |= {"PRE_COMMIT_FROM_REF": start, "PRE_COMMIT_TO_REF": end}
+    team.project.lockwarden.run(*HOOK, folder=team.project.directory, expected=expected, **variables)
+
+
+def test_merge_of_main_is_committed_and_pushed(behind: Team) -> None:
+    behind.git("merge", "--no-commit", MAIN)
+    behind.run_hook()
+    assert behind.run("fix", "--names-follow", "--", f"dev/{LOCK_FILE}").out == ""
+    behind.project.commit()
+    run_range(behind, 0, PRE_COMMIT_REMOTE_NAME="origin")
+
+
+@pytest.mark.parametrize(("root", "extra"), [("dev", [PLANTED_ZH]), ("prod/app", [])])
+def test_edited_or_copied_entry_is_still_judged(behind: Team, root: str, extra: list[str]) -> None:
+    behind.git("merge", "--no-commit", MAIN)
+    behind.lock(root, "new, other key", *extra)
+    behind.git("add", "--all")
+    behind.run_hook(expected=1)
+
+
+def test_local_branch_vouches_for_nothing(behind: Team) -> None:
+    behind.git("branch", "--force", "main", MAIN)
+    behind.git("merge", "--no-commit", MAIN)
+    behind.git("update-ref", "-d", MAIN)
+    behind.run_hook(expected=1)
+
+
+def test_default_branch_does_not_vouch_for_its_own_commits(two_roots: Team) -> None:
+    two_roots.lock("dev", "old", PLANTED_ZH)
+    two_roots.merge()
+    run_range(two_roots, 1)
+    run_range(two_roots, 0, PRE_COMMIT_REMOTE_NAME="origin")
+
+
+def test_unchanged_entry_is_skipped_except_in_a_run_on_all_files(two_roots: Team) -> None:
+    two_roots.lock("dev", "old", PLANTED_ZH)
+    two_roots.merge()
+    two_roots.run(*HOOK, expected=1)
+    two_roots.project.write({"dev/main.tf": require_widget(">= 1.0.0")})
+    two_roots.git("add", "--all")
+    two_roots.run_hook()
+    two_roots.review()
+    two_roots.run_hook("dev", expected=1)
+
+
+def test_unchanged_entry_that_is_denied_fails_as_in_ci(two_roots: Team) -> None:
+    two_roots.merge({POLICY: render_ban("1.0.0")})
+    two_roots.project.write({"dev/main.tf": require_widget(">= 1.0.0")})
+    two_roots.git("add", "--all")
+    two_roots.run_hook(expected=1)
+    two_roots.review(expected=1)

@@ -1,0 +1,231 @@
+"""One cause gets one finding, and its hint asks only for what is still to do."""
+
+import re
+import shlex
+from dataclasses import replace
+
+import pytest
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_header
+from end_to_end.fix_project import (
+    PLANTED_H1,
+    UPGRADE,
+    Project,
+    drop_zh,
+    list_codes,
+    list_commands,
+    list_hints,
+    render_rule,
+    require_widget,
+)
+from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
+from servers.https import make_world_handler
+
+from lockwarden.demo.world import Response
+
+REQUIRE_ALL = render_rule("require", f'platforms = ["{LINUX}", "{DARWIN}"]', 'schemes = ["h1", "zh"]')
+
+
+def lock_one_h1(team: Team, root: str, *extra: str) -> None:
+    team.project.write({f"{root}/{LOCK_FILE}": drop_zh(team.project.render("new", *extra, platforms=[LINUX]))})
+
+
+def follow_git_commands(team: Team, output: str) -> None:
+    for command in re.findall(r"`git ([^`]*)`", output):
+        team.git(*shlex.split(command))
+
+
+def merge_policy_elsewhere(team: Team, policy: str) -> None:
+    """Advance main, and leave the branch behind."""
+    team.merge({POLICY: policy})
+    team.git("reset", "--hard", "HEAD~")
+
+
+def test_dropped_hashes_are_one_finding_but_programs_get_every_code(two_roots: Team) -> None:
+    two_roots.merge({POLICY: REQUIRE_ALL})
+    lock_one_h1(two_roots, "dev")
+    result = two_roots.review(expected=1)
+    assert list_codes(result.out) == ["platform-required"]
+    assert "Failed: 1 error." in result.out
+    assert DARWIN in result.out
+    assert (result.err + result.out).lower().count("skipped 1 root") == 1
+    assert list_commands(result.out) == [["fix", "dev"]]
+    for option in ("-v", "--format=json", "--format=sarif"):
+        output = two_roots.review(option, expected=1).out
+        assert all(code in output for code in ("platform-required", "scheme-required", "change-protection-removed"))
+
+
+def test_suspicious_hash_and_unrelated_fault_keep_their_findings(two_roots: Team) -> None:
+    two_roots.merge({POLICY: REQUIRE_ALL + render_ban("1.1.0")})
+    lock_one_h1(two_roots, "dev", PLANTED_H1)
+    assert {"platform-required", "unexplained", "version-denied"} <= set(list_codes(two_roots.review(expected=1).out))
+
+
+def test_one_command_repairs_different_faults_in_all_roots(two_roots: Team) -> None:
+    two_roots.merge({POLICY: REQUIRE_ALL})
+    lock_one_h1(two_roots, "dev")
+    two_roots.project.write({"prod/app/main.tf": require_widget("> 1.0.0")})
+    (command,) = set(map(tuple, list_commands(two_roots.review(expected=1).out)))
+    two_roots.run(*command)
+    two_roots.review()
+
+
+def test_conflicts_share_one_command(two_roots: Team) -> None:
+    render = two_roots.project.render
+    conflict = f"<<<<<<< ours\n{render('old')}=======\n{render('new')}>>>>>>> theirs\n"
+    two_roots.project.write({f"root{number}/{LOCK_FILE}": conflict for number in range(11)})
+    for output in (two_roots.run("check", expected=2).err, two_roots.run("check", "--format=markdown", expected=2).out):
+        assert output.count("lockwarden resolve") == 1
+
+
+@pytest.fixture
+def rotation(two_roots: Team) -> Team:
+    two_roots.project.publish("old", "new, other key")
+    two_roots.merge({POLICY: two_roots.render_pins("old") + REQUIRE_ALL})
+    return two_roots
+
+
+def test_pin_is_requested_once_and_then_merged_separately(rotation: Team) -> None:
+    rotation.lock("dev", "new, other key")
+    output = rotation.review(expected=1).out
+    assert list_codes(output) == ["key-changed"]
+    pin = re.search(r"`(signing_key .*?)`", output)[1]
+    rotation.project.write({POLICY: f"{rotation.render_pins('old')}{REQUIRE_ALL}{pin}\n"})
+    hint = list_hints(rotation.review(expected=1).out)[0]
+    assert "signing_key" not in hint
+    assert "pull request of its own" in hint
+
+
+def test_pin_on_main_needs_only_an_update(rotation: Team) -> None:
+    merge_policy_elsewhere(rotation, rotation.render_pins("old", "new, other key") + REQUIRE_ALL)
+    outputs = [rotation.run("fix", *UPGRADE, "dev", expected=1).out]
+    rotation.lock("dev", "new, other key")
+    rotation.git("add", "--all")
+    outputs += [rotation.review(expected=1).out, rotation.run_hook(expected=1).out]
+    assert list(map(list_hints, outputs)) == [["update this branch from main"]] * 3
+
+
+def test_error_of_both_policies_is_printed_once_and_keeps_its_hint(rotation: Team) -> None:
+    merge_policy_elsewhere(rotation, render_ban("9.0.0") + rotation.render_pins("old"))
+    rotation.lock("dev", "new, other key")
+    output = rotation.review(expected=1).out
+    assert list_codes(output) == ["key-changed"]
+    assert "signing_key" in output
+    assert "update this branch" not in output
+
+
+def test_ban_that_fix_cannot_see_names_the_step_before(two_roots: Team) -> None:
+    merge_policy_elsewhere(two_roots, render_ban("1.1.0"))
+    two_roots.lock("dev", "new")
+    assert list_hints(two_roots.review(expected=1).out)[0].startswith("update this branch")
+    two_roots.git("merge", MAIN)
+    assert list_hints(two_roots.review(expected=1).out)[0].startswith("run ")
+    two_roots.project.write({POLICY: ""})
+    assert list_commands(two_roots.review(expected=1).out) == []
+
+
+def test_moved_root_leaves_the_release_that_its_old_policy_denies(two_roots: Team) -> None:
+    two_roots.merge({f"prod/{POLICY}": render_ban("1.0.0")})
+    two_roots.git("mv", "prod/app", "app")
+    two_roots.run(*list_commands(two_roots.review(expected=1).out)[0])
+    two_roots.review()
+
+
+@pytest.mark.parametrize("backend", [BACKEND, ""])
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_lock_file_follows_its_moved_root(two_roots: Team, backend: str, is_deleted: bool) -> None:
+    two_roots.merge({"dev/main.tf": require_widget(">= 1.0.0") + backend})
+    (two_roots.project.directory / "stage").mkdir()
+    two_roots.git("mv", "dev/main.tf", "stage")
+    if is_deleted:
+        two_roots.git("rm", f"dev/{LOCK_FILE}")
+    two_roots.run_hook(expected=1)
+    assert "1.0.0 → 1.1.0" in two_roots.run("fix", "--dry-run", "stage", expected=None).out
+    output = two_roots.review(expected=1).out
+    assert list_codes(output) == ["entry-removed"]
+    follow_git_commands(two_roots, output)
+    assert two_roots.project.read_lock("stage") == two_roots.project.render("old")
+    two_roots.review()
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_hint_restores_the_version_of_the_base(two_roots: Team, is_deleted: bool) -> None:
+    two_roots.project.write({f"dev/{LOCK_FILE}": render_header()})
+    if is_deleted:
+        two_roots.git("rm", "--force", f"dev/{LOCK_FILE}")
+    two_roots.project.commit()
+    output = two_roots.review(expected=1).out
+    follow_git_commands(two_roots, output)
+    for command in list_commands(output):
+        two_roots.run(*command)
+    assert two_roots.project.read_lock("dev") == two_roots.project.render("old")
+
+
+def test_lock_file_cannot_be_deleted_by_changing_the_provider(two_roots: Team) -> None:
+    two_roots.git("rm", f"dev/{LOCK_FILE}")
+    two_roots.project.write({"dev/main.tf": require_widget().replace("acme/", "globex/")})
+    assert list_codes(two_roots.review(expected=1).out) == ["entry-removed"]
+
+
+@pytest.mark.parametrize(("root", "has_state"), [("dev", True), ("stage", False)])
+def test_only_an_existing_root_is_told_to_apply(two_roots: Team, root: str, has_state: bool) -> None:
+    two_roots.lock(root, "old")
+    two_roots.project.write({f"{root}/main.tf": BACKEND})
+    output = two_roots.review().out
+    assert (list_codes(output), "`apply`" in output) == (["provider-not-required"], has_state)
+
+
+@pytest.mark.parametrize(
+    ("banned", "is_merged", "asks"), [("1.1.0", True, False), ("1.1.0", False, True), ("2.0.0", True, True)]
+)
+def test_downgrade_from_a_denied_version_needs_no_confirmation(two_roots: Team, banned, is_merged, asks) -> None:
+    two_roots.lock("dev", "new")
+    two_roots.merge()
+    two_roots.project.write({POLICY: render_ban(banned)})
+    if is_merged:
+        two_roots.merge()
+    two_roots.lock("dev", "old")
+    assert ("change-version-down" in list_codes(two_roots.review().out)) is asks
+
+
+def test_returning_warning_names_its_expired_ignore_block(project: Project) -> None:
+    block = 'ignore {\n  codes = ["provider-not-required"]\n  reason = "Later"\n  until = "2020-01-31"\n}\n'
+    project.write({"main.tf": BACKEND, POLICY: block})
+    assert f"{POLICY} line 1 expired on 2020-01-31" in project.check().out
+
+
+@pytest.mark.parametrize(
+    "response", [Response.from_status(404), Response.from_bytes(b"<html>"), Response.from_status(403)]
+)
+def test_version_without_a_zip_is_not_named(project: Project, response: Response) -> None:
+    new, newest = project.releases["new"], project.releases["newest"]
+    broken = {new.package_path(DARWIN): response, newest.package_path(DARWIN): Response.from_status(404)}
+    project.server.serve(make_world_handler(project.publish("old", "new", "newest").with_responses(new.host, broken)))
+    project.lock_file.write_text(project.render("newest"))
+    assert set(re.findall(r"widget=([\d.]+)", project.check(expected=3).out)) == {"1.0.0"}
+
+
+def test_vanished_provider_names_the_module_that_requires_it(project: Project) -> None:
+    project.publish("old gadget")
+    project.write({"main.tf": 'module "a" {\n  source = "./inner"\n}\n', "inner/main.tf": require_widget()})
+    output = project.check(expected=3).out
+    assert list_codes(output) == ["not-at-origin"]
+    assert output.count("inner/main.tf:") == 1
+
+
+def test_query_file_is_ignored_and_language_block_selects_opentofu(project: Project) -> None:
+    project.publish("old", "old for tofu")
+    project.lock_file.unlink()
+    project.write({"find.tfquery.hcl": 'list "other_thing" "all" {}\n', "language.tf": "language {}\n"})
+    project.write({".terraform-version": "1.15.0\n"})
+    project.run("fix")
+    assert "registry.opentofu.org" in project.lock_file.read_text()
+
+
+@pytest.mark.parametrize(("extra", "exit_code"), [((), 0), ((PLANTED_H1,), 1)])
+def test_move_back_from_a_registry_without_a_key_hides_no_hash(project: Project, extra, exit_code: int) -> None:
+    old = project.releases["old"]
+    project.releases["keyless"] = replace(old, address="registry.opentofu.org/acme/widget", offered=())
+    project.publish("old", "keyless")
+    project.lock_file.write_text(project.render("keyless", *extra).replace("terraform init", "tofu init"))
+    project.run("fix", "--client=terraform", expected=exit_code)
+    assert ("registry.opentofu.org" in project.lock_file.read_text()) is bool(extra)
