@@ -115,6 +115,7 @@ def run_check_command(
         print_styled(output)
     else:
         write_stdout(output)
+    del output  # A text report keeps all its lines and styles, which would add to the memory of each further report.
     for file in report_files:
         if file.output_format == SBOM_FORMAT:
             file.write(sbom)

@@ -7,7 +7,8 @@ share one package.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Self, assert_never
+from functools import lru_cache
+from typing import Self, TypeVar, assert_never
 
 from msgspec import Struct
 
@@ -23,6 +24,8 @@ from lockwarden.core.evidence.observations import (
 from lockwarden.core.values import Platform
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.signature_schemes import Signer
+
+_Item = TypeVar("_Item")
 
 
 class HashDisposition(Struct, frozen=True, kw_only=True):
@@ -41,17 +44,23 @@ class HashDisposition(Struct, frozen=True, kw_only=True):
 
     def merge(self, other: Self) -> HashDisposition:
         return HashDisposition(
-            signed_by_gpg_key_ids=self.signed_by_gpg_key_ids | other.signed_by_gpg_key_ids,
-            signed_by_fingerprints=self.signed_by_fingerprints | other.signed_by_fingerprints,
+            signed_by_gpg_key_ids=_unite(self.signed_by_gpg_key_ids, other.signed_by_gpg_key_ids),
+            signed_by_fingerprints=_unite(self.signed_by_fingerprints, other.signed_by_fingerprints),
             reported_by_registry=self.reported_by_registry or other.reported_by_registry,
             reported_by_trusted_mirror=self.reported_by_trusted_mirror or other.reported_by_trusted_mirror,
             verified_locally=self.verified_locally or other.verified_locally,
-            platforms=self.platforms | other.platforms,
-            signed_otherwise_by=self.signed_otherwise_by | other.signed_otherwise_by,
+            platforms=_unite(self.platforms, other.platforms),
+            signed_otherwise_by=_unite(self.signed_otherwise_by, other.signed_otherwise_by),
         )
 
 
 EMPTY_DISPOSITION = HashDisposition()
+
+
+@lru_cache(maxsize=4096)
+def _unite(first: frozenset[_Item], second: frozenset[_Item]) -> frozenset[_Item]:
+    """The hashes of a release have equal sets. Even an empty one takes 216 bytes, so they share them."""
+    return first | second
 
 
 def derive_disposition(observation: Observation) -> HashDisposition:

@@ -231,6 +231,8 @@ def _annotate_row(
         text = f"{moved} in this change: {_describe_base_state(row.hash, entry, context, moved)}"
         reasons = (*reasons, Reason(kind=ReasonKind.CHANGED, tone=Tone.NOTE, text=text))
     disposition = _add_approval_signer(row.disposition, approval)
+    if row.platforms == disposition.platforms:  # A run can have 40,000 rows, so keep one set for both.
+        row = replace(row, platforms=disposition.platforms)
     return replace(row, reasons=reasons, moved=moved, approval=approval, disposition=disposition)
 
 

@@ -66,5 +66,5 @@ class SignatureVerifierPort(Protocol):
 
 @runtime_checkable
 class ProbingRelease(Protocol):
-    async def probe(self, platform: Platform) -> Outcome:
-        """Check that a package exists and starts like a zip, without downloading it."""
+    async def probe(self, platform: Platform) -> Outcome | None:
+        """Check that a package exists and starts like a zip, without downloading it. None if that is not possible."""

@@ -5,8 +5,8 @@ from collections.abc import Callable, Mapping, Sequence
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import EventCallback
-from lockwarden.core.evidence.source_answers import SourceRef, SourceResult
-from lockwarden.core.sources.interface import OpenRelease, VersionedSource
+from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
+from lockwarden.core.sources.interface import OpenRelease, ProbingRelease, VersionedSource
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 
 TokenRecipientLookup = Callable[[ProviderAddress], Sequence[str]]
@@ -56,6 +56,11 @@ class _TokenTrackingRelease:
 
     async def check(self, platform: Platform) -> None:
         await self._release.check(platform)
+
+    async def probe(self, platform: Platform) -> Outcome | None:
+        if isinstance(self._release, ProbingRelease):
+            return await self._release.probe(platform)
+        return None
 
     def build_result(self) -> SourceResult:
         return replace(self._release.build_result(), token_hosts=tuple(self._hosts()), proxy=self._proxy)

@@ -121,7 +121,9 @@ class Project:
         return path
 
     def list_downloads(self) -> list[str]:
-        return [request.path for request in self.server.journal.requests if request.path.endswith(".zip")]
+        """A request for only the first bytes of a package is no download."""
+        whole = (request for request in self.server.journal.requests if "range" not in request.headers)
+        return [request.path for request in whole if request.path.endswith(".zip")]
 
     def build_setup(self, world: World, *roots: str, paths: Iterable[str] = (), recursive: bool = False, **flags):
         """Connect the TUI to the real engine and files."""

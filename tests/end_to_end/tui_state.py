@@ -27,7 +27,7 @@ def audit_in_tui_state(setup) -> transitions.Files:
         files = transitions.apply_events(files, settings, [event])
 
     asyncio.run(setup.audit(files.groups, setup.sources, setup.platforms, report))
-    files = transitions.end_audit(files, Phase.FINISHED)
+    files = replace(transitions.end_audit(files, Phase.FINISHED), freshness=transitions.Freshness.CURRENT)
     if loaded.check_rules is None:
         return files
     return with_rule_outcomes(files, asyncio.run(loaded.check_rules(setup.sources, setup.platforms)))
@@ -39,7 +39,6 @@ def tui_without_screen() -> Iterator[None]:
 
     def run_app(options) -> int:
         files = audit_in_tui_state(build_app(options).setup)
-        files = replace(files, freshness=transitions.Freshness.CURRENT)
         sys.stdout.write(f"Header: {state_commit_verdict(files)}\n")
         return int(files.exit_code)
 

@@ -129,7 +129,12 @@ class Engineer:
         if not self.team.merge_main():
             raise AbandonedError("the branch conflicts with main")
         self.team.commit()
-        if match[1] and (run := run_command(self.team, self.team.last_fix)).code != 0:
+        if not match[1]:
+            return None
+        run = run_command(self.team, self.team.last_fix)
+        if "no such provider is in use" in run.text:
+            raise AbandonedError("main has replaced the provider that was to be upgraded")
+        if run.code != 0:
             return run
         return None
 

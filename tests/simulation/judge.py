@@ -3,7 +3,7 @@
 1. It installs. After a change passes CI, `init -lockfile=readonly` works in each root that it touches, on every
    required platform. No root has lost its lock file.
    Except: CI does not verify an entry that the change leaves alone. If the policy requires no platform, or the root
-   never had a lock file, a warning is enough.
+   never had a lock file, a warning is enough. So it is for an unused entry, which the state needs until `apply`.
 2. It is the publisher's. With a pin, nobody else's package reaches main without an approval or an edit to the rules.
    Without one, a signer that differs or cannot be compared gets at least a warning, from `fix` and from CI.
    Except: only today's signatures are compared, so a registry that signs every release again goes unnoticed.
@@ -59,7 +59,10 @@ def _require_installation(team: Team, tree: Tree, root: str, ci: Run) -> None:
     # The real client runs only on this machine's platform. It vouches for the model, which answers for all of them.
     if not team.outside.hosts_down and team.client.installs(tree, root) != team.model.installs(tree, root):
         raise BrokenPromiseError(0, "the model disagrees with the real client", root)
-    if mismatches := team.model.find_mismatches(tree, root):
+    mismatches = team.model.find_mismatches(tree, root)
+    if "provider-not-required" in ci.alerts:
+        mismatches &= tree.read_constraints(root).keys()
+    if mismatches:
         raise BrokenPromiseError(1, "the lock file does not match the configuration", f"{mismatches} in {root}")
     for address, entry in tree.read_entries(root).items():
         if entry == team.main.read_entries(root).get(address):

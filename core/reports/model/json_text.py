@@ -1,8 +1,8 @@
 """Serialise JSON reports."""
 
-import codecs
 import io
 import json
+import re
 from typing import Any, Final
 
 import msgspec
@@ -11,17 +11,11 @@ from lockwarden.core.values.hints import encode_hint
 
 Json = dict[str, Any]
 _ENCODER: Final = msgspec.json.Encoder(enc_hook=encode_hint)
-_ESCAPE_AS_JSON: Final = "lockwarden.json"
+_NOT_ASCII: Final = re.compile(rb"[\x80-\xff]+")
 
 
-def _escape_as_json(error: UnicodeError) -> tuple[str, int]:
-    """Replace the characters that an ASCII encoder rejected with JSON escape sequences."""
-    if not isinstance(error, UnicodeEncodeError):
-        raise error
-    return json.dumps(error.object[error.start : error.end]).strip('"'), error.end
-
-
-codecs.register_error(_ESCAPE_AS_JSON, _escape_as_json)
+def _escape(match: re.Match[bytes]) -> bytes:
+    return json.dumps(match[0].decode()).strip('"').encode()
 
 
 def format_json(document: object) -> str:
@@ -31,11 +25,17 @@ def format_json(document: object) -> str:
     cannot contain CI log commands either: `##` is escaped, and string content never starts a line.
     """
     try:
-        text = msgspec.json.format(_ENCODER.encode(document), indent=2).decode()
+        compact = _ENCODER.encode(document)
     except UnicodeEncodeError:  # msgspec rejects lone surrogates, which the much slower `json` can escape
         indented = io.StringIO()
         json.dump(msgspec.to_builtins(document, enc_hook=encode_hint), indented, indent=2, ensure_ascii=True)
-        text = indented.getvalue()
-    if not text.isascii():
-        text = text.encode("ascii", _ESCAPE_AS_JSON).decode("ascii")
-    return text.replace("\x7f", "\\u007f").replace("##", "#\\u0023") + "\n"
+        return indented.getvalue().replace("\x7f", "\\u007f").replace("##", "#\\u0023") + "\n"
+
+    # A report can have 50 MB. Escape it before it is indented, and as bytes, because `str` needs up to four times that.
+    if not compact.isascii():
+        compact = _NOT_ASCII.sub(_escape, compact)
+    compact = compact.replace(b"\x7f", b"\\u007f").replace(b"##", b"#\\u0023")
+    encoded = msgspec.json.format(compact, indent=2)
+    del compact
+    encoded += b"\n"
+    return encoded.decode()

@@ -1,5 +1,6 @@
 """The reasons shown for a verdict, and the text for each kind of observation."""
 
+import sys
 from enum import Enum, StrEnum, auto
 from functools import lru_cache
 from typing import assert_never
@@ -226,4 +227,5 @@ def _format_location(document: Document, line: int | None) -> str:
 
 
 def _format_document(document: Document) -> str:
-    return f"{document.name} sha256 {document.sha256}, {document.url}"
+    # Every hash in the document has this text, twice.
+    return sys.intern(f"{document.name} sha256 {document.sha256}, {document.url}")

@@ -49,7 +49,7 @@ class ReceivedPackage(Struct, frozen=True, kw_only=True):
     @property
     def names(self) -> frozenset[str]:
         """The file names for this platform in the checksums, falling back to the response's `filename`."""
-        return self.checksums.names_by_platform.get(self.response.platform) or frozenset(
+        return frozenset(self.checksums.names_by_platform.get(self.response.platform, ())) or frozenset(
             {self.response.metadata.filename}
         )
 

@@ -86,13 +86,14 @@ class ReportedHashes(Struct, frozen=True, kw_only=True, dict=True):
     @cached_property
     def claimed(self) -> Mapping[Platform, frozenset[Hash]]:
         """All hashes that the registry lists for each platform, including rejected ones."""
-        by_platform: defaultdict[Platform, set[Hash]] = defaultdict(set)
-        for platform, hashes in self.listed_by_platform.items():
-            by_platform[platform] |= hashes
+        reported: defaultdict[Platform, set[Hash]] = defaultdict(set)
         for report in self._reports:
             if report.platform is not None:
-                by_platform[report.platform].add(report.hash)
-        return {platform: frozenset(hashes) for platform, hashes in by_platform.items()}
+                reported[report.platform].add(report.hash)
+        claimed = dict(self.listed_by_platform)  # The platforms without a report share their sets.
+        for platform, hashes in reported.items():
+            claimed[platform] = claimed.get(platform, frozenset()) | hashes
+        return claimed
 
     def iter_observations(self) -> Iterator[tuple[Hash, Observation]]:
         """Yield one observation per hash, format and platform, from the first response that has it."""

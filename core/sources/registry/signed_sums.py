@@ -146,13 +146,13 @@ class SignedSums(Struct, frozen=True, kw_only=True, dict=True):
         return frozenset(line.hash for line in self.sums.lines if not self.describe_foreign_line(line))
 
     @cached_property
-    def names_by_platform(self) -> Mapping[Platform, frozenset[str]]:
+    def names_by_platform(self) -> Mapping[Platform, tuple[str, ...]]:
         """Package file names, grouped by the platform in the name."""
         by_platform: defaultdict[Platform, set[str]] = defaultdict(set)
         for name, label in self._labels.items():
             if label.platform is not None:
                 by_platform[label.platform].add(name)
-        return {platform: frozenset(names) for platform, names in by_platform.items()}
+        return {platform: tuple(sorted(names)) for platform, names in by_platform.items()}
 
     @property
     def rejection(self) -> str:
