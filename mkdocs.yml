@@ -70,6 +70,8 @@ nav:
   - Reference:
       - Commands: reference.md
       - Policy: policy.md
+      - Signature settings: signatures.md
+      - Rules in detail: rules.md
       - TUI and settings: tui.md
       - Reports and exit codes: reports.md
       - Problem codes: problem-codes.md

@@ -291,7 +291,7 @@ class RepositoryModel:
             return None
         return self.downloads.files.get(source / LOCK_FILE_NAME)
 
-    # 3. Which client runs a root? The steps are numbered as in docs/requirements.md.
+    # 3. Which client runs a root? The steps are numbered as in docs/rules.md.
 
     def get_client(self, lock_file: LockFile) -> Client:
         """Return the client that runs a lock file's roots now. The base revision may have used the other."""

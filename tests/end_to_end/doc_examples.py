@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import io
 import re
 import shlex
 import shutil
@@ -123,6 +124,7 @@ def world(demo: DemoWorld) -> World:
             *demo.world.sites.items(),
             _build_mirror(demo),
             ("registry.example.com", build_oci_registry(release)),
+            ("modules.example.com", {"/network-1.2.0.zip": Response.from_bytes(_build_module_archive())}),
         ]
     )
 
@@ -142,6 +144,13 @@ def _build_mirror(demo: DemoWorld) -> tuple[str, Site]:
         scenario.mirrored for scenario in demo.scenarios if scenario.mirrored and scenario.address.endswith(LOCKED)
     ]
     return build_mirror_site("https://mirror.example.com/providers/", mirrored)
+
+
+def _build_module_archive() -> bytes:
+    buffer = io.BytesIO()
+    with zipfile.ZipFile(buffer, "w") as archive:
+        archive.writestr(zipfile.ZipInfo("main.tf"), 'variable "cidr" {}\n')
+    return buffer.getvalue()
 
 
 def build_oci_registry(release: Release) -> Site:

@@ -81,6 +81,12 @@ def _allow_older_versions(top: Path, widget: DemoScenario) -> None:
     commit_all(top)
 
 
+def _call_remote_module(top: Path, widget: DemoScenario) -> None:
+    call = 'module "network" {\n  source = "https://modules.example.com/network-1.2.0.zip"\n}\n'
+    (top / "envs/prod/main.tf").write_text(call, encoding="utf-8")
+    _commit_upgrade(top, widget)
+
+
 def _add_relay_root(top: Path, relay: DemoScenario) -> None:
     """Add a root that locks acme/relay 1.7.2. The next version is signed with another key."""
     assert relay.previous is not None
@@ -94,11 +100,14 @@ def _add_relay_root(top: Path, relay: DemoScenario) -> None:
 WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
     "adopt.md": _neglect_lock_files,
     "air-gap.md": _commit_upgrade,
+    "ci.md": _upgrade,
     "fix.md": _raise_constraints,
     "incidents.md": _allow_older_versions,
     "keys.md": _commit_upgrade,
     "mirrors.md": _commit_upgrade,
+    "modules.md": _call_remote_module,
     "opentofu.md": _use_terraform,
+    "policy.md": _commit_upgrade,
     "requirements.md": _raise_constraints,
     "review.md": _upgrade,
 }

@@ -24,7 +24,7 @@ def render_ban(version: str) -> str:
 
 def read_ci_arguments() -> list[str]:
     """Return the first command in ci.md, without its report files."""
-    command = re.search(r"^lockwarden (check .*?) --report", (ROOT / "docs/ci.md").read_text(), re.MULTILINE)
+    command = re.search(r"^\$ lockwarden (check .*?) --report", (ROOT / "docs/ci.md").read_text(), re.MULTILINE)
     return command[1].split()
 
 
