@@ -16,7 +16,7 @@ from typing import Any, Final
 
 from aiohttp import ClientSession, ClientWebSocketResponse, WSMsgType
 
-_RESULT_MARKER: Final = b"Failed"
+_RESULT_MARKER: Final = b"error"
 """Text that the header shows once the first results have arrived."""
 _SETTLE_SECONDS: Final = 5
 """Time for the remaining results. The demo's registry responds within milliseconds."""

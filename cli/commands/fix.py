@@ -84,6 +84,8 @@ def run_fix(
             write_stdout(join_escaped(_list_written(result, planned, is_interrupted=bool(signals))))
         if not signals:
             _print_result(result, dry_run=dry_run, quiet=quiet, verbose=verbose)
+            if not dry_run and not quiet:
+                write_stdout(join_escaped(describe_next_steps(result.changed, has_named_sources=bool(options.sources))))
     exit_code = result.run.exit_code
     if hook is not None and exit_code is ExitCode.OK and not dry_run:
         exit_code = _report_missing_lock_files(hook)
@@ -127,8 +129,6 @@ def _print_result(result: FixResult, *, dry_run: bool, quiet: bool, verbose: boo
         run = replace(result.run, left_out=())  # The skipped paths were reported on stderr.
         print_styled(render_text_report(run, every_hash=verbose, quiet=quiet))
     write_stdout(f"{_describe_outcome(result, dry_run=dry_run)}\n")
-    if not dry_run and not quiet:
-        write_stdout(join_escaped(describe_next_steps(changed)))
 
 
 def _describe_outcome(result: FixResult, *, dry_run: bool) -> str:

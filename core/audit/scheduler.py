@@ -284,8 +284,9 @@ class _ReleaseAudit:
         # 2. Ask the origin when it added the release, if the policy has a minimum age. Test an alternative's packages.
         if self._release.needs_date:
             await self._fetch_date()
-        if self._release.probed_platforms and self._origin_id is not None:
-            await self._probe_packages(self._opened.releases[self._origin_id])
+        origin = self._opened.releases.get(self._origin_id or "")
+        if self._release.probed_platforms and isinstance(origin, ProbingRelease):
+            await self._probe_packages(origin)
 
         self._rank = self._rank._replace(priority=await self._choose_priority())
 
@@ -339,9 +340,7 @@ class _ReleaseAudit:
         else:
             self._registry_date = RegistryDate(error=origin.detail or origin.outcome.label)
 
-    async def _probe_packages(self, origin: OpenRelease) -> None:
-        if not isinstance(origin, ProbingRelease):
-            return
+    async def _probe_packages(self, origin: ProbingRelease) -> None:
         wanted = self._release.probed_platforms
         self._package_probe = Outcome.NO_ANSWER  # It stays so if the audit times out.
         # If the release was built for none of the platforms, any of its packages will do.

@@ -170,12 +170,16 @@ def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
     """Add the advice that needs further Git commands. A check that passes runs none of them."""
     if result.exit_code is ExitCode.OK:
         return result
-    from lockwarden.core.commands.default_branch import DefaultBranch
-    from lockwarden.core.commands.restored_entries import note_restored_entries
+    files = result.files
+    if any(file.review is not None and file.review.asks_for_pin for file in files):
+        from lockwarden.core.commands.default_branch import DefaultBranch
 
-    branch = DefaultBranch(finder)
-    files = (note_restored_entries(branch.advise_on_pins(file), finder) for file in result.files)
-    return replace(result, files=tuple(files))
+        files = tuple(map(DefaultBranch(finder).advise_on_pins, files))
+    if finder.base:
+        from lockwarden.core.commands.restored_entries import note_restored_entries
+
+        files = tuple(note_restored_entries(file, finder) for file in files)
+    return replace(result, files=files)
 
 
 def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile) -> FileResult:

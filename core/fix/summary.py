@@ -124,7 +124,7 @@ def describe_skipped_versions(files: Iterable[FixedFile], names: ProviderNames) 
         yield f"{names[address]}: skipped {listed}, younger than the policy's `min_age_days` ({_format_roots(roots)})"
 
 
-def describe_next_steps(files: Iterable[FixedFile]) -> Iterator[str]:
+def describe_next_steps(files: Iterable[FixedFile], *, has_named_sources: bool = False) -> Iterator[str]:
     """Name the initialised roots in which other commands fail until `init` runs again."""
     roots_by_command: defaultdict[str, list[str]] = defaultdict(list)
     for file in files:
@@ -133,6 +133,9 @@ def describe_next_steps(files: Iterable[FixedFile]) -> Iterator[str]:
     for command, roots in roots_by_command.items():
         place = "" if roots == ["."] else f" in {summarize_names(roots, _MAX_EXAMPLES)}"
         yield f"Run `{command} init`{place} to install the newly locked providers."
+    # `--source` bypasses the CLI configuration, whose mirror may lack the new releases.
+    if roots_by_command and has_named_sources:
+        yield "If you install from a mirror, add the new releases to it first, as `fill-mirror` does."
 
 
 def count_outcomes(files: Iterable[FixedFile]) -> str:

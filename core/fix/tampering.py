@@ -145,8 +145,11 @@ class TamperingGuard:
             for old_signers in known:
                 if old_signers.isdisjoint(signers):
                     raise _build_signer_error(entry, old_signers, signers, target)
-            if known or self._needs_no_warning(old, entry):
+            if self._needs_no_warning(old, entry):
                 return []
+            if known:
+                # CI does not have this cache, so it will warn about the signer.
+                return [f"{old.version} had the same signer, but its signature can no longer be verified"]
         return [f"the signing keys of {old.version} and {entry.version} could not be compared"]
 
     def _list_known_signers(self, old: LockedProvider, new: LockedProvider) -> list[frozenset[str]]:

@@ -77,7 +77,7 @@ def advise_on_unseen_bans(provider: ProviderReview, context: ReviewContext) -> P
     if any(problem.code in DENIAL_CODES for problem in denials):
         return provider
 
-    is_behind = any(layer.superseded_on for layer in context.policy.layers)
+    is_behind = context.is_behind_base
     is_moved = any(side.renamed_from or side.lock_file is None for side in context.sides)
     old_policies = [layer.file_name for layer in context.policy.layers if layer.file_name != on_disk.file_name]
     advice: str

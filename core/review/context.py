@@ -212,6 +212,11 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
         ]
         return tuple(dict.fromkeys(sorted(classified, key=lambda change: change.sort_key)))
 
+    @property
+    def is_behind_base(self) -> bool:
+        """Whether the base's policy has changed since this branch left it."""
+        return any(layer.superseded_on for layer in self.policy.layers)
+
     def _was_denied(self, entry: LockedProvider, side: BaseSide) -> bool:
         """Return whether the policy denies the release that the entry replaces."""
         old = side.find_replaced_entry(entry)

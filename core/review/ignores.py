@@ -43,10 +43,9 @@ class Ignores(Struct, frozen=True, cache_hash=True):
 
     def describe_expiry(self, code: ProblemCode, severity: Severity, providers: Collection[ProviderAddress]) -> str:
         """Return a suffix for the message of a finding that an expired block used to hide, or an empty string."""
-        if self.find(code, severity, providers) is not None:
-            return ""
         lapsed = Ignores((self.expired,)).find(code, severity, providers)
-        if lapsed is None:
+        is_still_ignored = self.find(code, severity, providers) is not None
+        if lapsed is None or is_still_ignored:
             return ""
         return f" (the `ignore` block at {lapsed.rule} expired on {lapsed.until})"
 

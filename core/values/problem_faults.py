@@ -37,6 +37,11 @@ FAULTS: Final = (
     ),
     MISSING_HASHES,
     MISSING_FROM_MIRROR,
+    # The hashes of a denied release are missing for one reason too, but no hint offers to add them.
+    Fault(
+        [ProblemCode.SCHEME_REQUIRED],
+        [ProblemCode.PLATFORM_REQUIRED, ProblemCode.CHANGE_PROTECTION_REMOVED, ProblemCode.INSTALL_FAILS],
+    ),
     Fault([ProblemCode.KEY_DENIED], [ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, *_UNVERIFIED]),
     Fault([ProblemCode.KEY_CHANGED], [ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNOFFICIAL_KEY, *_UNVERIFIED]),
     Fault(SIGNATURE_ERRORS, [ProblemCode.PINNED_KEY_MISSING, ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),

@@ -69,6 +69,8 @@ class Window:
 
         def has_result(shown: str) -> bool:
             header = shown.partition("\n")[0].rstrip()
+            if "Cannot commit" in header:  # This verdict waits for the end of the audit.
+                return True
             return any(word in header for word in ("Failed", "Incomplete")) and not header.endswith(")")
 
         self._wait(has_result, "the end of the audit")

@@ -82,10 +82,17 @@ _AWAITS_MERGE: Final = _Wording(
 )
 
 
-def list_rule_problems(comparison: RuleComparison, edited: Mapping[str, ExitCode]) -> list[Problem]:
+def list_rule_problems(
+    comparison: RuleComparison, edited: Mapping[str, ExitCode], *, is_behind: bool = False
+) -> list[Problem]:
     """Return the problems of a run, warnings first. `edited` has the run's result for each edited lock file."""
     problems = [problem for edit in comparison.edits for problem in describe_edit(edit, comparison.base)]
-    problems += describe_outcomes(comparison, comparison.outcomes, edited)
+    for problem in describe_outcomes(comparison, comparison.outcomes, edited):
+        # The base may have merged these rules since the branch left it. Each entry's own hint knows whether it has.
+        if is_behind and problem.code is _AWAITS_MERGE.code:
+            problems.append(replace(problem, hint=""))
+        else:
+            problems.append(problem)
     problems += comparison.missed_bans
     return sorted(problems, key=lambda problem: problem.severity is Severity.NOTE)
 

@@ -1,5 +1,6 @@
 """A team whose CLI configuration names a mirror learns whether its providers install and start."""
 
+import json
 import re
 import shutil
 from pathlib import Path
@@ -23,6 +24,7 @@ from end_to_end.rule_changes import POLICY, Team, render_ban
 from servers.https import make_world_handler
 
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.world import Response
 
 NETWORK_MIRROR = f'network_mirror {{\n url = "{MIRROR_URL}"\n}}'
@@ -87,6 +89,36 @@ def test_hidden_plugin_directory_is_named(project: Project, status: int) -> None
     assert str(plugins) in project.check(expected=3).out
     project.lock_file.unlink()
     assert str(plugins) in project.run("fix", expected=None).out
+
+
+def test_hidden_plugin_directory_does_not_replace_the_hint_of_a_ban(project: Project) -> None:
+    plugins = Path(project.lockwarden.environment["HOME"], ".terraform.d/plugins")
+    project.copy_package("old", plugins)
+    configure(project, "direct {}")
+    project.publish("old gadget")
+    project.write({POLICY: render_ban("1.0.0")})
+    assert str(plugins) not in list_hints(project.check(expected=1).out)[0]
+    project.lock_file.unlink()
+    assert str(plugins) in project.run("fix", expected=1).out
+
+
+@pytest.mark.parametrize(("status", "names_bundle"), [(401, False), (501, True)])
+def test_registry_that_is_down_is_not_asked_for_a_new_bundle(project: Project, status: int, names_bundle: bool) -> None:
+    use_directory(project, "old")
+    world, host = project.publish("old"), project.releases["old"].host
+    refused = {path: Response.from_status(status) for path in world.sites[host] if "well-known" not in path}
+    project.server.serve(make_world_handler(world.with_responses(host, refused)))
+    output = project.check("--with-origin", expected=3).out
+    assert ("--evidence" in output, "lockwarden bundle" in output) == (names_bundle, False)
+    assert "only the mirror listed" in project.run("fix", "--with-origin", *UPGRADE, expected=3).out
+
+
+def test_latest_version_can_be_the_mirrors(two_roots: Team) -> None:
+    use_directory(two_roots.project, "old", "newest")
+    two_roots.project.write({"dev/main.tf": require_widget("~> 1.0"), POLICY: WITH_ORIGIN})
+    output = two_roots.run("list", "dev").out
+    assert re.search(r"1\.0\.0 +2\.0\.0", output)
+    assert "1.1.0" in output
 
 
 def test_upgrade_that_only_the_origin_has_is_named_with_its_commands(two_roots: Team) -> None:
@@ -185,3 +217,13 @@ def test_trusted_mirror_that_swapped_a_package_still_fails(trusted: Team) -> Non
     use_directory(trusted.project, "darwin replaced")
     trusted.git("revert", "--no-edit", "HEAD")
     assert "unexplained" in list_codes(trusted.review(expected=1).out)
+
+
+def test_mirror_cannot_claim_another_platform_for_a_confirmed_hash(project: Project) -> None:
+    old = project.releases["old"]
+    linux_h1 = old.packages[LINUX].h1
+    copy = MirroredRelease(address=ADDRESS, version=old.version, packages=old.packages, listed={WINDOWS: (linux_h1,)})
+    project.publish("old", sites=[build_mirror_site("https://other.example.test/", [copy])])
+    report = project.check("--source=https://other.example.test/", "--with-origin", "--format=json", expected=None)
+    hashes = json.loads(report.out)["lock_files"][0]["providers"][0]["hashes"]
+    assert [item["platforms"] for item in hashes if item["hash"] == linux_h1] == [[LINUX]]

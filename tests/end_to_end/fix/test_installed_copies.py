@@ -128,6 +128,12 @@ def test_init_is_advised_after_an_upgrade(project: Project, installed, arguments
     assert ("Run `terraform init` to" in project.run("fix", *arguments).out) is is_advised
 
 
+@pytest.mark.parametrize("sources", [(), ("--source=direct",)])
+def test_mirror_is_filled_before_init_if_fix_has_bypassed_it(project: Project, sources) -> None:
+    install(project, name="old")
+    assert ("fill-mirror" in project.run("fix", *UPGRADE, *sources).out) is bool(sources)
+
+
 def install_with_terragrunt(project: Project, source: str, used_at: int, name: str = "old") -> Path:
     manifest = f"{source}/.terragrunt-module-manifest"
     project.write({"terragrunt.hcl": 'terraform_binary = "terraform"\n', manifest: ""})

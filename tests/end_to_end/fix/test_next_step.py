@@ -1,13 +1,16 @@
 """One cause gets one finding, and its hint asks only for what is still to do."""
 
+import json
 import re
 import shlex
 from dataclasses import replace
+from datetime import UTC, datetime
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_header
 from end_to_end.fix_project import (
     PLANTED_H1,
+    REMOTE_MODULE,
     UPGRADE,
     Project,
     drop_zh,
@@ -20,6 +23,8 @@ from end_to_end.fix_project import (
 from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from servers.https import make_world_handler
 
+from lockwarden.demo.packages import zip_package
+from lockwarden.demo.releases import sign_release
 from lockwarden.demo.world import Response
 
 REQUIRE_ALL = render_rule("require", f'platforms = ["{LINUX}", "{DARWIN}"]', 'schemes = ["h1", "zh"]')
@@ -57,7 +62,7 @@ def test_dropped_hashes_are_one_finding_but_programs_get_every_code(two_roots: T
 def test_suspicious_hash_and_unrelated_fault_keep_their_findings(two_roots: Team) -> None:
     two_roots.merge({POLICY: REQUIRE_ALL + render_ban("1.1.0")})
     lock_one_h1(two_roots, "dev", PLANTED_H1)
-    assert {"platform-required", "unexplained", "version-denied"} <= set(list_codes(two_roots.review(expected=1).out))
+    assert list_codes(two_roots.review(expected=1).out) == ["scheme-required", "unexplained", "version-denied"]
 
 
 def test_one_command_repairs_different_faults_in_all_roots(two_roots: Team) -> None:
@@ -102,6 +107,26 @@ def test_pin_on_main_needs_only_an_update(rotation: Team) -> None:
     rotation.git("add", "--all")
     outputs += [rotation.review(expected=1).out, rotation.run_hook(expected=1).out]
     assert list(map(list_hints, outputs)) == [["update this branch from main"]] * 3
+
+
+def test_pin_on_main_and_on_the_branch_is_not_merged_again(rotation: Team) -> None:
+    policy = rotation.render_pins("old", "new, other key") + REQUIRE_ALL
+    merge_policy_elsewhere(rotation, policy)
+    rotation.project.write({POLICY: policy})
+    rotation.lock("dev", "new, other key")
+    first, *others = list_hints(rotation.review(expected=1).out)
+    assert first == "update this branch from main"
+    assert not any("merge" in hint for hint in others)
+    by_commit = rotation.run("check", "--base", rotation.git("rev-parse", MAIN).strip(), expected=1)
+    assert list_hints(by_commit.out)[0] == "update this branch from the base branch"
+
+
+def test_policy_that_main_has_deleted_still_applies_to_an_older_branch(rotation: Team) -> None:
+    rotation.git("rm", POLICY)
+    rotation.merge()
+    rotation.git("reset", "--hard", "HEAD~")
+    rotation.lock("dev", "new, other key")
+    assert "key-changed" in list_codes(rotation.review(expected=1).out)
 
 
 def test_error_of_both_policies_is_printed_once_and_keeps_its_hint(rotation: Team) -> None:
@@ -184,7 +209,9 @@ def test_downgrade_from_a_denied_version_needs_no_confirmation(two_roots: Team, 
     if is_merged:
         two_roots.merge()
     two_roots.lock("dev", "old")
-    assert ("change-version-down" in list_codes(two_roots.review().out)) is asks
+    output = two_roots.review().out
+    assert ("change-version-down" in list_codes(output)) is asks
+    assert f"{banned} is available" not in output
 
 
 def test_returning_warning_names_its_expired_ignore_block(project: Project) -> None:
@@ -202,6 +229,29 @@ def test_version_without_a_zip_is_not_named(project: Project, response: Response
     project.server.serve(make_world_handler(project.publish("old", "new", "newest").with_responses(new.host, broken)))
     project.lock_file.write_text(project.render("newest"))
     assert set(re.findall(r"widget=([\d.]+)", project.check(expected=3).out)) == {"1.0.0"}
+
+
+def test_package_that_does_not_respond_leaves_the_search_open(project: Project) -> None:
+    old, new = project.releases["old"], project.releases["new"]
+    broken = {old.package_path(LINUX): Response.from_status(404), new.package_path(LINUX): Response.from_status(403)}
+    project.server.serve(make_world_handler(project.publish("old", "new").with_responses(new.host, broken)))
+    assert "other versions could not be checked" in project.check(expected=None).out
+
+
+def test_fix_names_a_package_without_an_executable(project: Project, key_maker) -> None:
+    package = zip_package({"README.md": b"No program"}, modified=datetime.now(UTC))
+    release = replace(project.releases["new"], packages=dict.fromkeys((LINUX, DARWIN), package))
+    project.releases["empty"] = sign_release(release, maker=key_maker, key=release.offered[0], at=datetime.now(UTC))
+    project.publish("old", "empty")
+    assert "executable" in project.assert_unchanged(*UPGRADE)
+
+
+def test_new_root_with_a_denied_provider_is_not_told_to_apply(two_roots: Team) -> None:
+    two_roots.merge({POLICY: render_rule("deny", 'reason = "Not allowed"')})
+    two_roots.lock("stage", "old")
+    two_roots.project.write({"stage/main.tf": require_widget() + BACKEND})
+    output = two_roots.review(expected=1).out
+    assert (list_codes(output), "`apply`" in output) == (["provider-denied"], False)
 
 
 def test_vanished_provider_names_the_module_that_requires_it(project: Project) -> None:
@@ -229,3 +279,21 @@ def test_move_back_from_a_registry_without_a_key_hides_no_hash(project: Project,
     project.lock_file.write_text(project.render("keyless", *extra).replace("terraform init", "tofu init"))
     project.run("fix", "--client=terraform", expected=exit_code)
     assert ("registry.opentofu.org" in project.lock_file.read_text()) is bool(extra)
+
+
+@pytest.mark.parametrize(("root", "has_state"), [("dev", True), ("stage", False)])
+def test_unused_entry_may_be_needed_by_a_newer_module(two_roots: Team, root: str, has_state: bool) -> None:
+    installed = ".terraform/modules/vpc"
+    module = {"Key": "vpc", "Source": "registry.terraform.io/acme/vpc/aws", "Version": "1.0.0", "Dir": installed}
+    two_roots.lock(root, "old")
+    two_roots.project.write(
+        {
+            ".gitignore": ".terraform\n",
+            f"{root}/main.tf": BACKEND + REMOTE_MODULE,
+            f"{root}/{installed}/main.tf": "",
+            f"{root}/.terraform/modules/modules.json": json.dumps({"Modules": [module]}),
+        }
+    )
+    output = two_roots.review().out
+    assert "installed module" in output
+    assert ("`apply`" in output) is has_state

@@ -76,6 +76,8 @@ def test_nested_policy_does_not_hide_a_ban(two_roots: Team, is_key: bool) -> Non
         assert f"block to prod/app/{POLICY}" in team.run(*command, expected=None).out
     team.project.write({"prod/new/main.tf": require_widget() + BACKEND})
     assert review(team) == {MISSING, "denial-not-applied"}
+    team.project.write({f"prod/{POLICY}": unrelated + ban})
+    assert "prod/.lockwarden.hcl applies" not in team.run("check", expected=1).out
 
     team.project.write({f"prod/app/{POLICY}": ban})
     assert "denial-not-applied" not in list_alerts(team.run("check", "prod/app", "--format=sarif", expected=1))

@@ -3,6 +3,7 @@
 import json
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
+from types import SimpleNamespace
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, make_release, render_configuration
@@ -51,6 +52,21 @@ def test_pin_vouches_for_a_signer_that_cannot_be_compared(project: Project) -> N
     project.commit()
     assert "could not be compared" not in project.run("fix", *UPGRADE).out
     assert "change-signer-unknown" not in list_problems(project, "--base=HEAD", expected=0)
+
+
+def test_official_key_vouches_for_a_signer_that_cannot_be_compared(project: Project, monkeypatch) -> None:
+    official = SimpleNamespace(fingerprint=get_fingerprint(project.releases["new"]))
+    monkeypatch.setattr("lockwarden.core.review.changes.signer_rules.find_official_key", lambda _: official)
+    publish_without_files(project, ["old", "new"], ["old"])
+    project.commit()
+    assert "could not be compared" not in project.run("fix", *UPGRADE).out
+    assert "change-signer-unknown" not in list_problems(project, "--base=HEAD", expected=0)
+
+
+def test_signer_from_the_cache_gets_the_warning_that_ci_will_give(project: Project) -> None:
+    project.check()
+    project.publish("new")
+    assert "had the same signer" in project.run("fix", "--quiet", *UPGRADE).out
 
 
 def test_mirror_alone_keeps_its_one_warning(project: Project) -> None:

@@ -38,6 +38,7 @@ def paste(command: str, shell: tuple[str, ...], directory: Path) -> list[str]:
     recorders = [
         f"""function {name} {{ echo "{name}$(printf ' <%s>' "$@")" >>'{log}'; }}\n"""
         for name in _PROGRAM.findall(command)
+        if name != "export"  # zsh reserves this word, so a function cannot replace it.
     ]
     subprocess.run(
         [shutil.which(shell[0]), *shell[1:]],

@@ -26,10 +26,10 @@ async def write_preview(driver: Driver) -> None:
 
 
 async def fix_upgrade(driver: Driver) -> None:
-    await expect(driver, "Failed: 3 errors", ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, "Press f")
+    await expect(driver, "Cannot commit", "3 errors", ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, "Press f")
     await driver.press("f")
     await write_preview(driver)
-    await expect(driver, "Failed: 2 errors")
+    await expect(driver, "Cannot commit: signing key")
 
 
 async def pin_key(driver: Driver) -> None:
@@ -41,7 +41,7 @@ async def pin_key(driver: Driver) -> None:
     await expect(driver, "Preview (y)")
     await driver.press("y")
     await write_preview(driver)
-    await expect(driver, "Failed: 1 error")
+    await expect(driver, "Cannot commit: a hash")
     await driver.press("escape")
     await expect(driver, "n Next problem")
 
@@ -56,7 +56,7 @@ async def approve_package(driver: Driver) -> None:
     await driver.fill("our own Mac build")
     await driver.press("enter", "enter")
     await write_preview(driver)
-    await expect(driver, "Passed")
+    await expect(driver, "Commit the policy and approvals first")
 
 
 @pytest.mark.integration
@@ -72,7 +72,7 @@ def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
             await step(driver)
             await driver.settle()
         assert "warning" not in driver.prose
-        await expect(driver, "2 changes to review", "commit the policy and approvals first")
+        await expect(driver, "commit the policy and approvals first")
         await driver.press("q")
 
     assert drive(app, scenario, size=(80, 24)) == 0
