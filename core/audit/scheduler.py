@@ -284,9 +284,8 @@ class _ReleaseAudit:
         # 2. Ask the origin when it added the release, if the policy has a minimum age. Test an alternative's packages.
         if self._release.needs_date:
             await self._fetch_date()
-        origin = self._opened.releases.get(self._origin_id or "")
-        if self._release.probed_platforms and isinstance(origin, ProbingRelease):
-            await self._probe_packages(origin)
+        if self._origin_id is not None:
+            await self._probe_packages(self._opened.releases[self._origin_id])
 
         self._rank = self._rank._replace(priority=await self._choose_priority())
 
@@ -340,8 +339,10 @@ class _ReleaseAudit:
         else:
             self._registry_date = RegistryDate(error=origin.detail or origin.outcome.label)
 
-    async def _probe_packages(self, origin: ProbingRelease) -> None:
+    async def _probe_packages(self, origin: OpenRelease) -> None:
         wanted = self._release.probed_platforms
+        if not wanted or not isinstance(origin, ProbingRelease):
+            return
         self._package_probe = Outcome.NO_ANSWER  # It stays so if the audit times out.
         # If the release was built for none of the platforms, any of its packages will do.
         published = origin.platforms or wanted

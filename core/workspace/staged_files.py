@@ -1,4 +1,4 @@
-"""Find the lock files and rules of which `git commit` would commit a version that nobody is looking at."""
+"""Find the lock files and rules whose staged copy differs from both HEAD and the working tree."""
 
 import os
 from collections.abc import Iterable, Iterator

@@ -101,7 +101,7 @@ class CommitJudge:
             at_head = evaluator.review(provider.entry, provider.audit, platforms=review.platforms, context=head)
             passes_under_new_rules = (provider.proposed or provider).exit_code is ExitCode.OK
             if at_head.exit_code is ExitCode.OK:
-                # The hook would query the sources that HEAD's policy names, so this audit cannot speak for it.
+                # The hook would query the sources that HEAD's policy names, so this audit cannot predict its result.
                 if edited_rules and _list_sources(head.policy) != _list_sources(context.policy):
                     yield two_commits
             elif edited_rules and passes_under_new_rules:

@@ -52,7 +52,7 @@ class Session(Struct, frozen=True, kw_only=True):
     is_comparing_rules: bool = False
     """Whether `rule_problems` still lacks the results of the roots under the new rules."""
     commit_problems: tuple[Problem, ...] = ()
-    """What only a commit would run into, such as another version in Git's index."""
+    """Problems that affect only a commit, such as another version in Git's index."""
     is_only_shown: bool = False
     """Whether `review` describes an uncommitted deletion, which `check` does not look at without a base."""
     is_unaffected: bool = False

@@ -45,7 +45,7 @@ def iter_root_rejections(context: ReviewContext) -> Iterator[Concern]:
 
 
 def describe_commit_problems(problems: Iterable[Problem], shown: Sequence[Concern]) -> Iterator[Concern]:
-    """Yield a warning for each problem that stands in the way of a commit, and that no error shows already."""
+    """Yield a warning for each problem that blocks a commit, and that no error shows already."""
     failing = {concern.code for concern in shown if is_rejection(concern)}
     for concern in map(convert_problem, problems):
         if concern.code is ProblemCode.STAGED_COPY_DIFFERS:

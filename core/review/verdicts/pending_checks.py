@@ -17,7 +17,7 @@ from lockwarden.core.review.verdicts.unchecked_packages import (
     iter_pending_mirror_checks,
     list_unchecked_packages,
 )
-from lockwarden.core.values import Action, Hash, Hint, Platform
+from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.hints import join_hints
@@ -215,9 +215,9 @@ def _add_bundle_hint(hint: str, audit: Audit) -> str:
     """No bundle can be made from a registry that is down, so suggest that only if the network may be at fault."""
     status = None
     if audit.origin is not None and audit.origin.cause is not None:
+        if audit.origin.cause.code in {ProblemCode.CREDENTIALS_REQUIRED, ProblemCode.CREDENTIALS_REJECTED}:
+            return hint
         status = audit.origin.cause.status
-    if status == HTTPStatus.UNAUTHORIZED:
-        return hint
     if audit.origin is None:
         return hint + ". If it is down or the network is air-gapped, " + _EARLIER_BUNDLE_HINT
     hint = hint + ". If the registry is down, " + _EARLIER_BUNDLE_HINT

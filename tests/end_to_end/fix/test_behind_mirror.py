@@ -105,6 +105,8 @@ def test_hidden_plugin_directory_does_not_replace_the_hint_of_a_ban(project: Pro
 @pytest.mark.parametrize(("status", "names_bundle"), [(401, False), (501, True)])
 def test_registry_that_is_down_is_not_asked_for_a_new_bundle(project: Project, status: int, names_bundle: bool) -> None:
     use_directory(project, "old")
+    with open(project.lockwarden.environment["TF_CLI_CONFIG_FILE"], "a") as file:
+        file.write('credentials "registry.terraform.io" {\n  token = "expired"\n}\n')
     world, host = project.publish("old"), project.releases["old"].host
     refused = {path: Response.from_status(status) for path in world.sites[host] if "well-known" not in path}
     project.server.serve(make_world_handler(world.with_responses(host, refused)))
