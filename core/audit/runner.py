@@ -246,6 +246,13 @@ class AuditRunner:
             for release in planned
         )
 
+    def is_behind_mirror(self, address: ProviderAddress, settings: ClientSettings) -> bool:
+        """Return whether the CLI configuration names only mirrors for the provider, whatever `--source` says."""
+        specs = self._runtime.configured.sources if self._runtime.configured else ()
+        by_id = {ref.id: spec for ref, spec in zip(name_sources(specs), specs, strict=True)}
+        kinds = {spec.kind for spec in select_serving_sources(address, by_id, reader=settings.reader).values()}
+        return bool(kinds) and SourceKind.DIRECT not in kinds
+
     def find_hidden_mirrors(self, address: ProviderAddress) -> tuple[str, ...]:
         if self._runtime.configured is None or self._options.sources:
             return ()

@@ -7,8 +7,9 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.commands.hook_range import read_hook_range
+from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.history import find_remote_default_branch
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.branch_advice import replace_pin_advice, rewrite_hints, suggest_update
@@ -18,6 +19,7 @@ from lockwarden.core.values.errors import GitError, InputError
 from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 from lockwarden.core.workspace.baseline.lock_files import BaseLockFileCache
 from lockwarden.core.workspace.baseline.policies import BaseFileCache, find_base_policies
+from lockwarden.core.workspace.change_effects import ChangeEffects
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 from lockwarden.core.workspace.roots import resolve_path
@@ -53,6 +55,17 @@ class DefaultBranch:
                 inherited.add(entry.address)
         return replace(file, context=replace(context, inherited=frozenset(inherited)))
 
+    def has_root(self, directory: Path) -> bool:
+        """Return whether this branch has the root exactly as the working tree does."""
+        with suppress(GitError):
+            baseline = self._open(directory / LOCK_FILE_NAME)
+            if baseline is not None and not self._reviews_own_commits(baseline):
+                repository, commits = baseline.repository, [baseline.tip.id]
+                change = ChangeEffects(self._finder, repository, commits, ChangedPaths(repository, commits))
+                root = resolve_path(directory)
+                return not change.affects_directory(root) and not change.paths.touches(root / LOCK_FILE_NAME)
+        return False
+
     def advise_on_pins(self, file: FileResult) -> FileResult:
         """Replace each request for a pin that this branch has."""
         if file.review is None or not file.review.asks_for_pin:
@@ -61,7 +74,7 @@ class DefaultBranch:
 
     def _replace_pin_advice(self, review: Review) -> Review:
         try:
-            baseline = self._open(review.lock_file)
+            baseline = self._open(Path(review.lock_file.path))
             if baseline is None or self._is_merged(baseline):
                 return review
             files = find_base_policies([baseline], review.lock_file).files
@@ -69,14 +82,17 @@ class DefaultBranch:
         except InputError:
             return review
 
-        rewrite = partial(replace_pin_advice, policy=policy, advice=suggest_update(baseline.base))
+        advice = suggest_update(baseline.base)
+        if any(provider.is_fix_refused for provider in review.providers):
+            advice += ", and run `fix` again"
+        rewrite = partial(replace_pin_advice, policy=policy, advice=advice)
         providers = tuple(rewrite_hints(provider, rewrite) for provider in review.providers)
         problems = tuple(replace(problem, hint=rewrite(problem.hint)) for problem in review.context.problems)
         return replace(review, providers=providers, context=replace(review.context, problems=problems))
 
     def _read_accepted(self, lock_file: LockFile) -> LockFile | None:
         with suppress(GitError):
-            baseline = self._open(lock_file)
+            baseline = self._open(Path(lock_file.path))
             if baseline is None or self._reviews_own_commits(baseline):
                 return None
             (side,) = self._lock_files.load_sides(baseline, lock_file, self._finder.second_reader)
@@ -96,9 +112,9 @@ class DefaultBranch:
     def _is_merged(self, baseline: Baseline) -> bool:
         return baseline.repository.find_merge_base(baseline.tip).id == baseline.tip.id
 
-    def _open(self, lock_file: LockFile) -> Baseline | None:
+    def _open(self, lock_file: Path) -> Baseline | None:
         """Return a baseline that reads only the branch's newest commit. Raises GitError."""
-        repository = self._finder.find_repository(Path(lock_file.path))
+        repository = self._finder.find_repository(lock_file)
         # A change controls the remote of a submodule.
         if repository is None or not resolve_path(self._finder.directory).is_relative_to(repository.root):
             return None

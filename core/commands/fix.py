@@ -173,7 +173,7 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
     else:
         is_changed = lock_file.data != target.original
     if job.problems:
-        outgoing = [entry.address for entry in target.lock_file.entries if job.is_outgoing(entry)]
+        outgoing = [entry.address for entry in target.lock_file.entries if not job.keeps_version(entry)]
         review = remove_fix_hints(review, upgrades, outgoing)
     return FixedFile(
         result=FileResult(path=lock_file.path, review=review),

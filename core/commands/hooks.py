@@ -30,7 +30,7 @@ from lockwarden.core.commands.loading import Selection
 from lockwarden.core.commands.rule_edits import find_rule_edits
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import ApprovalsError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -106,7 +106,7 @@ def _check_affected(
     with_modules: bool,
 ) -> RunResult | None:
     paths = select_for_check(names, finder, with_modules=with_modules)
-    missing = find_missing_lock_files(names, finder, policy_base=options.base)
+    missing = _find_unlocked_roots(names, finder, options)
     if paths and finder.base and names_only_changes(names, finder):
         result = check(paths, replace(options, changed_only=True))  # CI verifies the same entries.
     elif paths:
@@ -118,6 +118,15 @@ def _check_affected(
     # With `--recursive`, the check has already reported the roots in the directories among `names`.
     unlocked_roots = {root.path: root for root in (*result.unlocked_roots, *missing)}
     return replace(result, unlocked_roots=tuple(unlocked_roots.values()), is_partial=True)
+
+
+def _find_unlocked_roots(names: Sequence[str], finder: ContextFinder, options: AuditOptions) -> tuple[FileResult, ...]:
+    """A root that the change takes from the default branch is not this user's change."""
+    roots = find_missing_lock_files(names, finder, policy_base=options.base)
+    if not roots or not finder.base or not names_only_changes(names, finder):
+        return roots
+    branch = DefaultBranch(finder)
+    return tuple(root for root in roots if not branch.has_root(Path(root.path).parent))
 
 
 class FixHook:
@@ -156,5 +165,5 @@ class FixHook:
         """Report the required lock files that Git does not track, including those that `fix` has just created."""
         # The first loader has cached the directories as they were before the repair.
         finder = create_checking_loader(self._options, self._runtime).with_base(self._finder.base)
-        missing = find_missing_lock_files(self._names, finder, policy_base=self._options.base)
+        missing = _find_unlocked_roots(self._names, finder, self._options)
         return replace(build_run_result((), (), self._options, self._runtime), unlocked_roots=missing)

@@ -27,6 +27,7 @@ from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.reports.model.summary import summarize_root
+from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.rule_comparison import RootOutcome, RuleComparison, RuleEdit
 from lockwarden.core.values import ProviderAddress
@@ -79,9 +80,29 @@ async def add_outcomes(
             outcomes.append(RootOutcome(path=path, before=old_code, after=None, reasons=(reason,)))
         else:
             reasons = tuple(dict.fromkeys(_iter_reasons(after[path], summarizer)))
-            outcomes.append(RootOutcome(path=path, before=old_code, after=after[path].exit_code, reasons=reasons))
+            outcome = RootOutcome(
+                path=path,
+                before=old_code,
+                after=after[path].exit_code,
+                reasons=reasons,
+                is_newly_denied=bool(_list_denied(after[path]) - _list_denied(before.get(path))),
+            )
+            outcomes.append(outcome)
     missed_bans = (problem for edit in comparison.edits for problem in _report_missed_bans(edit, after))
     return replace(comparison, outcomes=tuple(outcomes), missed_bans=tuple(dict.fromkeys(missed_bans)))
+
+
+def _list_denied(file: FileResult | None) -> set[ProviderAddress]:
+    denied: set[ProviderAddress] = set()
+    if file is None:
+        return denied
+    for problem in file.problems:
+        if problem.code in DENIAL_CODES:
+            denied.update(problem.unlocked_providers)
+    for provider in file.review.providers if file.review else ():
+        if any(problem.code in DENIAL_CODES for problem in provider.problems):
+            denied.add(provider.address)
+    return denied
 
 
 class _EditReach:

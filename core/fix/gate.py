@@ -358,7 +358,8 @@ def _is_move(plan: EntryPlan) -> bool:
 
 def _build_refusal(problem: Problem, plan: EntryPlan, target: FixTarget, releases: Releases) -> FixRefusedError:
     if problem.code in _SIGNER_CODES:
-        hint = suggest_key_review(plan.draft, list_signers(releases.get_audit(plan.draft)), target.context.policy)
+        signers = list_signers(releases.get_audit(plan.draft))
+        hint = suggest_key_review(plan.draft, signers, target.context.policy, releases)
     elif _is_move(plan) and problem.code in _MOVE_CODES:
         # No option of `fix` accepts such a release, so the way forward is the client's own migration.
         hint = problem.hint + f". If you accept the release as it is, lock it with `{target.client.command} init`"

@@ -6,8 +6,10 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress
@@ -17,7 +19,7 @@ REVIEW_HINT: Final = Hint("run `lockwarden` to review this provider", Action.REV
 _UNMET_REQUIREMENT_CODES: Final = frozenset({ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_LOCKED})
 
 
-def suggest_key_review(entry: LockedProvider, signers: Collection[str], policy: Policy) -> str:
+def suggest_key_review(entry: LockedProvider, signers: Collection[str], policy: Policy, releases: Releases) -> str:
     """Return the hint for a release that is signed by a new key. `signers` made its accepted signatures."""
     if not signers:
         return "ask the publisher why the release has no accepted signature"
@@ -25,7 +27,11 @@ def suggest_key_review(entry: LockedProvider, signers: Collection[str], policy: 
     inspect = Hint(
         f"run `lockwarden keys --release {release}` to see the new key", Action.INSPECT_RELEASE, release=release
     )
-    pin = suggest_pin(min(signers), entry.address, policy.file_name)
+    pin: str = suggest_pin(min(signers), entry.address, policy.file_name)
+    # A pin makes every check against a mirror alone incomplete.
+    if releases.is_behind_mirror(entry.address) and not policy.adds_origin(entry.address):
+        block = f'sources {{ providers = ["{entry.address}"] with_origin = true }}'
+        pin += f". Add `{block}` with it, because your mirror serves no signatures"
     hint = inspect + ". If the publisher confirms it, " + pin + ". Then update this branch, and run `fix` again"
     if policy.keys_for(entry.address):
         return hint
@@ -37,20 +43,25 @@ def remove_fix_hints(
 ) -> Review:
     """Remove the hints that would repeat the command, or a refusal's own hint.
 
-    `upgraded` had an `--upgrade`. For the `outgoing` providers, another version was selected.
+    `upgraded` had an `--upgrade`. `fix` tried to lock another version of the `outgoing` providers.
     """
     refused = {problem.subject for problem in review.context.problems if problem.code is ProblemCode.FIX_REFUSED}
     providers = []
     for provider in review.providers:
+        is_refused = str(provider.address) in refused
         actions = [Action.FIX]
-        if provider.address in upgraded and str(provider.address) in refused:
-            actions.append(Action.UPGRADE)
         # The user wants to leave this release, perhaps because its key has leaked.
-        is_being_left = provider.address in upgraded or provider.address in outgoing
-        if is_being_left and str(provider.address) in refused:
+        is_being_left = is_refused and provider.address in outgoing
+        if is_being_left:
             actions.append(Action.PIN_KEY)
+        # An upgrade would be refused again. But the hint of a ban first names the constraint to change.
+        is_denied = any(problem.code in DENIAL_CODES for problem in provider.problems)
+        has_tried_upgrade = is_refused and provider.address in upgraded
+        if has_tried_upgrade or (is_being_left and not is_denied):
+            actions.append(Action.UPGRADE)
         rows = tuple(_clean_row(row, actions) for row in provider.rows)
-        providers.append(replace(provider, rows=rows, problems=_clean_problems(provider.problems, actions)))
+        cleaned = _clean_problems(provider.problems, actions)
+        providers.append(replace(provider, rows=rows, problems=cleaned, is_fix_refused=is_refused))
 
     problems = []
     for problem in _clean_problems(review.context.problems, [Action.FIX]):

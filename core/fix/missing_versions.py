@@ -8,6 +8,7 @@ from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Problem, SourceKind
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, MirrorLag, Upgrade
 from lockwarden.core.fix.releases import Releases
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.checks.requirement_hints import (
     find_intended_source,
@@ -163,6 +164,7 @@ async def blame_lagging_mirror(
     upgrade: Upgrade | None,
     choose: Callable[[Sequence[Version]], Version],
     releases: Releases,
+    entry: LockedProvider | None,
 ) -> FixRefusedError:
     """Return the error to report. If `init` installs only from mirrors, the constraints may be fine.
 
@@ -186,7 +188,10 @@ async def blame_lagging_mirror(
     if origin_versions is None:
         return FixRefusedError(message, hint="if the origin registry has it, " + way_forward)
     with suppress(FixRefusedError):
-        return FixRefusedError(f"{message}, but the origin registry has {choose(origin_versions)}", hint=way_forward)
+        version = choose(origin_versions)
+        if entry is not None and entry.version == version:
+            way_forward = _suggest_fill(mirror)
+        return FixRefusedError(f"{message}, but the origin registry has {version}", hint=way_forward)
     return error
 
 
@@ -237,7 +242,10 @@ def _suggest_lock_and_fill(address: ProviderAddress, upgrade: Upgrade | None, mi
     if upgrade is not None:
         release = quote_word(str(address) if upgrade.version is None else f"{address}={upgrade.version}")
         lock = Hint(f"run `lockwarden fix --source direct --upgrade {release}`", Action.ADD_DIRECT_SOURCE)
-    is_directory = mirror.kind is SourceKind.FILESYSTEM_MIRROR
-    fill = suggest_fill_mirror(mirror.location) if is_directory else suggest_fill_mirror()
-    purpose = " to copy it to the mirror" if is_directory else " and publish that directory on the mirror"
-    return lock + " to lock it. Then " + fill + purpose
+    return lock + " to lock it. Then " + _suggest_fill(mirror)
+
+
+def _suggest_fill(mirror: SourceSpec) -> str:
+    if mirror.kind is SourceKind.FILESYSTEM_MIRROR:
+        return suggest_fill_mirror(mirror.location) + " to copy it to the mirror"
+    return suggest_fill_mirror() + " and publish that directory on the mirror"

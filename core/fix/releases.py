@@ -156,6 +156,9 @@ class Releases:
     def queries_origin(self, address: ProviderAddress) -> bool:
         return any(spec.kind is SourceKind.DIRECT for spec in self._select_sources(address).values())
 
+    def is_behind_mirror(self, address: ProviderAddress) -> bool:
+        return self._runner.is_behind_mirror(address, self.settings)
+
     def find_hidden_mirrors(self, address: ProviderAddress) -> tuple[str, ...]:
         return self._runner.find_hidden_mirrors(address)
 

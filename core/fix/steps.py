@@ -74,6 +74,11 @@ class FixJob(Struct, kw_only=True):
         entries = (*_list_known_entries(self), *(entry for entry, _ in self.refusals))
         return tuple(filter(None, (self.releases.audits.get((entry.address, entry.version)) for entry in entries)))
 
+    def keeps_version(self, entry: LockedProvider) -> bool:
+        """Return whether the entry's own version was selected. It was not if the selection failed."""
+        selection = self.selections.get(entry.address)
+        return isinstance(selection, Selection) and selection.version == entry.version
+
     def is_outgoing(self, entry: LockedProvider) -> bool:
         """Return whether another version was selected for the entry's provider."""
         selection = self.selections.get(entry.address)

@@ -144,7 +144,7 @@ class TamperingGuard:
             signers = collect_origin_signers(self._releases.get_audit(entry))
             for old_signers in known:
                 if old_signers.isdisjoint(signers):
-                    raise _build_signer_error(entry, old_signers, signers, target)
+                    raise _build_signer_error(entry, old_signers, signers, target, self._releases)
             if self._needs_no_warning(old, entry):
                 return []
             if known:
@@ -181,7 +181,7 @@ class TamperingGuard:
         signers = collect_origin_signers(audit)
         for state in self._list_states(entry):
             if state.signers and state.signers.isdisjoint(signers):
-                raise _build_signer_error(entry, state.signers, signers, target)
+                raise _build_signer_error(entry, state.signers, signers, target, self._releases)
 
     def _list_states(self, entry: LockedProvider) -> tuple[CachedRelease, ...]:
         release = entry.address, entry.version
@@ -225,10 +225,10 @@ class TamperingGuard:
 
 
 def _build_signer_error(
-    entry: LockedProvider, old: Iterable[str], new: Collection[str], target: FixTarget
+    entry: LockedProvider, old: Iterable[str], new: Collection[str], target: FixTarget, releases: Releases
 ) -> FixRefusedError:
     return FixRefusedError(
         f"the signing key changed. Version {entry.version} is signed by "
         f"{', '.join(sorted(new)) or 'no accepted key'} instead of {', '.join(sorted(old))}",
-        hint=suggest_key_review(entry, new, target.context.policy),
+        hint=suggest_key_review(entry, new, target.context.policy, releases),
     )

@@ -41,6 +41,8 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
     """The `ignore` blocks for the entry's lock file. `problems` are already marked."""
     way_out: str = ""
     """For a broken release, the advice on another version that its hints end with. It depends on the root."""
+    is_fix_refused: bool = False
+    """Whether this run of `fix` has refused to repair the entry."""
 
     @property
     def address(self) -> ProviderAddress:

@@ -61,6 +61,7 @@ class RootOutcome(Struct, frozen=True, kw_only=True):
     """None if the new policy adds a source that the change's own check must not query."""
     reasons: tuple[str, ...] = ()
     """Why the root does not pass under the new rules."""
+    is_newly_denied: bool = False
 
     @property
     def is_known(self) -> bool:

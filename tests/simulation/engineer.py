@@ -59,7 +59,7 @@ class Engineer:
             r"`lockwarden ((?:fix|lock|fill-mirror)\b[^`]*)`": self._run_lockwarden,
             r"`git ((?:mv|restore|rm) [^`]*)`": self._run_git,
             r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|\S+\.hcl)': self._pin,
-            r"update this branch(, and run `fix` again)?": self._update_branch,
+            r"update this branch(?: from main)?(, and run `fix` again)?": self._update_branch,
             r"merge the (?:pin|policy) .*pull request of its own": self._split_off_policy,
             r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
             r"(?:add|use) `--with-origin`": self._add_origin,
@@ -106,6 +106,7 @@ class Engineer:
         for tree in (team.read(), team.main):
             pinned = {pin.label for pin in tree.read_blocks(policy, "signing_key", address)}
             self._require_progress(fingerprint not in pinned, "a pin")
+        block = "\n".join([block, *re.findall(r"Add `(sources .*?)` with it", match.string)])
         if "pull request of its own" in match.string:
             team.commit()
             self.merge_separately(lambda: team.append(policy, f"{block}\n"))
@@ -134,7 +135,8 @@ class Engineer:
         run = run_command(self.team, self.team.last_fix)
         if "no such provider is in use" in run.text:
             raise AbandonedError("main has replaced the provider that was to be upgraded")
-        if run.code != 0:
+        # If main has moved a root that the command names, CI's next hint has the new path.
+        if run.code != 0 and "lock file not found" not in run.text:
             return run
         return None
 

@@ -29,7 +29,10 @@ class Fold(NamedTuple):
     def summarize(self, provider: ProviderReview | None, policy: Policy) -> Finding:
         """Return the finding that is shown. `policy` is the working tree's, which `fix` would apply."""
         if self.fault is MISSING_HASHES and provider is not None:
-            return _summarize_missing_hashes(self, provider, policy)
+            summary = _summarize_missing_hashes(self, provider, policy)
+            if provider.is_fix_refused:  # Only the refusal knows the next step.
+                return replace(summary, hint="")
+            return summary
         cause = self.members[0]
         hint = cause.hint
         if self.fault.remedies:

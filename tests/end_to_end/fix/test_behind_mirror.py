@@ -105,7 +105,7 @@ def test_hidden_plugin_directory_does_not_replace_the_hint_of_a_ban(project: Pro
 @pytest.mark.parametrize(("status", "names_bundle"), [(401, False), (501, True)])
 def test_registry_that_is_down_is_not_asked_for_a_new_bundle(project: Project, status: int, names_bundle: bool) -> None:
     use_directory(project, "old")
-    with open(project.lockwarden.environment["TF_CLI_CONFIG_FILE"], "a") as file:
+    with Path(project.lockwarden.environment["TF_CLI_CONFIG_FILE"]).open("a") as file:
         file.write('credentials "registry.terraform.io" {\n  token = "expired"\n}\n')
     world, host = project.publish("old"), project.releases["old"].host
     refused = {path: Response.from_status(status) for path in world.sites[host] if "well-known" not in path}
@@ -229,3 +229,28 @@ def test_mirror_cannot_claim_another_platform_for_a_confirmed_hash(project: Proj
     report = project.check("--source=https://other.example.test/", "--with-origin", "--format=json", expected=None)
     hashes = json.loads(report.out)["lock_files"][0]["providers"][0]["hashes"]
     assert [item["platforms"] for item in hashes if item["hash"] == linux_h1] == [[LINUX]]
+
+
+def test_first_pin_comes_with_the_setting_that_it_needs(project: Project) -> None:
+    project.publish("old", "new, other key")
+    assert "with_origin" not in project.assert_unchanged(*UPGRADE)
+    use_directory(project, "old", "new, other key")
+    refusal = project.assert_unchanged(*UPGRADE, "--source=direct")
+    project.write({POLICY: "\n".join(re.findall(r"`((?:signing_key|sources) .*?)`", refusal))})
+    project.run("fix", *UPGRADE)
+    assert list_codes(project.check().out) == []
+
+
+def test_version_that_is_already_locked_only_needs_the_mirror_filled(project: Project) -> None:
+    use_directory(project, "old")
+    project.lock_file.write_text(project.render("new"))
+    commands = list_commands(project.assert_unchanged(*UPGRADE, "--with-origin"))
+    assert {command[0] for command in commands} == {"fill-mirror"}
+
+
+def test_only_the_refusal_says_how_to_leave_a_republished_release(project: Project) -> None:
+    use_directory(project, "old")
+    project.publish("all replaced", "new")
+    project.write({POLICY: WITH_ORIGIN + REQUIRE_BOTH, "main.tf": require_widget("1.1.0")})
+    lock, fill = list_commands(project.assert_unchanged())
+    assert (lock[:3], fill[0]) == (["fix", "--source", "direct"], "fill-mirror")

@@ -6,7 +6,7 @@ from end_to_end.fix_project import (
     PLANTED_ZH,
     require_widget,
 )
-from end_to_end.rule_changes import MAIN, POLICY, Team, render_ban
+from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 
 HOOK = ("check", "--names-follow", "--base", "HEAD", "--", f"dev/{LOCK_FILE}")
 
@@ -78,3 +78,16 @@ def test_unchanged_entry_that_is_denied_fails_as_in_ci(two_roots: Team) -> None:
     two_roots.git("add", "--all")
     two_roots.run_hook(expected=1)
     two_roots.review(expected=1)
+
+
+@pytest.mark.parametrize(("edit", "exit_code"), [("", 0), ("# Edited\n", 1)])
+def test_root_without_a_lock_file_is_skipped_only_as_main_has_it(two_roots: Team, edit: str, exit_code: int) -> None:
+    configuration = require_widget("1.1.0") + BACKEND
+    two_roots.merge({"new/main.tf": configuration})
+    two_roots.git("checkout", "-b", "work", "HEAD~")
+    two_roots.project.write({POLICY: render_ban("1.1.0")})
+    two_roots.project.commit()
+    two_roots.git("merge", "--no-commit", MAIN)
+    two_roots.project.write({"new/main.tf": configuration + edit})
+    two_roots.git("add", "--all")
+    two_roots.run_hook(expected=exit_code)

@@ -102,11 +102,12 @@ def test_pin_is_requested_once_and_then_merged_separately(rotation: Team) -> Non
 
 def test_pin_on_main_needs_only_an_update(rotation: Team) -> None:
     merge_policy_elsewhere(rotation, rotation.render_pins("old", "new, other key") + REQUIRE_ALL)
-    outputs = [rotation.run("fix", *UPGRADE, "dev", expected=1).out]
+    refusal = rotation.run("fix", *UPGRADE, "dev", expected=1).out
+    assert list_hints(refusal) == ["update this branch from main, and run `fix` again"]
     rotation.lock("dev", "new, other key")
     rotation.git("add", "--all")
-    outputs += [rotation.review(expected=1).out, rotation.run_hook(expected=1).out]
-    assert list(map(list_hints, outputs)) == [["update this branch from main"]] * 3
+    outputs = [rotation.review(expected=1).out, rotation.run_hook(expected=1).out]
+    assert list(map(list_hints, outputs)) == [["update this branch from main"]] * 2
 
 
 def test_pin_on_main_and_on_the_branch_is_not_merged_again(rotation: Team) -> None:
@@ -297,3 +298,17 @@ def test_unused_entry_may_be_needed_by_a_newer_module(two_roots: Team, root: str
     output = two_roots.review().out
     assert "installed module" in output
     assert ("`apply`" in output) is has_state
+
+
+def test_upgrade_without_a_newer_version_keeps_the_hint_to_pin(rotation: Team) -> None:
+    rotation.project.publish("old, other key")
+    assert "`signing_key " in rotation.run("fix", *UPGRADE, expected=1).out
+
+
+def test_new_ban_warns_about_a_root_that_fails_already(two_roots: Team) -> None:
+    two_roots.project.publish("all replaced")
+    two_roots.project.write({POLICY: render_ban("1.0.0")})
+    assert list_codes(two_roots.review().out) == ["roots-will-fail"]
+    two_roots.merge()
+    two_roots.project.write({POLICY: render_ban("9.0.0") + render_ban("1.0.0")})
+    assert list_codes(two_roots.review().out) == []
