@@ -44,20 +44,29 @@ build/.tests-compiled: $(VENV)/.installed
 	for part in tests/unit --ignore=tests/unit; do $(BIN)/$(PYTEST) --collect-only -qq $$part >/dev/null & done; wait
 	@touch $@
 
-RUN_WORKERS = $(BIN)/$(PYTEST) $(WORKERS) $(if $(INTEGRATION),,-m "not integration")
+SELECTION = $(if $(INTEGRATION),,-m "not integration")
+RUN_WORKERS = $(BIN)/$(PYTEST) $(WORKERS) $(SELECTION)
+# Use two plain processes. Workers start slowly under coverage, and almost double the cost of the short unit tests.
+RECORD_COVERAGE = sh scripts/in_parallel.sh "$(BIN)/coverage run -m pytest -q tests/unit" \
+	$(BIN)/coverage run -m pytest -q $(SELECTION) $(filter-out tests/unit,$(COVERAGE_TESTS))
 NEED_TEST_PROGRAMS := sh scripts/need.sh git=git tmux=tmux ssh-keygen=openssh-client
 
-# The unit tests get a process of their own. They are so short that running them on workers almost doubles their cost.
-test: build/.tests-compiled ## run the tests; INTEGRATION=1 adds those of test-integration
+build/.optional-tools: build/.tests-compiled
+	sh scripts/optional_tools.sh
+	@touch $@
+
+# The tests of the rules record their coverage here, so that CI does not have to run them twice.
+test: build/.optional-tools ## run the tests; INTEGRATION=1 adds those of test-integration
 	$(NEED_TEST_PROGRAMS)
-	sh scripts/in_parallel.sh "$(BIN)/$(PYTEST) -q tests/unit" $(RUN_WORKERS) --ignore=tests/unit
+	$(BIN)/coverage erase
+	sh scripts/in_parallel.sh '$(RECORD_COVERAGE)' $(RUN_WORKERS) $(addprefix --ignore=,$(COVERAGE_TESTS))
 
 test-integration: INTEGRATION = 1
-test-integration: build/.tests-compiled ## run only the slow runs of the whole program
+test-integration: build/.optional-tools ## run only the slow runs of the whole program
 	$(NEED_TEST_PROGRAMS)
 	$(RUN_WORKERS) -m integration
 
-test-thorough: build/.tests-compiled ## run all test variations and 100 times as many generated inputs (takes hours)
+test-thorough: build/.optional-tools ## run all test variations and 100 times as many generated inputs (takes hours)
 	$(NEED_TEST_PROGRAMS)
 	HYPOTHESIS_PROFILE=thorough $(BIN)/$(PYTEST) $(WORKERS)
 
@@ -95,12 +104,12 @@ types: $(VENV)/.installed
 contracts: $(VENV)/.installed
 	$(BIN)/lint-imports
 
-# Use two plain processes, because workers start slowly under coverage.
-coverage: build/.tests-compiled ## require full branch coverage of the verdict and repair rules
+coverage: build/.optional-tools ## require full branch coverage of the verdict and repair rules; AFTER_TEST=1 uses the last `make test`
+ifndef AFTER_TEST
 	$(NEED_TEST_PROGRAMS)
 	$(BIN)/coverage erase
-	sh scripts/in_parallel.sh "$(BIN)/coverage run -m pytest -q tests/unit" \
-		$(BIN)/coverage run -m pytest -q -m "not integration" $(filter-out tests/unit,$(COVERAGE_TESTS))
+	$(RECORD_COVERAGE)
+endif
 	$(BIN)/coverage combine --quiet
 	$(BIN)/coverage report
 

@@ -1,9 +1,12 @@
 #!/bin/sh
 # Install the programs that some tests compare Lockwarden with. Without them, those tests are skipped.
-# This works only as root on Debian, and is meant for CI machines.
+# This does nothing unless it runs as root on Debian, as on a CI machine.
 set -u
+if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null 2>&1; then
+  exit 0
+fi
 scripts=$(dirname "$0")
-sh "$scripts/need.sh" minisign=minisign signify-openbsd=signify-openbsd chromium=chromium zsh=zsh ||
+sh "$scripts/need.sh" minisign=minisign signify-openbsd=signify-openbsd zsh=zsh ||
   echo "Tests that need these programs will be skipped." >&2
 
 # Installing the docker-registry package would start a network service, so unpack only its program.
