@@ -71,7 +71,8 @@ def find_rule_edits(
 
     Raises InputError if the change makes a policy or the approvals invalid.
     """
-    candidates = list(lock_files)
+    # A search that finds no lock file is listed under the path of its directory.
+    candidates = [path for path in lock_files if not is_directory(path)]
     for top in filter(is_directory, searched):
         candidates += (str(directory / LOCK_FILE_NAME) for directory in _iter_directories(Path(top), find_files))
     governed = [path for path in dict.fromkeys(candidates) if _may_have_other_rules(Path(path), find_files, finder)]

@@ -85,7 +85,11 @@ def suggest_filling(mirror: SourceRef, audit: Audit, platform: Platform) -> str:
     is_unpublished = audit.is_unpublished(platform) or (origin is not None and origin.outcome is Outcome.NOT_THERE)
     if is_unpublished or is_placeholder_host(audit.address.hostname.ascii):
         return ""
-    if mirror.kind is SourceKind.FILESYSTEM_MIRROR:
+    is_directory = mirror.kind is SourceKind.FILESYSTEM_MIRROR
+    if is_directory and audit.recorded is not None:
+        # A bundle has the mirror's name, but not its path.
+        hint = suggest_fill_mirror(platform=platform) + " to copy it"
+    elif is_directory:
         hint = suggest_fill_mirror(mirror.location, platform) + " to copy it"
     elif mirror.kind is SourceKind.NETWORK_MIRROR:
         hint = suggest_fill_mirror(platform=platform) + ", and publish that directory on the mirror"

@@ -81,6 +81,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """Time for checking key expiry."""
     sides: tuple[BaseSide, ...] = ()
     """Base revisions: usually one, two during a merge, none without a base."""
+    is_behind_base: bool = False
+    """Whether the base has added, edited or removed a policy since this branch left it."""
     in_run: VersionIndex = msgspec.field(default_factory=lambda: EMPTY_VERSION_INDEX)
     """Providers that this run's lock files lock at different versions."""
     history: VersionIndex = msgspec.field(default_factory=lambda: EMPTY_VERSION_INDEX)
@@ -211,11 +213,6 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
             )
         ]
         return tuple(dict.fromkeys(sorted(classified, key=lambda change: change.sort_key)))
-
-    @property
-    def is_behind_base(self) -> bool:
-        """Whether the base's policy has changed since this branch left it."""
-        return any(layer.superseded_on for layer in self.policy.layers)
 
     def _was_denied(self, entry: LockedProvider, side: BaseSide) -> bool:
         """Return whether the policy denies the release that the entry replaces."""

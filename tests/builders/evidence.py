@@ -141,7 +141,7 @@ def strip_replay_details(value: Any) -> Any:
             text = re.sub(
                 f"{WITH_ORIGIN_HINT}.*?made earlier|run `lockwarden bundle .*?--evidence evidence.tar`", "", text
             )
-            return _LOCAL_PATH.sub("(a local path)", text)
+            return _LOCAL_PATH.sub("(a local path)", text).replace("--output (a local path)", "--output DIR")
         case _:
             return value
 

@@ -12,7 +12,9 @@ from simulation.team import BrokenPromiseError, Run, Team
 
 _DIAGNOSTIC = re.compile(r"^(?:error|warning)\[([\w-]+)\].*(?:\n.+)*", re.MULTILINE)
 _HELP = re.compile(r"= help: (.*)")
+_LOCATION = re.compile(r"--> (\S+):(\d+)")
 _NEXT_STEP = re.compile(r"\. Then |, then ")
+_RELEASE = re.compile(r"(\w+/\w+) ([\d.]+):")
 _ROOT = re.compile(r"\b(?:dev|prod)/\w+")
 
 
@@ -42,6 +44,8 @@ class Engineer:
     """Makes an edit on another branch, and takes it through CI."""
     _code: str = ""
     _diagnostic: str = ""
+    _postponed: Sequence[tuple[Callable, re.Match]] = ()
+    """The rest of a hint whose command failed. It is resumed if that command later succeeds."""
 
     def follow(self, report: Run) -> Run | None:
         """Follow the first hint that names an action. Return the run of its command if that did not succeed."""
@@ -65,16 +69,19 @@ class Engineer:
             r"(?:add|use) `--with-origin`": self._add_origin,
             r"remove the provider from the configuration|use an allowed ": self._give_up,
         }
+        # During an attack, the engineer goes on to the commands, which must be safe.
+        if not self.team.is_compromised:
+            actions[r"remove this hash, or ask the administrator of \S+ why"] = self._ask_mirror_administrator
         matches = [(action, match) for pattern, action in actions.items() if (match := re.search(pattern, text))]
         return min(matches, key=lambda pair: pair[1].start(), default=None)
 
     def _take(self, steps: Sequence[tuple[Callable, re.Match]]) -> Run | None:
-        failed = None
-        for action, match in steps:
-            failed = action(match)
-            if failed is not None:
-                break
-        return failed
+        for number, (action, match) in enumerate(steps, 1):
+            if failed := action(match):
+                self._postponed = steps[number:]
+                return failed
+        self._postponed = ()
+        return None
 
     def _require_progress(self, has_progress: object, request: str) -> None:
         if not has_progress:
@@ -136,9 +143,20 @@ class Engineer:
         if "no such provider is in use" in run.text:
             raise AbandonedError("main has replaced the provider that was to be upgraded")
         # If main has moved a root that the command names, CI's next hint has the new path.
-        if run.code != 0 and "lock file not found" not in run.text:
+        if "lock file not found" in run.text:
+            return None
+        if run.code != 0:
             return run
-        return None
+        return self._take(self._postponed)
+
+    def _ask_mirror_administrator(self, match: re.Match) -> None:
+        """The administrator copies what the publisher now serves, and the engineer removes the old copy's hash."""
+        source, version = _RELEASE.search(self._diagnostic).groups()
+        self.team.outside.copy_to_mirror(self.team.setup.qualify(source), version)
+        for path, number in reversed(_LOCATION.findall(self._diagnostic)):
+            lines = self.team.read().files[path].splitlines(keepends=True)
+            del lines[int(number) - 1]
+            self.team.write(path, "".join(lines).replace("  hashes = [\n  ]\n", ""))
 
     def _relax_constraint(self, match: re.Match) -> None:
         path, index = join(match[2]), int(match[3]) - 1

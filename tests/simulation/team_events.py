@@ -96,7 +96,8 @@ def move_root(team: Team, rng: Random, *, with_lock_file: bool) -> None:
 
 def delete_root(team: Team, rng: Random, *, with_lock_file: bool) -> None:
     tree, root = team.read(), _choose_movable_root(team, rng)
-    require(any(tree.has_lock_file(other) for other in tree.roots if other != root))
+    # Keep a lock file, also after the merge. A check that finds none exits 2.
+    require(any(tree.has_lock_file(other) and team.main.has_lock_file(other) for other in tree.roots if other != root))
     team.git("rm", "-r", root if with_lock_file else tree.list_configuration(root)[0])
 
 

@@ -34,6 +34,7 @@ class _Policies(Struct, frozen=True, kw_only=True):
     policy: Policy
     files: tuple[ContextFile, ...]
     differs: bool
+    is_behind_base: bool = False
     unreadable: tuple[InputError, ...] = ()
     """Errors for base policies that could not be applied."""
 
@@ -93,6 +94,7 @@ def load_base_context(
         policy_on_disk=disk.policy,
         approvals_on_disk=disk.approvals,
         proposed=proposed,
+        is_behind_base=policies.is_behind_base,
     )
 
 
@@ -135,6 +137,7 @@ def _load_policies(
         return _Policies(policy=disk.policy, files=disk.policy_files, differs=False)
     current_path_versions: frozenset[tuple[Path, bytes] | None]
     unreadable: list[InputError] = []
+    has_newer_file = False
     if explicit_policy is not None:
         files = read_explicit_base_policy(baselines, resolve_policy_path(directory, explicit_policy[0]))
         if not files:
@@ -144,6 +147,7 @@ def _load_policies(
         base_policies = find_base_policies(baselines, lock_file)
         files, current_path_versions = base_policies.files, base_policies.current_path_versions
         unreadable += base_policies.unreadable
+        has_newer_file = base_policies.has_newer_file
     parsed: list[tuple[BaseFile, Policy]] = []
     for file in files:
         try:
@@ -159,6 +163,7 @@ def _load_policies(
         files=tuple(file.to_report_entry() for file, _ in parsed),
         differs=disk.policy_key not in base_versions,
         unreadable=tuple(unreadable),
+        is_behind_base=has_newer_file or any(policy.superseded_on for _, policy in parsed),
     )
 
 

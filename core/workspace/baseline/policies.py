@@ -75,6 +75,8 @@ class BasePolicies(Struct, frozen=True, kw_only=True):
     """The policy for the lock file's current path at each revision, or None where there is none."""
     unreadable: tuple[InputError, ...] = ()
     """Errors for policy paths that are not readable files."""
+    has_newer_file: bool = False
+    """Whether the tip has a policy, or a version of one, that the merge base lacks."""
 
 
 def find_base_policies(baselines: Sequence[Baseline], lock_file: LockFile) -> BasePolicies:
@@ -82,6 +84,7 @@ def find_base_policies(baselines: Sequence[Baseline], lock_file: LockFile) -> Ba
     by_version: dict[tuple[Path, bytes], BaseFile] = {}
     current_path_versions: set[tuple[Path, bytes] | None] = set()
     unreadable: dict[str, InputError] = {}
+    at_merge_base: set[tuple[Path, bytes]] = set()
     for baseline in baselines:
         for revision in baseline.revisions:
             files = []
@@ -92,15 +95,17 @@ def find_base_policies(baselines: Sequence[Baseline], lock_file: LockFile) -> Ba
                     files.append(None)
                     unreadable[error.message] = raise_unless_unreadable(error)
             current_path_versions.add(None if files[0] is None else files[0].version_key)
-            for file in files:
-                if file is not None:
-                    by_version.setdefault(file.version_key, file)
+            for file in filter(None, files):
+                by_version.setdefault(file.version_key, file)
+                if revision.id == baseline.merge_base.id:
+                    at_merge_base.add(file.version_key)
     if len(baselines) > 1 and len(current_path_versions) > 1:
         current_path_versions.discard(None)  # At least one of the repositories has a policy.
     return BasePolicies(
         files=tuple(by_version.values()),
         current_path_versions=frozenset(current_path_versions),
         unreadable=tuple(unreadable.values()),
+        has_newer_file=not at_merge_base.issuperset(by_version),
     )
 
 

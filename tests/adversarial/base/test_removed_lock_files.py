@@ -106,12 +106,13 @@ def test_removed_entry_is_an_error_only_if_still_required(
 MODULE_CALL = 'module "x" {\n  source = "../parts/x"\n}\n'
 REQUIRED: dict[str, tuple[dict[str, str], int]] = {
     "there": ({"infra/main.tf": MODULE_CALL, "parts/x/x.tf": config_text("two")}, 1),
-    "elsewhere": ({"infra/main.tf": MODULE_CALL, "parts/x/x.tf": config_text("three")}, 0),
+    "elsewhere": ({"infra/main.tf": MODULE_CALL, "parts/x/x.tf": config_text("three")}, 1),
+    "nowhere": ({"infra/main.tf": MODULE_CALL, "parts/x/x.tf": ""}, 0),
     "no-module": ({"infra/main.tf": MODULE_CALL}, 3),
     "registry": ({"infra/main.tf": 'module "x" {\n  source = "acme/x/cloud"\n}\n'}, 3),
     "template": ({"infra/main.tf": 'module "x" {\n  source = "${path.module}/x"\n}\n'}, 3),
     "broken": ({"infra/main.tf": "terraform {\n"}, 3),
-    "json": ({"infra/main.tf": "", "infra/x.tf.json": '{"terraform": {"required_providers": {"two": "1.0.0"}}}'}, 0),
+    "json": ({"infra/main.tf": "", "infra/x.tf.json": '{"terraform": {"required_providers": {"two": "1.0.0"}}}'}, 1),
     "terragrunt": ({"infra/main.tf": "", "infra/terragrunt.hcl": ""}, 0),
     "terragrunt-remote": ({"infra/main.tf": "", "infra/terragrunt.hcl": 'terraform { source = "tfr:///a/b/c" }'}, 3),
 }
@@ -133,7 +134,7 @@ def test_deleted_lock_file_result_depends_on_requirements(tmp_path: Path) -> Non
         if code == 3:
             assert "providers" in lock_file["problems"][-1]["hint"]
     assert len(result.paths) == len(REQUIRED)
-    for case in ("elsewhere", "broken"):
+    for case in ("nowhere", "broken"):
         assert checkout.check("-r", case).code == REQUIRED[case][1]
 
 

@@ -312,3 +312,19 @@ def test_new_ban_warns_about_a_root_that_fails_already(two_roots: Team) -> None:
     two_roots.merge()
     two_roots.project.write({POLICY: render_ban("9.0.0") + render_ban("1.0.0")})
     assert list_codes(two_roots.review().out) == []
+
+
+def test_moved_root_that_lacks_the_first_policy_is_told_to_update(two_roots: Team) -> None:
+    merge_policy_elsewhere(two_roots, render_ban("1.0.0"))
+    two_roots.git("mv", "dev", "staging")
+    (command,) = list_commands(two_roots.review(expected=1).out)
+    assert command == ["fix", "staging"]
+
+
+def test_policy_edit_without_any_lock_file_reports_only_that(two_roots: Team) -> None:
+    two_roots.git("rm", "-r", "dev", "prod")
+    two_roots.merge({POLICY: REQUIRE_ALL})
+    two_roots.project.write({POLICY: render_ban("1.0.0")})
+    errors = two_roots.review(expected=2).err
+    assert "lock-file-unreadable" in errors
+    assert errors.count("error:") == 1
