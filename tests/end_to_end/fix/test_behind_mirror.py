@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS
+from end_to_end.doc_walkthroughs import create_signing_home
 from end_to_end.fix_project import (
     ADDRESS,
     MIRROR_URL,
@@ -254,3 +255,11 @@ def test_only_the_refusal_says_how_to_leave_a_republished_release(project: Proje
     project.write({POLICY: WITH_ORIGIN + REQUIRE_BOTH, "main.tf": require_widget("1.1.0")})
     lock, fill = list_commands(project.assert_unchanged())
     assert (lock[:3], fill[0]) == (["fix", "--source", "direct"], "fill-mirror")
+
+
+def test_bundle_does_not_take_a_mirrors_name_for_its_path(project: Project) -> None:
+    use_directory(project, "new")
+    home = create_signing_home(project.directory.parent / "signer")
+    project.run("bundle", "--with-origin", "--platform=auto", "--output=../b.tar", f"--sign-key={home}/.ssh/id_ed25519")
+    result = project.check("--evidence=../b.tar", f"--evidence-signers={home}/signers", "--format=json", expected=None)
+    assert set(re.findall(r"fill-mirror --output (\S+)", result.out)) == {"DIR"}
