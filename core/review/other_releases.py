@@ -89,7 +89,7 @@ class ReleaseSearch:
     def _needs_pin(self, other: Audit) -> bool:
         """Return whether the release has a signer that the user would have to confirm first."""
         if self._context.list_pins(other.address):
-            return any(problem.code is ProblemCode.KEY_CHANGED for problem in _iter_pin_problems(other, self._context))
+            return _has_unpinned_signer(other, self._context)
         return has_other_signer(self._audit, other)
 
     def _is_intact(self, other: Audit) -> bool:
@@ -137,13 +137,29 @@ class ReleaseSearch:
         candidates = self._list_candidates()
         for other in (audited[version] for version in candidates if version in audited):
             if self._is_intact(other):
-                pin = suggest_pin(min(list_signers(other)), other.address, self._context.editable_policy.path)
+                pin = self._suggest_pin(other)
                 return f"Version {other.version} is signed by another key. If the publisher confirms that key, " + pin
         if not all(version in audited and _is_conclusive(audited[version]) for version in candidates):
             return "The other versions could not be checked"
         if len(candidates) < len(self.allowed) + len(self._excluded):
             return f"None of the {len(candidates)} newest other versions has both a package and an accepted signature"
         return "No other version has both a package and an accepted signature"
+
+    def _suggest_pin(self, other: Audit) -> str:
+        """A moved root also has the policy of its old path, so name each policy that lacks the pin."""
+        objecting = [
+            layer.policy.file_name
+            for layer in self._context.per_policy
+            if not layer.policy.superseded_on and _has_unpinned_signer(other, layer)
+        ]
+        paths = list(dict.fromkeys(objecting))
+        if len(self._context.per_policy) == 1 or not paths:
+            paths = [self._context.editable_policy.path]
+        return suggest_pin(min(list_signers(other)), other.address, " and ".join(paths))
+
+
+def _has_unpinned_signer(audit: Audit, context: ReviewContext) -> bool:
+    return any(problem.code is ProblemCode.KEY_CHANGED for problem in _iter_pin_problems(audit, context))
 
 
 def _is_conclusive(audit: Audit) -> bool:

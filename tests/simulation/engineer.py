@@ -5,6 +5,7 @@ import shlex
 import subprocess
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from itertools import product
 
 from simulation.files import POLICY, REQUIREMENT, join
 from simulation.judge import judge_fix
@@ -62,7 +63,7 @@ class Engineer:
         actions = {
             r"`lockwarden ((?:fix|lock|fill-mirror)\b[^`]*)`": self._run_lockwarden,
             r"`git ((?:mv|restore|rm) [^`]*)`": self._run_git,
-            r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|\S+\.hcl)': self._pin,
+            r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|[^,`]*\.hcl)': self._pin,
             r"update this branch(?: from main)?(, and run `fix` again)?": self._update_branch,
             r"merge the (?:pin|policy) .*pull request of its own": self._split_off_policy,
             r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
@@ -110,15 +111,21 @@ class Engineer:
         if policy == "the policy":
             root = next(iter(_ROOT.findall(self._diagnostic)), ".")
             policy = next(iter(team.read().list_enclosing_policies(root)), POLICY)
-        for tree in (team.read(), team.main):
-            pinned = {pin.label for pin in tree.read_blocks(policy, "signing_key", address)}
+        paths = policy.split(" and ")
+        for tree, path in product((team.read(), team.main), paths):
+            pinned = {pin.label for pin in tree.read_blocks(path, "signing_key", address)}
             self._require_progress(fingerprint not in pinned, "a pin")
         block = "\n".join([block, *re.findall(r"Add `(sources .*?)` with it", match.string)])
+
+        def add_pins() -> None:
+            for path in paths:
+                team.append(path, f"{block}\n")
+
         if "pull request of its own" in match.string:
             team.commit()
-            self.merge_separately(lambda: team.append(policy, f"{block}\n"))
+            self.merge_separately(add_pins)
         else:
-            team.append(policy, f"{block}\n")
+            add_pins()
 
     def _split_off_policy(self, match: re.Match) -> None:
         team, tree = self.team, self.team.read()

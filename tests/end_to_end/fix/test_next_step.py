@@ -328,3 +328,12 @@ def test_policy_edit_without_any_lock_file_reports_only_that(two_roots: Team) ->
     errors = two_roots.review(expected=2).err
     assert "lock-file-unreadable" in errors
     assert errors.count("error:") == 1
+
+
+@pytest.mark.parametrize(("new_pins", "lacking"), [((), {POLICY, f"prod/{POLICY}"}), (("new, other key",), {POLICY})])
+def test_moved_root_is_told_each_policy_that_lacks_the_pin(rotation: Team, new_pins, lacking) -> None:
+    nested = rotation.render_pins("old", *new_pins) + render_ban("1.0.0")
+    rotation.merge({f"prod/{POLICY}": nested, "dev/main.tf": require_widget("1.0.0")})
+    rotation.git("mv", "dev", "prod/moved")
+    hint = list_hints(rotation.review(expected=1).out)[0]
+    assert set(re.findall(r"\S*\.lockwarden\.hcl", hint)) == lacking
