@@ -24,6 +24,7 @@ from lockwarden.core.review.changes.other_versions import (
     VersionHashes,
     report_other_version_hashes,
     resolve_ambiguous_hashes,
+    select_reportable_hashes,
 )
 from lockwarden.core.review.changes.registry_moves import check_implicit_migration
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
@@ -195,7 +196,9 @@ def _evaluate_with_policy(
     if DENIAL_CODES.isdisjoint(denial.code for denial in denials):
         problems = (*problems, *check_enclosing_denials(entry, audit, context.policy))
     rows = annotate_rows(rows, entry, context, foreign)
-    if audit is not None and not foreign:
+    # The checksum of a manifest that two releases share does not count as copied.
+    has_copied_hashes = bool(select_reportable_hashes(foreign))
+    if audit is not None and not has_copied_hashes:
         rows = excuse_unmirrored_hashes(rows, entry, evidence, context)
     counts = MappingProxyType(dict(Counter(row.verdict for row in rows)))
     return ProviderReview(

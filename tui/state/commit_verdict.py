@@ -88,11 +88,11 @@ class CommitJudge:
 
     def _judge_entries(self, review: Review, head: ReviewContext) -> Iterator[CommitVerdict]:
         context = review.context
+        on_disk = replace(context, policy=context.editable_policy, approvals=context.editable_approvals)
+        edited_rules = name_edited_rules(on_disk, head)
         evaluator = self._evaluators.setdefault(review.settings, BatchEvaluator(review.settings))
         head = replace(head.with_audits_from(context).with_run(context.in_run), proposed=None)
         skipped = head.inherited | find_skippable_providers(review.lock_file, head, evaluator)
-        on_disk = replace(context, policy=context.editable_policy, approvals=context.editable_approvals)
-        edited_rules = name_edited_rules(on_disk, head)
         two_commits = CommitVerdict(Attention.WARNING, f"Commit the {edited_rules} first")
 
         for provider in review.providers:

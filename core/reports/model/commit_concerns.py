@@ -92,6 +92,7 @@ def _add_rejections(
     review: Review, provider: ProviderReview, summary: EntrySummary, head: ReviewContext
 ) -> EntrySummary:
     context = review.context
+    edited_rules = name_edited_rules(context, head)
     head = head.with_audits_from(context).with_run(context.in_run)
     head = replace(head, problems=context.problems, proposed=None)
     at_head = review_provider(
@@ -103,7 +104,6 @@ def _add_rejections(
     if not rejections:
         return summary
 
-    edited_rules = name_edited_rules(context, head)
     if edited_rules:
         warnings = [_advise_two_commits(rejections[0], edited_rules)]
     else:
@@ -117,7 +117,9 @@ def is_rejection(concern: Concern) -> bool:
 
 def name_edited_rules(context: ReviewContext, head: ReviewContext) -> str:
     names = []
-    if head.policy.data != context.policy.data:
+    # A moved root keeps the policy of its old path, so the policies differ although there is none to commit.
+    is_only_moved = head.proposed is None and any(side.renamed_from for side in head.sides)
+    if head.policy.data != context.policy.data and not is_only_moved:
         names.append("policy")
     if head.approvals.records != context.approvals.records:
         names.append("approvals")

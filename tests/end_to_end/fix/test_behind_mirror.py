@@ -263,3 +263,20 @@ def test_bundle_does_not_take_a_mirrors_name_for_its_path(project: Project) -> N
     project.run("bundle", "--with-origin", "--platform=auto", "--output=../b.tar", f"--sign-key={home}/.ssh/id_ed25519")
     result = project.check("--evidence=../b.tar", f"--evidence-signers={home}/signers", "--format=json", expected=None)
     assert set(re.findall(r"fill-mirror --output (\S+)", result.out)) == {"DIR"}
+
+
+def test_first_bump_behind_a_trusted_mirror_is_incomplete(trusted: Team) -> None:
+    """No commit has had the new version, so only the origin registry can explain the other platforms' hashes."""
+    trusted.git("reset", "--hard", "HEAD~")
+    trusted.lock("dev", "new")
+    assert "unexplained" not in list_codes(trusted.run("check", "--base=HEAD", "dev", expected=3).out)
+    trusted.lock("dev", "new", trusted.project.releases["old"].packages[LINUX].zh)
+    assert "unexplained" in list_codes(trusted.run("check", "--base=HEAD", "dev", expected=1).out)
+
+
+def test_only_a_list_from_mirrors_suggests_the_origin(project: Project) -> None:
+    project.publish("old", mirrored=["old"])
+    configure(project, NETWORK_MIRROR)
+    assert "--with-origin" in project.lockwarden.run("list", "--outdated", folder=project.directory).out
+    configure(project, NETWORK_MIRROR, "direct {}")
+    assert "--with-origin" not in project.lockwarden.run("list", "--outdated", folder=project.directory).out

@@ -20,6 +20,7 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
+from end_to_end.incidents import deny_key
 from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from servers.https import make_world_handler
 
@@ -337,3 +338,24 @@ def test_moved_root_is_told_each_policy_that_lacks_the_pin(rotation: Team, new_p
     rotation.git("mv", "dev", "prod/moved")
     hint = list_hints(rotation.review(expected=1).out)[0]
     assert set(re.findall(r"\S*\.lockwarden\.hcl", hint)) == lacking
+
+
+def test_denied_key_that_the_branch_has_needs_no_update(two_roots: Team) -> None:
+    two_roots.project.publish("old", "new, other key")
+    two_roots.merge({POLICY: deny_key(two_roots.project.releases["new, other key"])})
+    two_roots.lock("dev", "new, other key")
+    assert list_hints(two_roots.review(expected=1).out)[0].startswith("run ")
+
+
+def test_older_branch_that_edits_the_policy_does_not_lift_a_newer_ban(two_roots: Team) -> None:
+    merge_policy_elsewhere(two_roots, render_ban("1.1.0"))
+    two_roots.project.write({POLICY: render_ban("9.0.0")})
+    two_roots.lock("dev", "new")
+    assert list_hints(two_roots.review(expected=1).out)[0].startswith("update this branch")
+
+
+def test_command_meets_a_requirement_that_only_main_has(two_roots: Team) -> None:
+    merge_policy_elsewhere(two_roots, REQUIRE_ALL)
+    lock_one_h1(two_roots, "dev")
+    two_roots.run(*list_commands(two_roots.review(expected=1).out)[0])
+    two_roots.review()

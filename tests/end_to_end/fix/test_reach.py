@@ -13,6 +13,7 @@ from end_to_end.fix_project import (
     drop_zh,
     list_codes,
     list_commands,
+    list_hints,
     render_rule,
     require_widget,
 )
@@ -174,3 +175,17 @@ def test_root_at_the_top_says_how_many_roots_were_left_out(two_roots: Team) -> N
         assert "left out 2 roots" in two_roots.run(command).err
     for arguments in (["-r"], [".", "dev", "prod/app"], ["dev"]):
         assert "left out" not in two_roots.run("check", *arguments).err
+
+
+def test_ignored_clone_is_checked_without_a_base_or_if_it_is_named(two_roots: Team) -> None:
+    clone = add_clone(two_roots)
+    clone.write({LOCK_FILE: clone.render("old", PLANTED_ZH)})
+    two_roots.project.write({".gitignore": "vendor/\n"})
+    for arguments in (["-r"], ["-r", "--base=HEAD", "vendor"]):
+        assert "disowned" in list_codes(two_roots.run("check", *arguments, expected=1).out)
+
+
+def test_denied_root_without_a_lock_file_is_told_its_constraint(two_roots: Team) -> None:
+    two_roots.merge({POLICY: deny_versions("1.1.0")})
+    two_roots.project.write({"new/main.tf": require_widget("1.1.0") + BACKEND})
+    assert "new/main.tf:" in list_hints(two_roots.review(expected=1).out)[0]

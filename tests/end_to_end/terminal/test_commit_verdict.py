@@ -13,6 +13,7 @@ from end_to_end.fix_project import (
 from end_to_end.rule_changes import MAIN, POLICY, Team, render_ban
 from end_to_end.tui_state import audit_in_tui_state, tui_without_screen
 
+from lockwarden.tui.state.commit_verdict import CommitJudge
 from lockwarden.tui.state.overview import OverviewBuilder
 
 
@@ -64,6 +65,16 @@ def pin_and_upgrade(team: Team) -> None:
     team.lock("dev", "new, other key")
 
 
+def pin_beside_planted_hash(team: Team) -> None:
+    pin_and_upgrade(team)
+    team.lock("prod/app", "old", PLANTED_ZH)
+
+
+def move_out_of_ban(team: Team) -> None:
+    team.merge({f"prod/{POLICY}": render_ban("1.0.0")})
+    team.git("mv", "prod/app", "app")
+
+
 @pytest.mark.parametrize(
     ("change", "verdict", "hook"),
     [
@@ -71,6 +82,8 @@ def pin_and_upgrade(team: Team) -> None:
         (ban, "Ready to commit", 0),
         (upgrade_beside_old_problem, "Ready to commit", 0),
         (pin_and_upgrade, "Commit the policy first", 1),
+        (pin_beside_planted_hash, "Cannot commit", 1),
+        (move_out_of_ban, "Cannot commit", 1),
         (plant, "Cannot commit", 1),
         (delete, "Cannot commit", 1),
         (corrupt, "Cannot commit", 2),
@@ -136,3 +149,11 @@ def test_commit_that_would_be_incomplete_is_marked(two_roots: Team) -> None:
     assert not overview.verdict.is_ready
     two_roots.git("add", "--all")
     two_roots.run_hook(f"--source={MIRROR_URL}", expected=3)
+
+
+def test_no_verdict_while_the_audit_runs(two_roots: Team) -> None:
+    upgrade(two_roots)
+    project = two_roots.project
+    files = audit_in_tui_state(project.build_setup(project.publish("old", "new"), "dev"))
+    assert CommitJudge().decide(files, is_pending=False).is_ready
+    assert CommitJudge().decide(files, is_pending=True) is None
