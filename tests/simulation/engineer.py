@@ -7,6 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import product
 
+from simulation.adoption import WIDGET
 from simulation.files import POLICY, REQUIREMENT, join
 from simulation.judge import judge_fix
 from simulation.team import BrokenPromiseError, Run, Team
@@ -70,6 +71,9 @@ class Engineer:
             r"(?:add|use) `--with-origin`": self._add_origin,
             r"remove the provider from the configuration|use an allowed ": self._give_up,
         }
+        # A denied key can cover every release of a provider. The team always keeps one of its main provider.
+        if WIDGET not in self._diagnostic:
+            actions["ask the publisher for a new release, or replace the provider"] = self._give_up
         # During an attack, the engineer goes on to the commands, which must be safe.
         if not self.team.is_compromised:
             actions[r"remove this hash, or ask the administrator of \S+ why"] = self._ask_mirror_administrator
