@@ -158,7 +158,8 @@ def _report_refusal(job: FixJob, entry: LockedProvider, error: FixRefusedError) 
     audit, context = job.releases.audits.get((entry.address, entry.version)), job.target.context
     if audit is None or audit.alternatives is None or not needs_other_release(entry, audit, context):
         return problem
-    return replace(problem, hint=append_way_out(problem.hint, ReleaseSearch(entry, audit, context).describe()))
+    way_out = ReleaseSearch(entry, audit, context).describe(job.target.lock_file.entry(entry.address))
+    return replace(problem, hint=append_way_out(problem.hint, way_out))
 
 
 async def _select_versions(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]) -> None:

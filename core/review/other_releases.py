@@ -115,8 +115,11 @@ class ReleaseSearch:
         candidates = (audited[version] for version in self._list_candidates() if version in audited)
         return next(filter(self._is_usable, candidates), None)
 
-    def describe(self) -> str:
-        """Return a sentence that names a version and its command, or says that there is none. It may be empty."""
+    def describe(self, locked: LockedProvider | None = None) -> str:
+        """Return a sentence that names a version and its command, or says that there is none. It may be empty.
+
+        `locked` is the lock file's entry, if the search is for a release that `fix` could not move to.
+        """
         usable = self.find_usable()
         if usable is None:
             return self._describe_failure()
@@ -124,6 +127,8 @@ class ReleaseSearch:
         finding = f"The signature of version {version} verifies"
         if not list_signers(usable):
             finding = f"Version {version} has checksums, but no signature"
+        if version in self.allowed and locked is not None and locked.version == version:
+            return f"Until then, stay on version {version}"
         lock = suggest_version(self._entry.address, version)
         if version in self.allowed:
             return f"{finding}. To lock it, " + lock

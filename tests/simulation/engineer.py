@@ -68,6 +68,7 @@ class Engineer:
             r"update this branch(?: from main)?(, and run `fix` again)?": self._update_branch,
             r"merge the (?:pin|policy) .*pull request of its own": self._split_off_policy,
             r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
+            r"stay on version": self._drop_upgrade,
             r"(?:add|use) `--with-origin`": self._add_origin,
             r"remove the provider from the configuration|use an allowed ": self._give_up,
         }
@@ -179,6 +180,9 @@ class Engineer:
     def _add_origin(self, match: re.Match) -> None:
         self._require_progress(not self.team.options, "an option")
         self.team.options = ["--with-origin"]
+
+    def _drop_upgrade(self, match: re.Match) -> None:
+        raise AbandonedError("no newer allowed release is healthy")
 
     def _give_up(self, match: re.Match) -> None:
         raise AbandonedError("the rules forbid the provider")

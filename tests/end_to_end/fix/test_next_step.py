@@ -359,3 +359,17 @@ def test_command_meets_a_requirement_that_only_main_has(two_roots: Team) -> None
     lock_one_h1(two_roots, "dev")
     two_roots.run(*list_commands(two_roots.review(expected=1).out)[0])
     two_roots.review()
+
+
+def test_upgrade_to_a_deleted_release_does_not_offer_the_locked_one(project: Project) -> None:
+    world = project.publish("old", "new")
+
+    def respond(host, path, headers):
+        if path.startswith("/releases/") and "1.1.0" in path:
+            return Response.from_status(404)
+        return world.respond(host, path)
+
+    project.server.serve(respond)
+    output = project.run("fix", *UPGRADE, expected=3).out
+    assert list_commands(output) == []
+    assert "1.0.0" in list_hints(output)[0]
