@@ -92,19 +92,31 @@ class CommitJudge:
         edited_rules = name_edited_rules(on_disk, head)
         evaluator = self._evaluators.setdefault(review.settings, BatchEvaluator(review.settings))
         head = replace(head.with_audits_from(context).with_run(context.in_run), proposed=None)
-        skipped = head.inherited | find_skippable_providers(review.lock_file, head, evaluator)
         two_commits = CommitVerdict(Attention.WARNING, f"Commit the {edited_rules} first")
+        # The hook would query the sources that HEAD's policy names, so this audit cannot predict its result.
+        has_other_sources = bool(edited_rules) and _list_sources(head.policy) != _list_sources(context.policy)
+        is_relocated = any(side.renamed_from or side.is_relinked for side in head.sides)
+        has_same_rules = not edited_rules and not head.policy.also and not is_relocated
+        skipped = None
 
         for provider in review.providers:
-            if provider.address in skipped:
+            # Most entries are unchanged and have already passed under HEAD's rules.
+            if has_same_rules and provider.exit_code is ExitCode.OK and head.is_unchanged(provider.entry):
+                continue
+            if skipped is not None and provider.address in skipped:
                 continue
             at_head = evaluator.review(provider.entry, provider.audit, platforms=review.platforms, context=head)
+            passes_at_head = at_head.exit_code is ExitCode.OK
+            if passes_at_head and not has_other_sources:
+                continue
+
+            # This evaluates every entry of the file, so it waits until there is an objection.
+            if skipped is None:
+                skipped = head.inherited | find_skippable_providers(review.lock_file, head, evaluator)
+            if provider.address in skipped:
+                continue
             passes_under_new_rules = (provider.proposed or provider).exit_code is ExitCode.OK
-            if at_head.exit_code is ExitCode.OK:
-                # The hook would query the sources that HEAD's policy names, so this audit cannot predict its result.
-                if edited_rules and _list_sources(head.policy) != _list_sources(context.policy):
-                    yield two_commits
-            elif edited_rules and passes_under_new_rules:
+            if passes_at_head or (edited_rules and passes_under_new_rules):
                 yield two_commits
             else:
                 summary = self._summarizer.summarize(replace(review, context=head), at_head)
