@@ -64,7 +64,8 @@ def advise_from_configuration(provider: ProviderReview, context: ReviewContext) 
     # The other hints are for a release that one of the sources could not supply.
     if audit is None or all(result.outcome is Outcome.ANSWERED for result in audit.source_answers):
         return provider
-    provider = rewrite_hints(provider, partial(name_mirrored_version, provider=provider, context=context))
+    if any(result.outcome is Outcome.NOT_THERE for result in audit.source_answers):
+        provider = rewrite_hints(provider, partial(name_mirrored_version, provider=provider, context=context))
     return _name_requiring_modules(_name_hidden_directory(provider, audit), context)
 
 

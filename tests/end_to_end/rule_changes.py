@@ -69,7 +69,7 @@ class Team:
     def review(self, *options: str, expected: int | None = 0) -> CommandResult:
         return self.run(*read_ci_arguments(), *options, expected=expected)
 
-    def run_hook(self, *options: str, expected: int = 0) -> CommandResult:
+    def run_hook(self, *options: str, expected: int | None = 0) -> CommandResult:
         """Run the hook as pre-commit does, on the staged files that were not deleted."""
         hook = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())[0]
         arguments = shlex.split(hook["entry"].partition("lockwarden.cli ")[2])

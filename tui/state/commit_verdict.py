@@ -1,6 +1,6 @@
 """Answer "can I commit this?" as the commit hook would. The answer never decides the exit code."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -8,9 +8,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.model import Policy, Rule, SavedSources
-from lockwarden.core.reports.model.commit_concerns import is_rejection, name_edited_rules
+from lockwarden.core.reports.model.commit_concerns import is_rejection, may_block_commit, name_edited_rules
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
+from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
@@ -50,7 +51,10 @@ class CommitJudge:
         self._evaluators: dict[ClientSettings, BatchEvaluator] = {}
         self._summarizer = EntrySummarizer()
 
-    def decide(self, files: Files, *, is_pending: bool) -> CommitVerdict | None:
+    def decide(
+        self, files: Files, entries: Mapping[Path, Sequence[RootEntry]], *, is_pending: bool
+    ) -> CommitVerdict | None:
+        """`entries` has each lock file's results, with the warnings that `CommitChecker` adds."""
         commit = files.commit
         has_nothing_to_commit = not commit.has_changes and not commit.staged
         if has_nothing_to_commit or is_pending or not all(session.is_loaded for session in files.sessions.values()):
@@ -60,7 +64,7 @@ class CommitJudge:
         self._evaluators, self._summarizer = {}, EntrySummarizer()
         objections = [_reject(item) for root in commit.unlocked_roots for item in _list_rejections(root.problems)]
         for path, head in commit.contexts.items():
-            objections += self._judge_file(path, files.sessions[path], head)
+            objections += self._judge_file(path, files.sessions[path], head, entries[path])
         if objections:
             return min(objections, key=lambda objection: objection.attention)
 
@@ -72,7 +76,9 @@ class CommitJudge:
             return CommitVerdict(Attention.WARNING, "Partly reviewed", f"{others} changed")
         return CommitVerdict(Attention.PASSED, READY)
 
-    def _judge_file(self, path: Path, session: Session, head: ReviewContext) -> list[CommitVerdict]:
+    def _judge_file(
+        self, path: Path, session: Session, head: ReviewContext, entries: Sequence[RootEntry]
+    ) -> list[CommitVerdict]:
         rejections = _list_rejections(head.problems)
         if session.edit is not None:
             return [_reject(concern)._replace(reason="lock file deleted") for concern in rejections]
@@ -82,42 +88,41 @@ class CommitJudge:
 
         known = self._known.get(path)
         if known is None or known.providers is not review.providers or known.head is not head:
-            objections = [*map(_reject, rejections), *self._judge_entries(review, head)]
+            objections = [*map(_reject, rejections), *self._judge_entries(review, head, entries)]
             known = self._known[path] = _Known(review.providers, head, objections)
         return known.objections
 
-    def _judge_entries(self, review: Review, head: ReviewContext) -> Iterator[CommitVerdict]:
+    def _judge_entries(
+        self, review: Review, head: ReviewContext, entries: Sequence[RootEntry]
+    ) -> Iterator[CommitVerdict]:
         context = review.context
         on_disk = replace(context, policy=context.editable_policy, approvals=context.editable_approvals)
         edited_rules = name_edited_rules(on_disk, head)
-        evaluator = self._evaluators.setdefault(review.settings, BatchEvaluator(review.settings))
-        head = replace(head.with_audits_from(context).with_run(context.in_run), proposed=None)
-        two_commits = CommitVerdict(Attention.WARNING, f"Commit the {edited_rules} first")
-        # The hook would query the sources that HEAD's policy names, so this audit cannot predict its result.
-        has_other_sources = bool(edited_rules) and _list_sources(head.policy) != _list_sources(context.policy)
+
+        # 1. Under the same rules, the list has already marked each entry that the hook could reject.
         is_relocated = any(side.renamed_from or side.is_relinked for side in head.sides)
         has_same_rules = not edited_rules and not head.policy.also and not is_relocated
-        skipped = None
+        if has_same_rules and not any(may_block_commit(entry.summary) for entry in entries):
+            return
+
+        # 2. Review the entries that the hook does not skip, under HEAD's rules.
+        evaluator = self._evaluators.setdefault(review.settings, BatchEvaluator(review.settings))
+        head = replace(head.with_audits_from(context).with_run(context.in_run), proposed=None)
+        skipped = head.inherited | find_skippable_providers(review.lock_file, head, evaluator)
+        # The hook would query the sources that HEAD's policy names, so this audit cannot predict its result.
+        has_other_sources = bool(edited_rules) and _list_sources(head.policy) != _list_sources(context.policy)
 
         for provider in review.providers:
-            # Most entries are unchanged and have already passed under HEAD's rules.
-            if has_same_rules and provider.exit_code is ExitCode.OK and head.is_unchanged(provider.entry):
-                continue
-            if skipped is not None and provider.address in skipped:
+            if provider.address in skipped:
                 continue
             at_head = evaluator.review(provider.entry, provider.audit, platforms=review.platforms, context=head)
             passes_at_head = at_head.exit_code is ExitCode.OK
             if passes_at_head and not has_other_sources:
                 continue
 
-            # This evaluates every entry of the file, so it waits until there is an objection.
-            if skipped is None:
-                skipped = head.inherited | find_skippable_providers(review.lock_file, head, evaluator)
-            if provider.address in skipped:
-                continue
             passes_under_new_rules = (provider.proposed or provider).exit_code is ExitCode.OK
             if passes_at_head or (edited_rules and passes_under_new_rules):
-                yield two_commits
+                yield CommitVerdict(Attention.WARNING, f"Commit the {edited_rules} first")
             else:
                 summary = self._summarizer.summarize(replace(review, context=head), at_head)
                 yield _reject(summary.concerns[0])

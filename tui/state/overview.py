@@ -156,6 +156,7 @@ class OverviewBuilder:
         elif is_stopped and summary.is_pending:
             summary = replace(summary, attention=min(summary.attention, Attention.INCOMPLETE))
 
+        entries = {path: root.entries for path, root in roots.items()}
         edits = (session.edit for session in files.sessions.values() if session.edit is not None)
         return Overview(
             roots=roots,
@@ -171,7 +172,7 @@ class OverviewBuilder:
             unsaved=sum(root.unsaved for root in roots.values()),
             has_several_roots=files.has_multiple,
             edited_kinds=tuple(dict.fromkeys(edit.kind for edit in edits if edit.kind in _RULE_KINDS)),
-            verdict=self._judge.decide(files, is_pending=summary.is_pending),
+            verdict=self._judge.decide(files, entries, is_pending=summary.is_pending),
         )
 
     def _get_root(self, files: Files, path: Path, summarizer: EntrySummarizer) -> RootResult:

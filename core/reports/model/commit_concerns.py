@@ -115,6 +115,13 @@ def is_rejection(concern: Concern) -> bool:
     return concern.attention <= Attention.INCOMPLETE
 
 
+def may_block_commit(summary: EntrySummary) -> bool:
+    """Return whether a summary from `CommitChecker` has an error, or warns of one under HEAD's rules."""
+    if summary.attention <= Attention.INCOMPLETE:
+        return True
+    return any(concern.consequence in {WOULD_FAIL, _MAY_NOT_PASS} for concern in summary.concerns)
+
+
 def name_edited_rules(context: ReviewContext, head: ReviewContext) -> str:
     names = []
     # A moved root keeps the policy of its old path, so the policies differ although there is none to commit.

@@ -47,6 +47,23 @@ def test_edited_or_copied_entry_is_still_judged(behind: Team, root: str, extra: 
     behind.run_hook(expected=1)
 
 
+@pytest.mark.parametrize(("edit", "is_verified"), [("# Edited\n", False), ('terraform_binary = "tofu"\n', True)])
+def test_merge_that_selects_another_client_verifies_mains_entries(
+    two_roots: Team, edit: str, is_verified: bool
+) -> None:
+    two_roots.merge({"dev/terragrunt.hcl": ""})
+    two_roots.merge({"main.md": "Text\n"})
+    two_roots.git("checkout", "-b", "work", "HEAD~")
+    two_roots.project.write({"work.md": "Text\n"})
+    two_roots.project.commit()
+    two_roots.git("merge", "--no-commit", MAIN)
+    two_roots.project.write({"dev/terragrunt.hcl": edit, "dev/main.tf": require_widget(">= 1.0.0") + BACKEND})
+    two_roots.git("add", "--all")
+
+    report = two_roots.run_hook("--format=json", expected=None).report
+    assert any(file["providers"] for file in report["lock_files"]) is is_verified
+
+
 def test_local_branch_vouches_for_nothing(behind: Team) -> None:
     behind.git("branch", "--force", "main", MAIN)
     behind.git("merge", "--no-commit", MAIN)

@@ -70,6 +70,28 @@ def pin_beside_planted_hash(team: Team) -> None:
     team.lock("prod/app", "old", PLANTED_ZH)
 
 
+def remove_zh(team: Team) -> None:
+    """This is an error only with a base, so the TUI's own review passes."""
+    team.project.write({f"dev/{LOCK_FILE}": drop_zh(team.project.render("old"))})
+
+
+def remove_zh_under_ignore_block(team: Team) -> None:
+    team.merge({POLICY: 'ignore {\n  codes = ["change-protection-removed"]\n  reason = "Only h1"\n}\n'})
+    remove_zh(team)
+
+
+def downgrade(team: Team) -> None:
+    upgrade(team)
+    team.merge()
+    team.lock("dev", "old")
+
+
+def lift_ban_and_upgrade(team: Team) -> None:
+    team.merge({POLICY: render_ban("1.1.0")})
+    team.project.write({POLICY: ""})
+    upgrade(team)
+
+
 def move_out_of_ban(team: Team) -> None:
     team.merge({f"prod/{POLICY}": render_ban("1.0.0")})
     team.git("mv", "prod/app", "app")
@@ -83,6 +105,10 @@ def move_out_of_ban(team: Team) -> None:
         (upgrade_beside_old_problem, "Ready to commit", 0),
         (pin_and_upgrade, "Commit the policy first", 1),
         (pin_beside_planted_hash, "Cannot commit", 1),
+        (downgrade, "Ready to commit", 0),
+        (lift_ban_and_upgrade, "Commit the policy first", 1),
+        (remove_zh, "Cannot commit", 1),
+        (remove_zh_under_ignore_block, "Cannot commit", 1),
         (move_out_of_ban, "Cannot commit", 1),
         (plant, "Cannot commit", 1),
         (delete, "Cannot commit", 1),
@@ -155,5 +181,6 @@ def test_no_verdict_while_the_audit_runs(two_roots: Team) -> None:
     upgrade(two_roots)
     project = two_roots.project
     files = audit_in_tui_state(project.build_setup(project.publish("old", "new"), "dev"))
-    assert CommitJudge().decide(files, is_pending=False).is_ready
-    assert CommitJudge().decide(files, is_pending=True) is None
+    entries = {path: root.entries for path, root in OverviewBuilder().build(files).roots.items()}
+    assert CommitJudge().decide(files, entries, is_pending=False).is_ready
+    assert CommitJudge().decide(files, entries, is_pending=True) is None
