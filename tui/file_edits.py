@@ -70,6 +70,10 @@ def edit_policies(
 def diff_edits(edits: Sequence[FileEdit]) -> tuple[DiffLine, ...]:
     if len(edits) == 1:
         return compute_diff(edits[0].before or b"", edits[0].after)
+    return diff_with_names(edits)
+
+
+def diff_with_names(edits: Iterable[FileEdit]) -> tuple[DiffLine, ...]:
     return compute_file_diffs((format_relative_path(edit.path), edit.before or b"", edit.after) for edit in edits)
 
 

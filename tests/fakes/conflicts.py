@@ -19,6 +19,7 @@ from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, build_markers_error, parse_conflict
+from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
@@ -75,22 +76,25 @@ class ConflictsInMemory:
     async def audit(
         self, conflict: ConflictedLockFile, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> tuple[Review, ...]:
+        return tuple(self._review(side.lock_file) for side in conflict.sides)
+
+    def _review(self, lock_file: LockFile) -> Review:
         audits = {(prepared.address, prepared.version): self._apply_outage(prepared) for prepared in AUDITS}
-        reviews = []
-        for side in conflict.sides:
-            review = Review.start(side.lock_file, settings=ClientSettings(), platforms=[LINUX])
-            for entry in side.lock_file.providers:
-                review = review.with_audit(audits[entry.address, entry.version])
-            reviews.append(review)
-        return tuple(reviews)
+        review = Review.start(lock_file, settings=ClientSettings(), platforms=[LINUX])
+        for entry in lock_file.providers:
+            review = review.with_audit(audits[entry.address, entry.version])
+        return review
 
     def _apply_outage(self, prepared: Audit) -> Audit:
         return replace(prepared, source_answers=(silent(DIRECT, "connection refused"),)) if self.silent else prepared
 
     def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:
         resolution = resolve_conflict(conflict, reviews, choices)
-        after = None if resolution.unresolved else resolution.render_lock_file(SECOND_READER)
-        return ResolvedFile(resolution=resolution, after=after, review=None)
+        if resolution.unresolved:
+            return ResolvedFile(resolution=resolution, after=None, review=None)
+        after = resolution.render_lock_file(SECOND_READER)
+        review = self._review(parse_lock_file(after, path=conflict.path, second_reader=SECOND_READER))
+        return ResolvedFile(resolution=resolution, after=after, review=review)
 
     def save(self, resolved_file: ResolvedFile) -> None:
         assert resolved_file.after is not None

@@ -73,6 +73,27 @@ def test_one_key_approves_only_identical_packages(demo_world: DemoWorld, ferry: 
     assert not (tmp_path / ".lockwarden").exists()
 
 
+def test_preview_shows_the_evidence_and_every_edited_file(
+    demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path
+) -> None:
+    async def scenario(driver: Driver) -> None:
+        await compare(driver, demo_world.mirror_url)
+        await driver.press("space", "a")
+        await driver.until_shown("Reason")
+        await driver.fill("patched build")
+        await driver.press("enter", "enter")
+        await driver.until_shown("Write (y)")
+        assert ferry.release.offered[0].fingerprint[-16:] in driver.prose
+        assert "9 of 10 confirmed" in driver.prose
+        assert f'✗ + "{ferry.mirrored.packages["linux_amd64"].h1}"' in driver.prose
+        for _ in ("evidence", "raw diff"):
+            assert driver.prose.count('reason = "patched build"') == 1
+            assert driver.prose.count("with_origin = true") == 1
+            await driver.press("d")
+
+    drive(open_app(demo_world, tmp_path), scenario, size=(140, 70))
+
+
 def test_comparison_shows_progress_while_a_download_waits(
     demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path
 ) -> None:

@@ -79,6 +79,20 @@ def test_version_can_be_selected_per_provider_or_by_side() -> None:
     drive(app, scenario, size=(80, 24))
 
 
+def test_preview_shows_the_evidence_for_an_entry_from_their_side() -> None:
+    app, _ = conflict_app()
+
+    async def scenario(d: Driver) -> None:
+        await d.settle()
+        await d.press("t", "w")
+        await d.reach(FileDiffScreen)
+        assert "acme/kiln 2.2.0 → 2.3.0" in d.prose
+        assert "✓ 4 of 4 confirmed" in d.prose
+        assert "<<<<<<< HEAD" in d.prose
+
+    drive(app, scenario, size=(80, 24))
+
+
 def _is_shown(d: Driver, text: str) -> bool:
     return text in d.prose
 

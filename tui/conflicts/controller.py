@@ -9,7 +9,7 @@ from textual.app import App
 from textual.worker import Worker
 
 from lockwarden.core.conflicts.merge import MergeChoices, ResolvedProvider, VersionPreference
-from lockwarden.core.conflicts.resolution import ResolvedFile
+from lockwarden.core.conflicts.resolution import Resolution, ResolvedFile
 from lockwarden.core.conflicts.text_report import format_row_verdicts
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.reports.model.diffs import compute_diff
@@ -20,11 +20,13 @@ from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.tui.conflicts.screen import ConflictScreen
 from lockwarden.tui.screens.confirm import build_error_dialog
 from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.lock_preview import LockPreviewScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
 from lockwarden.tui.state import resolving as transitions
 from lockwarden.tui.state.history import Write, WrittenFile
 from lockwarden.tui.state.ports import ConflictFiles
+from lockwarden.tui.state.previews import Preview, ProposedFile, build_preview
 from lockwarden.tui.state.resolving import ConflictState
 
 _GROUP: Final = "resolving"
@@ -146,12 +148,14 @@ class ConflictController:
         resolved = self._state.resolved_file
         if resolved is None or resolved.after is None:
             return
-        screen = FileDiffScreen(
-            await self._run_in_thread(partial(compute_diff, resolved.resolution.conflict.data, resolved.after)),
-            title=self._app.lock_file_title,
-            notes=tuple(_build_diff_notes(resolved)),
-            writing=writing,
-        )
+        lines = await self._run_in_thread(partial(compute_diff, resolved.resolution.conflict.data, resolved.after))
+        title, notes = self._app.lock_file_title, tuple(_build_diff_notes(resolved))
+        screen: FileDiffScreen
+        if writing and resolved.review is not None:
+            preview = await self._run_in_thread(partial(self._build_preview, resolved.resolution, resolved.review))
+            screen = LockPreviewScreen(preview, lines, title=title, notes=notes)
+        else:
+            screen = FileDiffScreen(lines, title=title, notes=notes, writing=writing)
 
         def on_dismiss(confirmed: bool | None) -> None:
             if confirmed:
@@ -159,6 +163,15 @@ class ConflictController:
 
         if self._state.resolved_file is resolved and isinstance(self._host.screen, ConflictScreen):
             self._host.push_screen(screen, on_dismiss)
+
+    def _build_preview(self, resolution: Resolution, resolved: Review) -> Preview:
+        """Return the evidence for the entries that differ from our side. Blocks."""
+        ours = resolution.reviews[0]
+        audits = [provider.audit for provider in ours.providers if provider.audit is not None]
+        proposed = ProposedFile(ours.lock_file, resolved.lock_file.data, resolved, audits)
+        preview = build_preview([proposed], self._app.files, self._app.setup.second_reader)
+        # Only the raw diff shows the conflict markers, and what is dropped from their side.
+        return preview._replace(diffs=())
 
     async def _write(self, resolved: ResolvedFile) -> None:
         try:

@@ -5,21 +5,35 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.policy.edit import with_sources
 from lockwarden.core.policy.model import Policy
+from lockwarden.core.reports.model.diffs import Sign
+from lockwarden.core.reports.model.hash_results import HashResult
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
-from lockwarden.tui.file_edits import FileEdit, diff_edits, edit_policies, get_content, group_by_path, name_edits
+from lockwarden.tui.file_edits import (
+    FileEdit,
+    diff_edits,
+    diff_with_names,
+    edit_policies,
+    get_content,
+    group_by_path,
+    name_edits,
+)
 from lockwarden.tui.mirrors.render import render_mismatches
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
-from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.lock_preview import LockPreviewScreen
+from lockwarden.tui.state.entry_diffs import EntryDiff
 from lockwarden.tui.state.ports import ContextStore, ReviewSetup
+from lockwarden.tui.state.previews import ProposedFile, build_preview
 
 _PackagesByFile = dict[str, tuple[Review, list[MirrorPackage]]]
 
@@ -68,10 +82,40 @@ async def approve_mirror(
         f"Approve {format_count(len(selected), 'package')} from {name_sources((mirror,))[0].id}",
         *_list_consequences(reviews, packages, selected, save_source=save_source),
     )
-    if not await screen.app.push_screen_wait(FileDiffScreen(diff_edits(edits), title=name_edits(edits), notes=notes)):
+    if not await _confirm_edits(screen, reviews, edits, notes):
         return ""
     await screen.lockwarden.writer.save("the approval of the mirror's packages", edits)
     return f"wrote {name_edits(edits)}"
+
+
+async def _confirm_edits(
+    screen: BaseScreen, reviews: Sequence[Review], edits: Sequence[FileEdit], notes: tuple[str, ...]
+) -> bool:
+    """The preview does not apply the new approvals, so a package that differs from the origin is shown as such."""
+    app = screen.lockwarden
+    by_path = {Path(review.lock_file.path): review for review in reviews}
+    proposed = []
+    for edit in edits:
+        if edit.is_lock_file:
+            review = by_path[edit.path]
+            proposed.append(ProposedFile(review.lock_file, edit.after, review))
+
+    preview = await asyncio.to_thread(build_preview, proposed, app.files, app.setup.second_reader)
+    preview = preview._replace(diffs=list(map(_mark_unconfirmed_additions, preview.diffs)))
+    rule_edits = diff_with_names(edit for edit in edits if not edit.is_lock_file)
+    dialog = LockPreviewScreen(preview, diff_edits(edits), title=name_edits(edits), notes=notes, rule_edits=rule_edits)
+    return await screen.app.push_screen_wait(dialog)
+
+
+def _mark_unconfirmed_additions(diff: EntryDiff) -> EntryDiff:
+    """The comparison does not search the origin's other packages for a mismatch. It must not read as "not checked"."""
+    rows = []
+    for row in diff.rows:
+        if row.sign is Sign.ADDED and row.result is HashResult.UNCHECKED:
+            rows.append(row._replace(result=HashResult.UNCONFIRMED))
+        else:
+            rows.append(row)
+    return replace(diff, rows=tuple(rows))
 
 
 def _needs_record(package: MirrorPackage) -> bool:

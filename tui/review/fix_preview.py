@@ -65,8 +65,10 @@ class FixScreen(LockPreviewScreen):
     def _is_narrowed(self) -> bool:
         return self.files is not self._plan.files
 
-    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool:  # noqa: ARG002
-        return action != "narrow" or bool(self._plan.row_files)
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        if action == "narrow":
+            return bool(self._plan.row_files)
+        return super().check_action(action, parameters)
 
     def action_narrow(self) -> None:
         if self._is_narrowed:
@@ -75,7 +77,7 @@ class FixScreen(LockPreviewScreen):
             self.files, self.preview = self._plan.row_files, self._plan.row_preview
         self.replace_diff(_diff_files(self.files))
 
-    def render_header(self, width: int) -> Iterator[Content]:
+    def render_summary(self, width: int) -> Iterator[Content]:
         title = render_plain(self._build_title(), "bold")
         if self._plan.row_files:
             choice = "include all repairs" if self._is_narrowed else f"fix only {self._name_row()}"
@@ -93,7 +95,6 @@ class FixScreen(LockPreviewScreen):
                 yield from render_hint(hints[0], width)
         for warning in dict.fromkeys(chain.from_iterable(map(_list_warnings, self.files))):
             yield from render_message(SEVERITIES[Severity.WARNING], warning, width)
-        yield from self.render_evidence(width)
         if reformatted := [file.result.path for file in self.files if not file.fixes]:
             text = f"rewrite the file in the standard format{self._name_roots(reformatted, ' in ')}"
             yield from render_message(_BULLET, text, width)

@@ -47,13 +47,13 @@ class DiffScreen(LockPreviewScreen):
             lines = compute_diff(changed[0].before.data, changed[0].after)
         else:
             lines = compute_file_diffs((str(file.path), file.before.data, file.after) for file in changed)
-        super().__init__(preview, lines, notes=notes)
-        self._title = title or summarize_roots([str(file.path) for file in changed], _MAX_NAMED_ROOTS)
+        roots = summarize_roots([str(file.path) for file in changed], _MAX_NAMED_ROOTS)
+        super().__init__(preview, lines, title=title or roots, notes=notes)
         self._changed, self._names_roots = changed, not title
         self._warnings = tuple(dict.fromkeys(warning for file in changed for warning in file.warnings))
         self._remaining = [(file.path, item) for file in changed for item in find_write_concerns(file.review)]
 
-    def render_header(self, width: int) -> Iterator[Content]:
+    def render_summary(self, width: int) -> Iterator[Content]:
         """Render the warnings, the change counts and the first hashes that need attention."""
         changes = [change for file in self._changed for change in file.review.changes.values()]
         added, dropped = sum(len(change.add) for change in changes), sum(len(change.drop) for change in changes)
@@ -64,7 +64,7 @@ class DiffScreen(LockPreviewScreen):
         edits = (f"{verb} {format_count(count, 'hash', 'hashes')}" for verb, count in counts.items() if count)
         text = f"Writing {' and '.join(edits)} in {scope}"
 
-        yield from super().render_header(width)
+        yield from super().render_summary(width)
         for file in self._changed:
             yield from render_head_file_errors(file.review, width)
         yield from render_write_warnings(self._warnings, width)
@@ -73,7 +73,6 @@ class DiffScreen(LockPreviewScreen):
             yield from self._render_remaining(path, item, width)
         if len(self._remaining) > _MAX_ABOVE_DIFF:
             yield Content(f"  and {len(self._remaining) - _MAX_ABOVE_DIFF} more below the diff")
-        yield from self.render_evidence(width)
 
     def render_footer(self, width: int) -> Iterator[Content]:
         """Render the warnings and hashes that did not fit above the diff."""

@@ -1,6 +1,6 @@
 """Preview a file's diff and optionally confirm the write."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import ClassVar, Final
 
 from textual import on
@@ -105,14 +105,7 @@ class FileDiffScreen(GuardedScreen[bool]):
         return iter(())
 
     def render_diff(self, width: int) -> Iterator[Content]:
-        for line in self._diff_lines[:MAX_LINES]:
-            style = _STYLES[line.sign]
-            if line.sign in {Sign.FILE, Sign.HUNK}:
-                yield from wrap_hanging(Content(""), render_plain(line.text, style), width)
-            else:
-                yield from wrap_hanging(Content.styled(f"{line.sign} ", style), render_plain(line.text, style), width)
-        if len(self._diff_lines) > MAX_LINES:
-            yield Content(f"… and {format_count(len(self._diff_lines) - MAX_LINES, 'more line')}")
+        return render_diff_lines(self._diff_lines, width)
 
     @on(Button.Pressed)
     def _handle_button(self, event: Button.Pressed) -> None:
@@ -132,3 +125,14 @@ class FileDiffScreen(GuardedScreen[bool]):
 
     def action_close(self) -> None:
         self.dismiss(False)
+
+
+def render_diff_lines(lines: Sequence[DiffLine], width: int) -> Iterator[Content]:
+    for line in lines[:MAX_LINES]:
+        style = _STYLES[line.sign]
+        if line.sign in {Sign.FILE, Sign.HUNK}:
+            yield from wrap_hanging(Content(""), render_plain(line.text, style), width)
+        else:
+            yield from wrap_hanging(Content.styled(f"{line.sign} ", style), render_plain(line.text, style), width)
+    if len(lines) > MAX_LINES:
+        yield Content(f"… and {format_count(len(lines) - MAX_LINES, 'more line')}")

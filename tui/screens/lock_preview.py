@@ -13,7 +13,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.entry_diffs import render_proposed_diffs
 from lockwarden.tui.render.facts import list_proposed_facts, render_facts
 from lockwarden.tui.render.prose import QUIET, render_heading
-from lockwarden.tui.screens.file_diff import MAX_LINES, FileDiffScreen
+from lockwarden.tui.screens.file_diff import MAX_LINES, FileDiffScreen, render_diff_lines
 from lockwarden.tui.state.previews import Preview
 
 _MAX_NAMED_ROOTS: Final = 3
@@ -29,11 +29,27 @@ class LockPreviewScreen(FileDiffScreen):
         Binding("space", "toggle_fold", "Unfold", id="diff.unfold", tooltip="List or fold the confirmed hashes"),
     ]
 
-    def __init__(self, preview: Preview, raw: tuple[DiffLine, ...], *, notes: tuple[str, ...] = ()) -> None:
-        super().__init__(raw, title="Diff", notes=notes)
+    def __init__(
+        self,
+        preview: Preview,
+        raw: tuple[DiffLine, ...],
+        *,
+        title: str = "Diff",
+        notes: tuple[str, ...] = (),
+        rule_edits: tuple[DiffLine, ...] = (),
+    ) -> None:
+        """`rule_edits` is the part of `raw` that edits the policy or the approvals."""
+        super().__init__(raw, title=title, notes=notes)
+        self._rule_edits = rule_edits
         self.preview = preview
         self._is_raw = False
         self._is_unfolded = False
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        has_only_raw_diff = not self.preview.diffs
+        if has_only_raw_diff and action in {"toggle_raw", "toggle_fold"}:
+            return False
+        return super().check_action(action, parameters)
 
     def action_toggle_raw(self) -> None:
         self._is_raw = not self._is_raw
@@ -56,8 +72,19 @@ class LockPreviewScreen(FileDiffScreen):
         yield from islice(lines, MAX_LINES)
         if next(lines, None) is not None:
             yield Content("… and more lines")
+        if self._rule_edits:
+            yield Content("")
+            yield from render_diff_lines(self._rule_edits, width)
 
-    def render_evidence(self, width: int) -> Iterator[Content]:
+    def render_header(self, width: int) -> Iterator[Content]:
+        yield from self.render_summary(width)
+        yield from self._render_evidence(width)
+
+    def render_summary(self, width: int) -> Iterator[Content]:
+        """Render what goes above the evidence."""
+        return super().render_header(width)
+
+    def _render_evidence(self, width: int) -> Iterator[Content]:
         """Render the facts of the entries that fit above the diff."""
         if not self.preview.entries:
             return

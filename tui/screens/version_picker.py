@@ -51,14 +51,21 @@ class VersionPickerScreen(GuardedDialog[Upgrade]):
         self._title = f"Choose another version of {name} {locked}"
         if root_count > 1:
             self._title += f" for {format_count(root_count, 'root')}"
-        width = min(_MAX_ROW_WIDTH, self.app.size.width - _DIALOG_MARGIN)
-        self._rows = [(Upgrade(choice.version), render_choice(choice, locked, root_count, width)) for choice in choices]
+        self._locked, self._root_count, self._choices = locked, root_count, choices
 
         allowed = [index for index, choice in enumerate(choices) if choice.newest_allowed_in]
-        self._start = next(iter(allowed), 0)
-        if len(allowed) > 1:
-            self._rows.insert(0, (Upgrade(), Content("  The newest version that each root allows")))
-            self._start = 0
+        self._offers_newest_per_root = len(allowed) > 1
+        self._start = 0
+        if len(allowed) == 1:
+            self._start = allowed[0]
+        self._rows = list(self._render_rows())
+
+    def _render_rows(self) -> Iterator[tuple[Upgrade, Content]]:
+        if self._offers_newest_per_root:
+            yield Upgrade(), Content("  The newest version that each root allows")
+        width = min(_MAX_ROW_WIDTH, self.app.size.width - _DIALOG_MARGIN)
+        for choice in self._choices:
+            yield Upgrade(choice.version), render_choice(choice, self._locked, self._root_count, width)
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
@@ -72,6 +79,11 @@ class VersionPickerScreen(GuardedDialog[Upgrade]):
         versions = self.query_one(VimList)
         versions.highlighted = self._start
         self.call_after_refresh(versions.scroll_to_highlight)
+
+    def on_resize(self) -> None:
+        versions = self.query_one(VimList)
+        for index, (_, row) in enumerate(self._render_rows()):
+            versions.replace_option_prompt_at_index(index, row)
 
     @on(OptionList.OptionSelected)
     def action_preview(self) -> None:

@@ -242,6 +242,19 @@ def test_broken_release_names_the_key_that_leaves_it(repository: LiveRepository)
     repository.open(scenario)
 
 
+def test_version_list_is_wrapped_again_in_a_narrower_terminal(repository: LiveRepository) -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("u")
+        await d.reach(VersionPickerScreen)
+        await d.pilot.resize_terminal(50, 24)
+        newest = d.screen.query_one("#revisions").options[0]
+        await d.until(lambda: "\n" in newest.prompt.plain)
+        first, second = newest.prompt.plain.splitlines()
+        assert first.index("newest") == second.index("latest")
+
+    repository.open(scenario)
+
+
 def test_upgrade_preview_shows_the_evidence_and_keeps_the_raw_diff(repository: LiveRepository) -> None:
     new_h1 = repository.project.releases["newest"].packages[LINUX].h1
 
