@@ -1,5 +1,6 @@
 """Use what the remote's default branch already has: entries that CI has accepted, and pins."""
 
+import os
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -13,12 +14,12 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.branch_advice import replace_pin_advice, rewrite_hints, suggest_update
-from lockwarden.core.review.changes.model import EntryChange
+from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import GitError, InputError
 from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 from lockwarden.core.workspace.baseline.lock_files import BaseLockFileCache
-from lockwarden.core.workspace.baseline.policies import BaseFileCache, find_base_policies
+from lockwarden.core.workspace.baseline.policies import BaseFileCache, find_base_policies, find_nearest_policy
 from lockwarden.core.workspace.change_effects import ChangeEffects
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -39,13 +40,13 @@ class DefaultBranch:
         lock_file, context = file.lock_file, file.context
         if lock_file is None or not context.has_base:
             return file
-        accepted = self._read_accepted(lock_file)
+        before = context.sides[0]
+        accepted = self._read_accepted(lock_file, before)
         if accepted is None:
             return file
 
         # Outside a merge, an entry that the change leaves alone still gets the checks that CI gives it.
         is_merging = len(context.sides) > 1 and not context.has_other_registry
-        before = context.sides[0]
         is_edited = before.lock_file is None or before.lock_file.data != lock_file.data or bool(before.renamed_from)
         takes_whole_file = is_edited and accepted.data == lock_file.data
         inherited = set()
@@ -90,14 +91,20 @@ class DefaultBranch:
         problems = tuple(replace(problem, hint=rewrite(problem.hint)) for problem in review.context.problems)
         return replace(review, providers=providers, context=replace(review.context, problems=problems))
 
-    def _read_accepted(self, lock_file: LockFile) -> LockFile | None:
+    def _read_accepted(self, lock_file: LockFile, before: BaseSide) -> LockFile | None:
         with suppress(GitError):
             baseline = self._open(Path(lock_file.path))
             if baseline is None or self._reviews_own_commits(baseline):
                 return None
             (side,) = self._lock_files.load_sides(baseline, lock_file, self._finder.second_reader)
-            # CI accepted the entries only under the policy of their own path.
-            if not side.renamed_from and not side.is_relinked:
+            if side.is_relinked:
+                return None
+            if not side.renamed_from:
+                return side.lock_file
+
+            # The commit that moves a lock file is checked in full. Later merges bring edits to its old path.
+            was_moved_earlier = before.lock_file is not None and not before.renamed_from
+            if was_moved_earlier and _has_same_policy(baseline, Path(lock_file.path), side.renamed_from):
                 return side.lock_file
         return None
 
@@ -121,7 +128,13 @@ class DefaultBranch:
         if repository.root not in self._baselines:
             baseline = None
             if tip := find_remote_default_branch(repository.git):
-                sides = ((tip.name, tip),)
-                baseline = Baseline(repository=repository, base=tip.name, tip=tip, merge_base=tip, sides=sides)
+                baseline = Baseline.at_commit(repository, tip)
             self._baselines[repository.root] = baseline
         return self._baselines[repository.root]
+
+
+def _has_same_policy(baseline: Baseline, path: Path, old_path: str) -> bool:
+    """CI accepted a lock file's entries only under the policy of its old path. Raises GitError."""
+    find_policy = partial(find_nearest_policy, baseline, baseline.tip)
+    old_policy = find_policy(os.fsencode(old_path))
+    return all(find_policy(alias) == old_policy for alias in baseline.repository.get_path_aliases(path))

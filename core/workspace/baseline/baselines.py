@@ -48,6 +48,13 @@ class Baseline(Struct, frozen=True, kw_only=True):
         return cls(repository=repository, base=base, tip=tip, merge_base=merge_base, sides=((base, merge_base),))
 
     @classmethod
+    def at_commit(cls, repository: Repository, commit: Commit) -> Baseline:
+        """Return a baseline that reads only this commit."""
+        return cls(
+            repository=repository, base=commit.name, tip=commit, merge_base=commit, sides=((commit.name, commit),)
+        )
+
+    @classmethod
     def resolve_submodule(cls, repository: Repository, outer: Baseline) -> Baseline | None:
         """Return the submodule commits pinned by the outer baseline, or None if the submodule is new.
 

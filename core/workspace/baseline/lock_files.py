@@ -1,5 +1,6 @@
 """Read a lock file's base version and the client in its header."""
 
+import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
@@ -21,6 +22,7 @@ from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.history import parse_base_lock_file
+from lockwarden.core.workspace.baseline.moved_roots import find_old_lock_file
 
 _SUBMODULE: Final = "submodule"
 UNREADABLE_FILE_CODES: Final = frozenset(
@@ -92,12 +94,27 @@ class BaseLockFileCache(Struct, frozen=True):
         key = (repository.root, revision.id, lock_file.path, lock_file.data)
         if key not in self._files:
             try:
-                self._files[key] = repository.read_file(revision, Path(lock_file.path), current_data=lock_file.data)
+                self._files[key] = _read_earlier_file(repository, revision, lock_file)
             except GitError as error:
                 if error.code not in UNREADABLE_FILE_CODES:
                     raise
                 self._files[key] = error
         return self._files[key]
+
+
+def _read_earlier_file(repository: Repository, revision: Commit, lock_file: LockFile) -> FileAtRevision | None:
+    path = Path(lock_file.path)
+    earlier = repository.read_file(revision, path, current_data=lock_file.data)
+    # A root that moved without its lock file has a check of its own.
+    if earlier is not None or not lock_file.data:
+        return earlier
+
+    # An upgrade replaces most lines of a lock file, so only the configuration shows that its root has moved.
+    found = find_old_lock_file(path.parent, Baseline.at_commit(repository, revision))
+    if found is None:
+        return None
+    old_path, data = found
+    return FileAtRevision(path=os.fsdecode(repository.get_path_aliases(path)[0]), data=data, renamed_from=old_path)
 
 
 def build_unreadable_base_problem(side: BaseSide) -> Problem:

@@ -36,8 +36,8 @@ def find_old_directory(directory: Path, baseline: Baseline) -> Path | None:
     return next((origin for origin, _ in origins.most_common() if not _list_configuration(origin)), None)
 
 
-def read_old_lock_file(directory: Path, baseline: Baseline, second_reader: SecondReader) -> BaseSide | None:
-    """Return the lock file that a root had before it moved, with its old path. Raises GitError."""
+def find_old_lock_file(directory: Path, baseline: Baseline) -> tuple[str, bytes] | None:
+    """Return the repository path and the contents of a root's lock file before the root moved. Raises GitError."""
     old_directory = find_old_directory(directory, baseline)
     if old_directory is None:
         return None
@@ -46,7 +46,16 @@ def read_old_lock_file(directory: Path, baseline: Baseline, second_reader: Secon
     found = repository.read_linked_file(baseline.merge_base, os.fsencode(name))
     if found is None:
         return None
-    lock_file = parse_base_lock_file(found[1], second_reader, path=name, name=baseline.base)
+    return name, found[1]
+
+
+def read_old_lock_file(directory: Path, baseline: Baseline, second_reader: SecondReader) -> BaseSide | None:
+    """Parse the result of `find_old_lock_file`. Raises GitError."""
+    found = find_old_lock_file(directory, baseline)
+    if found is None:
+        return None
+    name, data = found
+    lock_file = parse_base_lock_file(data, second_reader, path=name, name=baseline.base)
     return BaseSide(name=baseline.base, commit=baseline.merge_base.id, lock_file=lock_file, renamed_from=name)
 
 

@@ -8,7 +8,7 @@ from end_to_end.fix_project import (
 )
 from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 
-HOOK = ("check", "--names-follow", "--base", "HEAD", "--", f"dev/{LOCK_FILE}")
+HOOK = ("check", "--names-follow", "--base", "HEAD", "--")
 
 
 @pytest.fixture
@@ -25,10 +25,12 @@ def behind(two_roots: Team) -> Team:
     return team
 
 
-def run_range(team: Team, expected: int, **variables: str) -> None:
+def run_range(team: Team, expected: int, *, root: str = "dev", **variables: str) -> None:
     start, end = team.git("rev-parse", "HEAD~", "HEAD").split()
     variables |= {"PRE_COMMIT_FROM_REF": start, "PRE_COMMIT_TO_REF": end}
-    team.project.lockwarden.run(*HOOK, folder=team.project.directory, expected=expected, **variables)
+    team.project.lockwarden.run(
+        *HOOK, f"{root}/{LOCK_FILE}", folder=team.project.directory, expected=expected, **variables
+    )
 
 
 def test_merge_of_main_is_committed_and_pushed(behind: Team) -> None:
@@ -64,6 +66,38 @@ def test_merge_that_selects_another_client_verifies_mains_entries(
     assert any(file["providers"] for file in report["lock_files"]) is is_verified
 
 
+@pytest.mark.parametrize(("extra", "exit_code"), [([], 0), ([PLANTED_ZH], 1)])
+def test_merge_of_main_into_a_moved_root(behind: Team, extra: list[str], exit_code: int) -> None:
+    behind.git("mv", "dev", "stage")
+    behind.project.commit()
+    behind.git("merge", "--no-commit", MAIN)
+    behind.lock("stage", "new, other key", *extra)
+    behind.git("add", "--all")
+    behind.run_hook(expected=exit_code)
+    behind.project.commit()
+    run_range(behind, exit_code, root="stage", PRE_COMMIT_REMOTE_NAME="origin")
+    behind.review(expected=exit_code)
+
+
+def test_main_does_not_vouch_for_a_root_that_moved_under_another_policy(two_roots: Team) -> None:
+    two_roots.merge({f"prod/{POLICY}": render_ban("1.1.0")})
+    two_roots.lock("dev", "new")
+    two_roots.merge()
+    two_roots.git("checkout", "-b", "work", "HEAD~")
+    two_roots.git("mv", "dev", "prod/web")
+    two_roots.project.commit()
+    two_roots.git("merge", "--no-commit", MAIN)
+    two_roots.run_hook(expected=1)
+
+
+def test_main_does_not_vouch_for_the_move_itself(two_roots: Team) -> None:
+    two_roots.lock("dev", "old", PLANTED_ZH)
+    two_roots.merge()
+    two_roots.git("mv", "dev", "stage")
+    two_roots.run_hook(expected=1)
+    two_roots.review(expected=1)
+
+
 def test_local_branch_vouches_for_nothing(behind: Team) -> None:
     behind.git("branch", "--force", "main", MAIN)
     behind.git("merge", "--no-commit", MAIN)
@@ -81,7 +115,7 @@ def test_default_branch_does_not_vouch_for_its_own_commits(two_roots: Team) -> N
 def test_unchanged_entry_is_skipped_except_in_a_run_on_all_files(two_roots: Team) -> None:
     two_roots.lock("dev", "old", PLANTED_ZH)
     two_roots.merge()
-    two_roots.run(*HOOK, expected=1)
+    two_roots.run(*HOOK, f"dev/{LOCK_FILE}", expected=1)
     two_roots.project.write({"dev/main.tf": require_widget(">= 1.0.0")})
     two_roots.git("add", "--all")
     two_roots.run_hook()

@@ -9,6 +9,7 @@ import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, make_release, render_configuration
 from end_to_end.fix_project import ADDRESS, MIRROR_URL, UPGRADE, Project, drop_zh
 from end_to_end.incidents import POLICY, find_named_versions, get_fingerprint, list_problems, pin, publish_without_files
+from end_to_end.rule_changes import Team
 from servers.https import make_world_handler
 
 from lockwarden.demo.keys import SigningPart
@@ -112,3 +113,17 @@ def test_search_by_key_finds_a_pinned_provider_that_was_signed_again(project: Pr
     assert count_releases() == 0
     project.write({POLICY: pin(project.releases["old"])})
     assert count_releases() == 1
+
+
+@pytest.mark.parametrize("is_moved", [True, False])
+def test_signers_are_compared_if_the_upgraded_root_has_moved(two_roots: Team, is_moved: bool) -> None:
+    two_roots.project.publish("old", "new, other key")
+    if is_moved:
+        two_roots.git("mv", "dev", "stage")
+    two_roots.lock("stage", "new, other key")
+    two_roots.project.commit()
+
+    report = two_roots.review("--format=sarif").report
+    codes = {result["ruleId"] for result in report["runs"][0]["results"]}
+    assert ("change-new-signer" in codes) is is_moved
+    assert ("lock-file-new" in codes) is not is_moved
