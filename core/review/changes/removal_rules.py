@@ -14,6 +14,7 @@ from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, Configuratio
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hints import suggest_fix
+from lockwarden.core.values.shell_words import quote_word
 
 ABSENCE_CODES: Final = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.REQUIREMENT_OPEN})
 """Codes for a removed entry that may still be required."""
@@ -64,7 +65,7 @@ def check_removed_entries(
     for reasons, addresses in by_reasons.items():
         for group in (addresses,) if not lock_file.providers else ((address,) for address in addresses):
             if reasons:
-                yield _report_possibly_required(group, base, reasons)
+                yield _report_possibly_required(group, base, reasons, lock_file.path)
             else:
                 yield _report_still_required(group, base, called_by, restore_hint)
 
@@ -144,18 +145,25 @@ def report_unlocked_requirements(addresses: Sequence[ProviderAddress], base: str
     )
 
 
-def _report_possibly_required(addresses: Sequence[ProviderAddress], base: str, reasons: Sequence[str]) -> Problem:
+def _report_possibly_required(
+    addresses: Sequence[ProviderAddress], base: str, reasons: Sequence[str], path: str
+) -> Problem:
     single = len(addresses) == 1
     provider = addresses[0] if single else "PROVIDER"
     more = f" (and {len(reasons) - 1} more)" if len(reasons) > 1 else ""
+    hint = (
+        "run `terraform providers` or `tofu providers`. If a removed provider is listed, restore its lock file "
+        "entry. Otherwise, " + Hint(f"rerun with `--allow-removal {provider}`", Action.ALLOW_REMOVAL, provider=provider)
+    )
+    # The configuration may be generated, or another change may have deleted it and left the lock file behind.
+    if reasons[0] == _NO_CONFIGURATION:
+        hint += f". If this root no longer exists, run `git rm --force -- {quote_word(path)}` instead"
     return Problem(
         code=ProblemCode.REQUIREMENT_OPEN,
         severity=Severity.WARNING,
         message=f"{_describe_removal(addresses, base)}. {'It' if single else 'They'} may "
         f"still be required: {reasons[0]}{more}",
-        hint="run `terraform providers` or `tofu providers`. If a removed provider is listed, restore its lock file "
-        "entry. Otherwise, "
-        + Hint(f"rerun with `--allow-removal {provider}`", Action.ALLOW_REMOVAL, provider=provider),
+        hint=hint,
         unlocked_providers=tuple(addresses),
     )
 

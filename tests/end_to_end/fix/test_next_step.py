@@ -373,3 +373,14 @@ def test_upgrade_to_a_deleted_release_does_not_offer_the_locked_one(project: Pro
     output = project.run("fix", *UPGRADE, expected=3).out
     assert list_commands(output) == []
     assert "1.0.0" in list_hints(output)[0]
+
+
+def test_edited_lock_file_of_a_deleted_root_can_be_deleted(two_roots: Team) -> None:
+    two_roots.git("rm", "dev/main.tf")
+    two_roots.merge()
+    two_roots.project.write({f"dev/{LOCK_FILE}": "# No providers\n"})
+    two_roots.git("add", "--all")
+
+    command = re.search(r"`git (rm [^`]+)`", two_roots.review(expected=3).out)
+    two_roots.git(*command[1].split())
+    two_roots.review()
