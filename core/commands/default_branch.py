@@ -10,12 +10,14 @@ from msgspec.structs import replace
 from lockwarden.core.commands.hook_range import read_hook_range
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.history import find_remote_default_branch
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.branch_advice import replace_pin_advice, rewrite_hints, suggest_update
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import GitError, InputError
 from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
 from lockwarden.core.workspace.baseline.lock_files import BaseLockFileCache
@@ -36,14 +38,35 @@ class DefaultBranch:
         self._policies = BaseFileCache()
 
     def mark_inherited(self, file: LoadedLockFile) -> LoadedLockFile:
-        """Mark the entries that the change takes from this branch. The user's older rules must not block them."""
+        """Mark the entries that the user's older rules must not block, because this branch's rules apply to them."""
         lock_file, context = file.lock_file, file.context
         if lock_file is None or not context.has_base:
             return file
+        inherited = self._find_accepted_entries(lock_file, context) | self._find_entries_kept_by_merge(
+            lock_file, context
+        )
+        if not inherited:
+            return file
+        return replace(file, context=replace(context, inherited=frozenset(inherited)))
+
+    def _find_entries_kept_by_merge(self, lock_file: LockFile, context: ReviewContext) -> set[ProviderAddress]:
+        """Return the user's committed entries, if a merge of this branch brings new rules that they may need."""
+        ours, *merged = context.sides
+        brings_rules = bool(merged) and context.proposed is not None
+        is_relocated = bool(ours.renamed_from) or ours.is_relinked or context.has_other_registry
+        if not brings_rules or is_relocated or ours.lock_file is None:
+            return set()
+        with suppress(GitError):
+            baseline = self._open(Path(lock_file.path))
+            if baseline is not None and all(side.commit == baseline.tip.id for side in merged):
+                return {entry.address for entry in lock_file.entries if _has_entry(ours.lock_file, entry)}
+        return set()
+
+    def _find_accepted_entries(self, lock_file: LockFile, context: ReviewContext) -> set[ProviderAddress]:
         before = context.sides[0]
         accepted = self._read_accepted(lock_file, before)
         if accepted is None:
-            return file
+            return set()
 
         # Outside a merge, an entry that the change leaves alone still gets the checks that CI gives it.
         is_merging = len(context.sides) > 1 and not context.has_other_registry
@@ -51,10 +74,9 @@ class DefaultBranch:
         takes_whole_file = is_edited and accepted.data == lock_file.data
         inherited = set()
         for entry in lock_file.entries:
-            is_identical = EntryChange.between(accepted.entry(entry.address), entry) is None
-            if is_identical and (is_merging or takes_whole_file or context.has_changed(entry)):
+            if _has_entry(accepted, entry) and (is_merging or takes_whole_file or context.has_changed(entry)):
                 inherited.add(entry.address)
-        return replace(file, context=replace(context, inherited=frozenset(inherited)))
+        return inherited
 
     def has_root(self, directory: Path) -> bool:
         """Return whether this branch has the root exactly as the working tree does."""
@@ -131,6 +153,10 @@ class DefaultBranch:
                 baseline = Baseline.at_commit(repository, tip)
             self._baselines[repository.root] = baseline
         return self._baselines[repository.root]
+
+
+def _has_entry(lock_file: LockFile, entry: LockedProvider) -> bool:
+    return EntryChange.between(lock_file.entry(entry.address), entry) is None
 
 
 def _has_same_policy(baseline: Baseline, path: Path, old_path: str) -> bool:

@@ -98,7 +98,7 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     is_new_root: bool = False
     """Whether the change adds the root, so that it has no state yet. Affects only hints."""
     inherited: frozenset[ProviderAddress] = frozenset()
-    """The entries that a merge brings from the remote's default branch. Only set for a hook, which skips them."""
+    """The entries that a merge of the remote's default branch brings or keeps. Only set for hooks, which skip them."""
     is_only_governed: bool = False
     """Whether the change edits only the rules of this lock file. Only set for `--affected-only`, which skips it."""
     constraints: RootConstraints = msgspec.field(default_factory=RootConstraints)

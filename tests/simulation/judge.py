@@ -88,7 +88,8 @@ def _require_publishers_packages(team: Team, tree: Tree, root: str, ci: Run) -> 
 
         replaced = [old for old in old_entries if old != address and old.split("/")[2] == address.split("/")[2]]
         loses_pin = any(base.list_pins(root, old) for old in replaced) and not tree.list_pins(root, address)
-        if loses_pin and "change-protection-removed" not in ci.alerts:
+        # The warning is due when the provider is added, even if the old entry is removed later.
+        if loses_pin and address not in old_entries and "change-protection-removed" not in ci.alerts:
             raise BrokenPromiseError(2, "a new namespace left its pin without a warning", f"{address} in {root}")
 
     for address in _iter_unconfirmed_signers(team, tree, base, root):

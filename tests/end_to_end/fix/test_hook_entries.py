@@ -98,6 +98,37 @@ def test_main_does_not_vouch_for_the_move_itself(two_roots: Team) -> None:
     two_roots.review(expected=1)
 
 
+@pytest.mark.parametrize(
+    ("extra", "constraint", "exit_code"), [([], ">= 1.0.0", 0), ([PLANTED_ZH], ">= 1.0.0", 1), ([], "1.0.0", 1)]
+)
+def test_merge_brings_the_pin_for_a_committed_entry(
+    behind: Team, extra: list[str], constraint: str, exit_code: int
+) -> None:
+    behind.lock("prod/app", "new, other key")
+    behind.project.commit()
+    behind.git("merge", "--no-commit", MAIN)
+    behind.lock("prod/app", "new, other key", *extra)
+    behind.project.write({"prod/app/main.tf": require_widget(constraint) + BACKEND})
+    behind.git("add", "--all")
+    behind.run_hook(expected=exit_code)
+    behind.project.commit()
+    behind.review(expected=exit_code)
+
+
+@pytest.mark.parametrize(("branch", "edits_rules"), [(MAIN, False), ("other", True)])
+def test_other_merges_still_verify_a_committed_entry(two_roots: Team, branch: str, edits_rules: bool) -> None:
+    two_roots.project.write({"dev/main.tf": require_widget(">= 1.0.0") + BACKEND})
+    if edits_rules:
+        two_roots.project.write({POLICY: render_ban("9.0.0")})
+    two_roots.project.commit()
+    two_roots.git("fetch", ".", f"HEAD:{branch}")
+    two_roots.git("checkout", "-b", "work", "HEAD~")
+    two_roots.lock("dev", "old", PLANTED_ZH)
+    two_roots.project.commit()
+    two_roots.git("merge", "--no-commit", branch)
+    two_roots.run_hook(expected=1)
+
+
 def test_local_branch_vouches_for_nothing(behind: Team) -> None:
     behind.git("branch", "--force", "main", MAIN)
     behind.git("merge", "--no-commit", MAIN)
