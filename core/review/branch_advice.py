@@ -1,21 +1,22 @@
 """Replace advice that has already been followed, on the base branch or in the change itself. No verdict changes."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.policy.model import Policy
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.policy.model import DenyRule, Policy, Rule
 from lockwarden.core.review.checks.denials import DENIAL_CODES, LEAVE_HINT, check_denied_release, check_denied_signers
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Action, Hint, ProviderAddress, Severity
-from lockwarden.core.values.hints import find_arguments, suggest_fix
+from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.hints import find_arguments, suggest_fix, suggests
 from lockwarden.core.values.shell_words import quote_word
 
 _COMMIT_ID: Final = re.compile(r"[0-9a-f]{7,64}")
@@ -95,6 +96,39 @@ def advise_on_unseen_bans(provider: ProviderReview, context: ReviewContext) -> P
         return hint
 
     return rewrite_hints(provider, rewrite)
+
+
+def advise_update_before_fix(context: ReviewContext) -> ReviewContext:
+    """If `fix` has to choose a version, it could choose one that only the base's newer policy denies."""
+    if not context.is_behind_base:
+        return context
+    known_bans = _list_bans(context.editable_policy)
+    unseen_bans = [ban for ban in _list_bans(context.policy) if ban not in known_bans]
+
+    problems = []
+    for problem in context.problems:
+        if _may_lock_denied_version(problem, unseen_bans):
+            hint = (
+                f"{suggest_update(context.sides[0].name)}, which has a new ban for this provider. Then " + problem.hint
+            )
+            problems.append(replace(problem, hint=hint, facts=(*problem.facts[:1], hint)))
+        else:
+            problems.append(problem)
+    return replace(context, problems=tuple(problems))
+
+
+def _list_bans(policy: Policy) -> list[DenyRule]:
+    """Leave out the location of each ban, which differs between two versions of a policy."""
+    current = (layer for layer in policy.layers if not layer.superseded_on)
+    return [replace(ban, rule=Rule("", 0)) for layer in current for ban in layer.denials]
+
+
+def _may_lock_denied_version(problem: Problem, bans: Iterable[DenyRule]) -> bool:
+    needs_version = problem.code in {ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_LOCKED}
+    if not needs_version or not suggests(problem.hint, Action.FIX):
+        return False
+    address = ProviderAddress.parse(problem.subject)
+    return any(ban.covers_provider(address) for ban in bans)
 
 
 def advise_on_proposed_pins(provider: ProviderReview, proposed: Policy) -> ProviderReview:

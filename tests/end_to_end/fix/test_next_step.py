@@ -150,6 +150,20 @@ def test_ban_that_fix_cannot_see_names_the_step_before(two_roots: Team) -> None:
     assert list_commands(two_roots.review(expected=1).out) == []
 
 
+@pytest.mark.parametrize(("provider", "first_step"), [("acme/widget", "update this branch"), ("acme/other", "run ")])
+def test_branch_gets_a_new_ban_before_fix_chooses_a_version(two_roots: Team, provider: str, first_step: str) -> None:
+    old_ban = render_ban("9.0.0")
+    two_roots.merge({POLICY: old_ban})
+    merge_policy_elsewhere(two_roots, render_ban("1.1.0").replace("acme/widget", provider) + old_ban)
+    two_roots.project.write({"dev/main.tf": require_widget("> 1.0.0")})
+
+    output = two_roots.review(expected=1).out
+    assert list_hints(output)[0].startswith(first_step)
+    assert "`lockwarden fix dev`" in output
+    two_roots.git("merge", MAIN)
+    assert list_hints(two_roots.review(expected=1).out)[0].startswith("run ")
+
+
 def test_moved_root_leaves_the_release_that_its_old_policy_denies(two_roots: Team) -> None:
     two_roots.merge({f"prod/{POLICY}": render_ban("1.0.0")})
     two_roots.git("mv", "prod/app", "app")
