@@ -21,7 +21,7 @@ from lockwarden.core.policy.pins import Pins, apply_pins, has_checksum_documents
 from lockwarden.core.policy.signature_problems import report_other_signatures
 from lockwarden.core.policy.signed_otherwise import OtherRules, evaluate_other_signatures
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.hints import suggest_pin
+from lockwarden.core.values.hints import suggest_confirmed_pin
 from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.token_aliases import alias_location
 
@@ -166,8 +166,7 @@ def _check_pinned_keys(
             severity=Severity.ERROR,
             message=f"the signing key changed: the release is signed by {actual}, but the policy ({pins.rules}) pins "
             f"{names}",
-            hint="confirm the new fingerprint with the publisher through a channel other than the registry. Then "
-            + suggest_pin(min(unpinned), address, policy_path),
+            hint=suggest_confirmed_pin(min(unpinned), address, policy_path),
             source=result.source.id,
         )
     elif not by_document and has_checksum_documents(result):

@@ -256,11 +256,18 @@ class Policy(Struct, frozen=True, kw_only=True):
     """Mistakes that leave the file valid."""
     revision_suffix: str = ""
     """The end of `path` that names a commit, if any."""
+    copies: tuple[str, ...] = ()
+    """Other files that apply and have the same rules. Affects only hints."""
 
     @property
     def file_name(self) -> str:
         """The file to edit."""
         return self.path.removesuffix(self.revision_suffix)
+
+    @property
+    def file_names(self) -> tuple[str, ...]:
+        """The files to edit before another rule applies."""
+        return (self.file_name, *self.copies)
 
     def inside(self, enclosing: Policy) -> Policy:
         """Return a copy that knows the bans of the nearest policy above this one."""
@@ -329,6 +336,15 @@ class Policy(Struct, frozen=True, kw_only=True):
             rule for policy in self.layers for rule in policy.requirements if _matches_any(rule.providers, address)
         )
 
+    def list_files_without_pin(self, address: ProviderAddress, fingerprint: str) -> list[str]:
+        """Return the files that pin only other keys. A moved root also has the policy of its old path."""
+        names: list[str] = []
+        for layer in self.layers:
+            pinned = {key.fingerprint for key in layer.keys_for(address)}
+            if pinned and fingerprint not in pinned and not layer.superseded_on:
+                names += layer.file_names
+        return list(dict.fromkeys(names))
+
     def denials_for(self, address: ProviderAddress, version: Version) -> tuple[DenyRule, ...]:
         """Return the rules that cover a release. One with a `signing_key` denies it only if that key signed it."""
         return tuple(rule for policy in self.layers for rule in policy.denials if rule.covers(address, version))
@@ -390,7 +406,10 @@ def combine_policies(policies: Iterable[Policy]) -> Policy:
     """Combine policies in order, dropping those with duplicate rules."""
     distinct: dict[Hashable, Policy] = {}
     for policy in policies:
-        distinct.setdefault(policy.rules, policy)
+        rules = policy.rules
+        kept = distinct.setdefault(rules, policy)
+        if policy.file_name not in kept.file_names and not policy.superseded_on:
+            distinct[rules] = replace(kept, copies=(*kept.copies, policy.file_name))
     first, *others = distinct.values() or (NO_POLICY,)
     return replace(first, also=tuple(others))
 

@@ -16,7 +16,7 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.hints import find_arguments, suggest_fix, suggests
+from lockwarden.core.values.hints import find_arguments, suggest_confirmed_pin, suggest_fix, suggests
 from lockwarden.core.values.shell_words import quote_word
 
 _COMMIT_ID: Final = re.compile(r"[0-9a-f]{7,64}")
@@ -129,6 +129,24 @@ def _may_lock_denied_version(problem: Problem, bans: Iterable[DenyRule]) -> bool
         return False
     address = ProviderAddress.parse(problem.subject)
     return any(ban.covers_provider(address) for ban in bans)
+
+
+def advise_on_several_policies(provider: ProviderReview, policy: Policy) -> ProviderReview:
+    """Name every policy that lacks a pin, so that one pull request can add it to all of them."""
+    if not policy.also and not policy.copies:
+        return provider
+
+    def rewrite(hint: str) -> str:
+        pin = find_arguments(hint, Action.PIN_KEY)
+        if not pin:
+            return hint
+        suggest = partial(suggest_confirmed_pin, pin["fingerprint"], provider.address)
+        paths = policy.list_files_without_pin(provider.address, pin["fingerprint"])
+        if any(hint == suggest(path) for path in paths):
+            return suggest(" and ".join(paths))
+        return hint
+
+    return rewrite_hints(provider, rewrite)
 
 
 def advise_on_proposed_pins(provider: ProviderReview, proposed: Policy) -> ProviderReview:

@@ -16,6 +16,7 @@ from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
 from lockwarden.core.review.branch_advice import (
     advise_on_proposed_pins,
+    advise_on_several_policies,
     advise_on_unseen_bans,
     keep_outdated_objections,
 )
@@ -90,6 +91,7 @@ def review_provider(
     if not current:  # The base has deleted its policy, so only the merge base's applies.
         current, outdated = outdated, []
     review = add_fix_hints(merge_strictest(tuple(evaluate(context=layer) for layer in current)))
+    review = advise_on_several_policies(review, context.policy)
     for layer in outdated:
         objections = keep_outdated_objections(evaluate(context=layer), review, layer.policy.superseded_on)
         review = merge_strictest((review, objections))

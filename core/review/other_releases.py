@@ -151,16 +151,12 @@ class ReleaseSearch:
         return "No other version has both a package and an accepted signature"
 
     def _suggest_pin(self, other: Audit) -> str:
-        """A moved root also has the policy of its old path, so name each policy that lacks the pin."""
-        objecting = [
-            layer.policy.file_name
-            for layer in self._context.per_policy
-            if not layer.policy.superseded_on and _has_unpinned_signer(other, layer)
-        ]
-        paths = list(dict.fromkeys(objecting))
-        if len(self._context.per_policy) == 1 or not paths:
+        policy, signer = self._context.policy, min(list_signers(other))
+        paths = policy.list_files_without_pin(other.address, signer)
+        has_one_file = not policy.also and not policy.copies
+        if has_one_file or not paths:
             paths = [self._context.editable_policy.path]
-        return suggest_pin(min(list_signers(other)), other.address, " and ".join(paths))
+        return suggest_pin(signer, other.address, " and ".join(paths))
 
 
 def _has_unpinned_signer(audit: Audit, context: ReviewContext) -> bool:

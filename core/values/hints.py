@@ -174,6 +174,11 @@ def suggest_pin(fingerprint: str, address: ProviderAddress, policy_path: str = "
     return Hint(text, Action.PIN_KEY, fingerprint=fingerprint, address=address)
 
 
+def suggest_confirmed_pin(fingerprint: str, address: ProviderAddress, policy_path: str) -> Hint:
+    confirm = "confirm the new fingerprint with the publisher through a channel other than the registry. Then "
+    return confirm + suggest_pin(fingerprint, address, policy_path)
+
+
 def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
     """Explain that directories such as `~/.terraform.d/plugins` replace the registry for the providers in them."""
     directories = " and ".join(f"{mirror}/{address}" for mirror in mirrors)

@@ -354,6 +354,16 @@ def test_moved_root_is_told_each_policy_that_lacks_the_pin(rotation: Team, new_p
     assert set(re.findall(r"\S*\.lockwarden\.hcl", hint)) == lacking
 
 
+@pytest.mark.parametrize("other_rules", ["", render_ban("9.0.0")], ids=["same rules", "other rules"])
+def test_one_hint_names_both_policies_of_a_moved_root(rotation: Team, other_rules: str) -> None:
+    policy = rotation.render_pins("old") + REQUIRE_ALL
+    rotation.lock("dev", "new, other key")
+    rotation.merge({POLICY: policy, f"prod/{POLICY}": policy + other_rules, "dev/main.tf": require_widget("1.1.0")})
+    rotation.git("mv", "dev", "prod/moved")
+    hint = list_hints(rotation.review(expected=1).out)[0]
+    assert set(re.findall(r"\S*\.lockwarden\.hcl", hint)) == {POLICY, f"prod/{POLICY}"}
+
+
 def test_denied_key_that_the_branch_has_needs_no_update(two_roots: Team) -> None:
     two_roots.project.publish("old", "new, other key")
     two_roots.merge({POLICY: deny_key(two_roots.project.releases["new, other key"])})
