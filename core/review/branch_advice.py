@@ -138,12 +138,8 @@ def advise_on_several_policies(provider: ProviderReview, policy: Policy) -> Prov
 
     def rewrite(hint: str) -> str:
         pin = find_arguments(hint, Action.PIN_KEY)
-        if not pin:
-            return hint
-        suggest = partial(suggest_confirmed_pin, pin["fingerprint"], provider.address)
-        paths = policy.list_files_without_pin(provider.address, pin["fingerprint"])
-        if any(hint == suggest(path) for path in paths):
-            return suggest(" and ".join(paths))
+        if pin and (paths := policy.list_files_without_pin(provider.address, pin["fingerprint"])):
+            return suggest_confirmed_pin(pin["fingerprint"], provider.address, " and ".join(paths))
         return hint
 
     return rewrite_hints(provider, rewrite)
