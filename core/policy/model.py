@@ -266,7 +266,7 @@ class Policy(Struct, frozen=True, kw_only=True):
 
     @property
     def file_names(self) -> tuple[str, ...]:
-        """The files to edit before another rule applies."""
+        """This file and its copies. A new pin must be added to each of them."""
         return (self.file_name, *self.copies)
 
     def inside(self, enclosing: Policy) -> Policy:

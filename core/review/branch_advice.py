@@ -80,11 +80,16 @@ def advise_on_unseen_bans(provider: ProviderReview, context: ReviewContext) -> P
 
     is_behind = context.is_behind_base
     is_moved = any(side.renamed_from or side.lock_file is None for side in context.sides)
-    old_policies = [layer.file_name for layer in context.policy.layers if layer.file_name != on_disk.file_name]
+    denying = (layer for layer in context.policy.layers if layer.denials_for(provider.address, provider.entry.version))
+    old_policies = [layer.file_name for layer in denying if layer.file_name != on_disk.file_name]
+    # A root without a policy may get one from the update, and `fix` then finds it.
+    may_gain_policy = is_behind and not on_disk.path
     advice: str
-    if is_moved and old_policies and not is_behind:
+    if is_moved and old_policies and not may_gain_policy:
         option = Hint(f"--policy {quote_word(old_policies[0])}")
         advice = suggest_fix("leave the release that the old path's policy denies", option)
+        if is_behind:
+            advice = f"{suggest_update(context.sides[0].name)}, which has this ban. Then " + advice
     elif is_behind or context.proposed is None:
         advice = f"{suggest_update(context.sides[0].name)}, which has this ban. Then " + LEAVE_HINT
     else:

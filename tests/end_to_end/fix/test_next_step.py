@@ -164,6 +164,20 @@ def test_branch_gets_a_new_ban_before_fix_chooses_a_version(two_roots: Team, pro
     assert list_hints(two_roots.review(expected=1).out)[0].startswith("run ")
 
 
+def test_older_branch_that_moves_a_denied_root_gets_a_command_that_sees_the_ban(two_roots: Team) -> None:
+    two_roots.merge({f"prod/{POLICY}": render_ban("9.0.0")})
+    merge_policy_elsewhere(two_roots, render_ban("1.0.0"))
+    two_roots.git("mv", "dev", "prod/moved")
+    two_roots.project.commit()
+    output = two_roots.review(expected=1).out
+    assert list_hints(output)[0].startswith("update this branch")
+
+    two_roots.git("merge", "--no-edit", MAIN)
+    (command,) = list_commands(output)
+    two_roots.run(*command)
+    two_roots.review()
+
+
 def test_moved_root_leaves_the_release_that_its_old_policy_denies(two_roots: Team) -> None:
     two_roots.merge({f"prod/{POLICY}": render_ban("1.0.0")})
     two_roots.git("mv", "prod/app", "app")
