@@ -53,14 +53,13 @@ class DefaultBranch:
         """Return the user's committed entries, if a merge of this branch brings new rules that they may need."""
         ours, *merged = context.sides
         brings_rules = bool(merged) and context.proposed is not None
-        is_relocated = bool(ours.renamed_from) or ours.is_relinked or context.has_other_registry
+        is_relocated = bool(ours.renamed_from) or ours.is_relinked or ours.commit in context.commits_with_other_registry
         if not brings_rules or is_relocated or ours.lock_file is None:
             return set()
-        with suppress(GitError):
-            baseline = self._open(Path(lock_file.path))
-            if baseline is not None and all(side.commit == baseline.tip.id for side in merged):
-                return {entry.address for entry in lock_file.entries if _has_entry(ours.lock_file, entry)}
-        return set()
+        tip = self._find_tip(lock_file)
+        if any(side.commit != tip for side in merged):
+            return set()
+        return {entry.address for entry in lock_file.entries if _has_entry(ours.lock_file, entry)}
 
     def _find_accepted_entries(self, lock_file: LockFile, context: ReviewContext) -> set[ProviderAddress]:
         before = context.sides[0]
@@ -69,7 +68,7 @@ class DefaultBranch:
             return set()
 
         # Outside a merge, an entry that the change leaves alone still gets the checks that CI gives it.
-        is_merging = len(context.sides) > 1 and not context.has_other_registry
+        is_merging = len(context.sides) > 1 and self._has_same_registry(lock_file, context)
         is_edited = before.lock_file is None or before.lock_file.data != lock_file.data or bool(before.renamed_from)
         takes_whole_file = is_edited and accepted.data == lock_file.data
         inherited = set()
@@ -77,6 +76,19 @@ class DefaultBranch:
             if _has_entry(accepted, entry) and (is_merging or takes_whole_file or context.has_changed(entry)):
                 inherited.add(entry.address)
         return inherited
+
+    def _has_same_registry(self, lock_file: LockFile, context: ReviewContext) -> bool:
+        """CI accepted this branch's entries only for the client and the registry that the root has there."""
+        tip = self._find_tip(lock_file)
+        if any(side.commit == tip for side in context.sides):
+            return tip not in context.commits_with_other_registry
+        return not context.commits_with_other_registry
+
+    def _find_tip(self, lock_file: LockFile) -> str | None:
+        with suppress(GitError):
+            if baseline := self._open(Path(lock_file.path)):
+                return baseline.tip.id
+        return None
 
     def has_root(self, directory: Path) -> bool:
         """Return whether this branch has the root exactly as the working tree does."""

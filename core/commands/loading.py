@@ -247,10 +247,9 @@ def mark_other_registries(state: LoadedState, finder: ContextFinder) -> LoadedSt
             index = checker.model.get_index(checker.model.files.resolve(path.parent))
             depends_on_configuration = bool(context.backend_host) or index.may_declare_clients
             if depends_on_configuration and affected.affects_lock_file(path):
-                has_other_registry = checker.has_other_registry(
-                    file.lock_file, context, finder.require_repository(path)
-                )
-                context = replace(context, has_other_registry=has_other_registry)
+                repository = finder.require_repository(path)
+                commits = checker.find_commits_with_other_registry(file.lock_file, context, repository)
+                context = replace(context, commits_with_other_registry=commits)
         files.append(replace(file, context=context))
     return replace(state, files=tuple(files))
 

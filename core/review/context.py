@@ -93,8 +93,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """None for commands that do not check whether `init` would work."""
     backend_host: str = ""
     """The host that serves the root's providers on localterraform.com. Empty if it has none."""
-    has_other_registry: bool = False
-    """Whether the change gives a root another client or such a host. Only set for `--changed-only`."""
+    commits_with_other_registry: frozenset[str] = frozenset()
+    """The base commits in which a root has another client or such a host. Only set for `--changed-only`."""
     is_new_root: bool = False
     """Whether the change adds the root, so that it has no state yet. Affects only hints."""
     inherited: frozenset[ProviderAddress] = frozenset()

@@ -24,7 +24,7 @@ def find_skippable_providers(
     if context.proposed is not None and not despite_new_rules:
         return frozenset()
     is_relocated = any(side.renamed_from or side.is_relinked for side in context.sides)
-    if not context.has_base or is_relocated or context.has_other_registry:
+    if not context.has_base or is_relocated or context.commits_with_other_registry:
         return frozenset()
     return frozenset(
         entry.address

@@ -238,17 +238,20 @@ class ConfigurationChecker:
         unread = self._compare_unread(root, client, repository, (commit,))
         return bool(unread.parts) or unread.possible_input is not None
 
-    def has_other_registry(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
-        """Return whether the change gives a root another client, or another host for `localterraform.com`."""
+    def find_commits_with_other_registry(
+        self, lock_file: LockFile, context: ReviewContext, repository: "Repository"
+    ) -> frozenset[str]:
+        """Return the base commits in which a root has another client, or another host for `localterraform.com`."""
         client = self.model.get_client(lock_file)
+        commits = set()
         for root in self.model.find_use(Path(lock_file.path)).roots:
             current = self.model.read(root, client)
             for side in context.sides:
                 before = self._committed.read(root, client, repository, side.commit)
                 has_other_host = bool(context.backend_host) and before.backend_host != current.backend_host
                 if has_other_host or before.client != current.client:
-                    return True
-        return False
+                    commits.add(side.commit)
+        return frozenset(commits)
 
     def was_leftover(self, lock_file: LockFile, sides: Sequence[BaseSide], repository: "Repository") -> bool:
         """Return whether no root uses the lock file, now or at the base.

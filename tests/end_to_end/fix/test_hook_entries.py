@@ -66,6 +66,23 @@ def test_merge_that_selects_another_client_verifies_mains_entries(
     assert any(file["providers"] for file in report["lock_files"]) is is_verified
 
 
+@pytest.mark.parametrize(("branch", "is_verified"), [(MAIN, False), ("other", True)])
+def test_only_main_vouches_for_the_client_that_a_merge_brings(two_roots: Team, branch: str, is_verified: bool) -> None:
+    two_roots.merge({"dev/terragrunt.hcl": ""})
+    two_roots.project.write(
+        {"dev/terragrunt.hcl": 'terraform_binary = "tofu"\n', "dev/main.tf": require_widget(">= 1.0.0") + BACKEND}
+    )
+    two_roots.project.commit()
+    two_roots.git("fetch", ".", f"HEAD:{branch}")
+    two_roots.git("checkout", "-b", "work", "HEAD~")
+    two_roots.project.write({"work.md": "Text\n"})
+    two_roots.project.commit()
+    two_roots.git("merge", "--no-commit", branch)
+
+    report = two_roots.run_hook("--format=json", expected=None).report
+    assert any(file["providers"] for file in report["lock_files"]) is is_verified
+
+
 @pytest.mark.parametrize(("extra", "exit_code"), [([], 0), ([PLANTED_ZH], 1)])
 def test_merge_of_main_into_a_moved_root(behind: Team, extra: list[str], exit_code: int) -> None:
     behind.git("mv", "dev", "stage")
@@ -113,6 +130,28 @@ def test_merge_brings_the_pin_for_a_committed_entry(
     behind.run_hook(expected=exit_code)
     behind.project.commit()
     behind.review(expected=exit_code)
+
+
+def test_ci_fails_a_committed_entry_that_the_hook_skips_in_a_merge(behind: Team) -> None:
+    behind.lock("prod/app", "old", PLANTED_ZH)
+    behind.project.commit()
+    behind.git("merge", "--no-commit", MAIN)
+
+    report = behind.run_hook("--format=json").report
+    assert not any(file["providers"] for file in report["lock_files"])
+    behind.project.commit()
+    behind.review(expected=1)
+
+
+def test_merge_of_main_and_another_branch_verifies_a_committed_entry(behind: Team) -> None:
+    behind.git("checkout", "-b", "other", "HEAD~")
+    behind.project.write({"prod/app/main.tf": require_widget(">= 1.0.0") + BACKEND})
+    behind.project.commit()
+    behind.git("checkout", "work")
+    behind.lock("prod/app", "old", PLANTED_ZH)
+    behind.project.commit()
+    behind.git("merge", "--no-commit", MAIN, "other")
+    behind.run_hook(expected=1)
 
 
 @pytest.mark.parametrize(("branch", "edits_rules"), [(MAIN, False), ("other", True)])

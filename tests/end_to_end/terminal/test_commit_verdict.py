@@ -92,6 +92,12 @@ def lift_ban_and_upgrade(team: Team) -> None:
     upgrade(team)
 
 
+def move_old_problem(team: Team) -> None:
+    plant(team)
+    team.merge()
+    team.git("mv", "dev", "stage")
+
+
 def move_out_of_ban(team: Team) -> None:
     team.merge({f"prod/{POLICY}": render_ban("1.0.0")})
     team.git("mv", "prod/app", "app")
@@ -110,6 +116,7 @@ def move_out_of_ban(team: Team) -> None:
         (remove_zh, "Cannot commit", 1),
         (remove_zh_under_ignore_block, "Cannot commit", 1),
         (move_out_of_ban, "Cannot commit", 1),
+        (move_old_problem, "Cannot commit", 1),
         (plant, "Cannot commit", 1),
         (delete, "Cannot commit", 1),
         (corrupt, "Cannot commit", 2),
