@@ -4,6 +4,7 @@ import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.fix_project import (
     PLANTED_ZH,
+    list_hints,
     require_widget,
 )
 from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
@@ -166,6 +167,26 @@ def test_other_merges_still_verify_a_committed_entry(two_roots: Team, branch: st
     two_roots.project.commit()
     two_roots.git("merge", "--no-commit", branch)
     two_roots.run_hook(expected=1)
+
+
+def test_merge_that_links_a_lock_file_verifies_its_committed_entry(behind: Team) -> None:
+    behind.lock("prod/app", "old", PLANTED_ZH)
+    behind.project.commit()
+    behind.git("merge", "--no-commit", MAIN)
+    lock_file = behind.project.directory / "prod/app" / LOCK_FILE
+    lock_file.rename(lock_file.with_name("shared.lock"))
+    lock_file.symlink_to("shared.lock")
+    behind.git("add", "--all")
+    behind.run_hook(expected=1)
+
+
+def test_entry_from_main_is_skipped_in_an_edited_lock_file(behind: Team) -> None:
+    behind.project.write({f"dev/{LOCK_FILE}": "# Edited\n" + behind.project.render("new, other key")})
+    behind.git("add", "--all")
+    behind.run_hook()
+
+    # CI also applies the merge base's policy, which lacks the pin.
+    assert list_hints(behind.review(expected=1).out) == ["update this branch from main"]
 
 
 def test_local_branch_vouches_for_nothing(behind: Team) -> None:

@@ -164,6 +164,14 @@ def test_branch_gets_a_new_ban_before_fix_chooses_a_version(two_roots: Team, pro
     assert list_hints(two_roots.review(expected=1).out)[0].startswith("run ")
 
 
+def test_current_branch_that_lifts_a_ban_is_not_told_to_update(two_roots: Team) -> None:
+    two_roots.merge({POLICY: render_ban("9.0.0")})
+    two_roots.project.write({POLICY: "", "dev/main.tf": require_widget("> 1.0.0")})
+    output = two_roots.review(expected=1).out
+    assert ["fix", "dev"] in map(list, list_commands(output))
+    assert "update this branch" not in output
+
+
 def test_older_branch_that_moves_a_denied_root_gets_a_command_that_sees_the_ban(two_roots: Team) -> None:
     two_roots.merge({f"prod/{POLICY}": render_ban("9.0.0")})
     merge_policy_elsewhere(two_roots, render_ban("1.0.0"))
