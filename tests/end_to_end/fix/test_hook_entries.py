@@ -169,6 +169,25 @@ def test_other_merges_still_verify_a_committed_entry(two_roots: Team, branch: st
     two_roots.run_hook(expected=1)
 
 
+@pytest.mark.parametrize(("is_committed", "is_verified"), [(True, False), (False, True)])
+def test_merge_of_new_rules_skips_a_committed_entry_only_for_the_committed_client(
+    behind: Team, is_committed: bool, is_verified: bool
+) -> None:
+    selects_tofu = {"prod/app/terragrunt.hcl": 'terraform_binary = "tofu"\n'}
+    behind.lock("prod/app", "old", PLANTED_ZH)
+    if is_committed:
+        behind.project.write(selects_tofu)
+    behind.project.commit()
+    behind.git("merge", "--no-commit", MAIN)
+    behind.project.write(selects_tofu | {"prod/app/main.tf": require_widget(">= 1.0.0") + BACKEND})
+    behind.git("add", "--all")
+
+    report = behind.run_hook("--format=json", expected=None).report
+    assert any(file["providers"] for file in report["lock_files"]) is is_verified
+    behind.project.commit()
+    assert "[disowned]" in behind.review(expected=1).out
+
+
 def test_merge_that_links_a_lock_file_verifies_its_committed_entry(behind: Team) -> None:
     behind.lock("prod/app", "old", PLANTED_ZH)
     behind.project.commit()
