@@ -32,6 +32,7 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.rule_comparison import RootOutcome, RuleComparison, RuleEdit
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
+from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.provider_patterns import is_provider_selected
 from lockwarden.core.workspace.affected_roots import AffectedRoots, Impact
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -215,8 +216,15 @@ def _iter_reasons(file: FileResult, summarizer: EntrySummarizer) -> Iterator[str
         decides_result = problem.concern.attention is summary.attention and summary.attention < Attention.WARNING
         if not decides_result:
             continue
-        if problem.release is None:
-            yield problem.concern.phrase
-        else:
+        phrase = problem.concern.phrase
+        if problem.release is not None:
             address = problem.release.address
-            yield f"{address.namespace}/{address.type} {problem.release.version}: {problem.concern.phrase}"
+            yield f"{address.namespace}/{address.type} {problem.release.version}: {phrase}"
+        elif unlocked := _list_unlocked_providers(file, problem.concern.code):
+            yield from (f"{address.namespace}/{address.type}: {phrase}" for address in unlocked)
+        else:
+            yield phrase
+
+
+def _list_unlocked_providers(file: FileResult, code: ProblemCode) -> list[ProviderAddress]:
+    return [address for problem in file.problems if problem.code is code for address in problem.unlocked_providers]

@@ -90,6 +90,14 @@ def test_root_without_a_lock_file_is_compared_too(team: Team) -> None:
     assert list_effects(team.review(*JSON).report)["bare"] == "will-pass"
 
 
+def test_ban_names_the_provider_of_a_root_without_a_lock_file(team: Team) -> None:
+    pins = team.render_pins(OLD, ROTATED)
+    team.merge({POLICY: pins, "bare/main.tf": require_widget() + BACKEND})
+    team.project.write({POLICY: pins + render_rule("deny", 'reason = "advisory"')})
+    (bare,) = (root for root in team.review(*JSON).report["rules"]["roots"] if root["path"].startswith("bare/"))
+    assert [reason.partition(":")[0] for reason in bare["reasons"]] == ["acme/widget"]
+
+
 def test_nested_policy_is_compared_with_the_one_that_it_replaces(team: Team) -> None:
     team.project.write({f"tools/{POLICY}": "", f"empty/{POLICY}": ""})
     report = team.review(*JSON).report
