@@ -46,20 +46,15 @@ build/.tests-compiled: $(VENV)/.installed
 
 SELECTION = $(if $(INTEGRATION),,-m "not integration")
 RUN_WORKERS = $(BIN)/$(PYTEST) $(WORKERS) $(SELECTION)
-# Use two plain processes. Workers start slowly under coverage, and almost double the cost of the short unit tests.
-RECORD_COVERAGE = sh scripts/in_parallel.sh "$(BIN)/coverage run -m pytest -q tests/unit" \
-	$(BIN)/coverage run -m pytest -q $(SELECTION) $(filter-out tests/unit,$(COVERAGE_TESTS))
 NEED_TEST_PROGRAMS := sh scripts/need.sh git=git tmux=tmux ssh-keygen=openssh-client
 
 build/.optional-tools: build/.tests-compiled
 	sh scripts/optional_tools.sh
 	@touch $@
 
-# The tests of the rules record their coverage here, so that CI does not have to run them twice.
 test: build/.optional-tools ## run the tests; INTEGRATION=1 adds those of test-integration
 	$(NEED_TEST_PROGRAMS)
-	$(BIN)/coverage erase
-	sh scripts/in_parallel.sh '$(RECORD_COVERAGE)' $(RUN_WORKERS) $(addprefix --ignore=,$(COVERAGE_TESTS))
+	$(RUN_WORKERS)
 
 test-integration: INTEGRATION = 1
 test-integration: build/.optional-tools ## run only the slow runs of the whole program
@@ -104,12 +99,13 @@ types: $(VENV)/.installed
 contracts: $(VENV)/.installed
 	$(BIN)/lint-imports
 
-coverage: build/.optional-tools ## require full branch coverage of the verdict and repair rules; AFTER_TEST=1 uses the last `make test`
-ifndef AFTER_TEST
+# Use plain processes. Workers start slowly under coverage, and almost double the cost of the short unit tests.
+RECORD_COVERAGE = $(BIN)/coverage run -m pytest -q $(SELECTION)
+
+coverage: build/.optional-tools ## require full branch coverage of the verdict and repair rules
 	$(NEED_TEST_PROGRAMS)
 	$(BIN)/coverage erase
-	$(RECORD_COVERAGE)
-endif
+	sh scripts/in_parallel.sh '$(RECORD_COVERAGE) tests/unit' $(RECORD_COVERAGE) $(filter-out tests/unit,$(COVERAGE_TESTS))
 	$(BIN)/coverage combine --quiet
 	$(BIN)/coverage report
 

@@ -24,7 +24,9 @@ def walk_commands(group: click.Group = lockwarden, prefix: str = "lockwarden") -
 
 
 def format_usage(command: click.Command) -> str:
-    return " ".join(command.collect_usage_pieces(click.Context(command)))
+    # Click caches a command's help option, with the names of the first context that asks for it.
+    context = click.Context(command, help_option_names=lockwarden.context_settings["help_option_names"])
+    return " ".join(command.collect_usage_pieces(context))
 
 
 def list_shared_options() -> list[HelpRecord]:

@@ -1,5 +1,7 @@
 """Every command finds the same roots at the top of a repository, with and without `--recursive`."""
 
+import re
+
 import click
 import pytest
 from builders.versioned_releases import LOCK_FILE
@@ -59,7 +61,10 @@ def test_recursive_changes_nothing_at_the_top(repository: Project, arguments: tu
     run(repository, *arguments, "-r", expected=None)  # Reports say whether a package came from the cache.
     explicit = run(repository, *arguments, "-r", expected=None)
     assert explicit.code != 2
-    assert run(repository, *arguments, expected=explicit.code).out == explicit.out
+    implied = run(repository, *arguments, expected=explicit.code)
+    # A bundle records the second in which it was made, so its digest varies.
+    digest = re.compile(r"sha256 [0-9a-f]{64}")
+    assert digest.sub("", implied.out) == digest.sub("", explicit.out)
 
 
 @pytest.mark.parametrize("command", ["check", "lock", "keys", "resolve"])
