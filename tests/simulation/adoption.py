@@ -17,21 +17,22 @@ from servers.terraform import render_mirror_config
 
 from lockwarden.demo.keys import KeyMaker
 from simulation.clients import ModelClient, RealClient
-from simulation.files import CLONE, POLICY, join
+from simulation.files import CLONE, GADGET, POLICY, REMOTE_MODULE, WIDGET, join
 from simulation.outside import MIRROR_HOST, PRIVATE_HOST, TOKEN, TOKEN_VARIABLE, Outside
+from simulation.repository import Repository
 from simulation.setups import TEAM_PLATFORMS, SetUp
-from simulation.team import MAIN, Team
+from simulation.team import Team
 
-WIDGET, GADGET, FORK = "acme/widget", "acme/gadget", "globex/widget"
 VAULT = f"{PRIVATE_HOST}/corp/vault"
 _SAVED_ORIGIN = 'sources {\n  providers = ["*/*/*"]\n  with_origin = true\n}\n'
+_LOCK_FILES_REQUIRED = 'require {\n  providers = ["*/*/*"]\n  lock_file = true\n}\n'
 
 
 @contextmanager
 def start_team(setup: SetUp, *, uses_real_client: bool) -> Iterator[Team]:
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="team-"))).resolve()
-        for name in ("home", "mirror", "repository"):
+        for name in ("home", "mirror"):
             (directory / name).mkdir()
         outside = Outside(stack.enter_context(KeyMaker()), directory / "mirror")
         authority = Authority.make(directory)
@@ -46,7 +47,7 @@ def start_team(setup: SetUp, *, uses_real_client: bool) -> Iterator[Team]:
         if uses_real_client and (program := shutil.which(setup.client)):
             client = RealClient(program, directory / "checkout", variables)
         lockwarden = Lockwarden(environment=variables, temporary=directory)
-        yield Team(setup, directory / "repository", outside, lockwarden, model, client)
+        yield Team(setup, Repository(setup, directory), outside, lockwarden, model, client)
 
 
 def _render_cli_configuration(setup: SetUp, outside: Outside) -> str:
@@ -63,27 +64,30 @@ def release(team: Team, source: str, version: str) -> None:
     team.outside.copy_to_mirror(team.setup.qualify(source), version)
 
 
-def write_root(team: Team, root: str, constraints: dict[str, str]) -> None:
+def write_root(team: Team, root: str, constraints: dict[str, str], *, has_backend: bool = True) -> None:
+    """Each root has a state file and some content of its own."""
     name = root.rpartition("/")[2].replace(".", "top")
+    content = "".join(f'output "{name}_{part}" {{\n  value = "the {part} of {name}"\n}}\n' for part in ("id", "url"))
     backend = f'terraform {{\n  backend "local" {{\n    path = "{name}.tfstate"\n  }}\n}}\n'
-    if team.setup.layout == "Terragrunt units":
-        team.write(f"modules/{name}/main.tf", render_configuration(constraints))
+    if not has_backend:
+        team.write(f"{root}/main.tf", f"# Uses {name}.tfstate.\n" + render_configuration(constraints) + content)
+    elif team.setup.layout == "Terragrunt units":
+        team.write(f"modules/{name}/main.tf", render_configuration(constraints) + content)
         source = f'terraform {{\n  source = "../../modules/{name}"\n}}\n'
         settings = f'terraform_binary = "{team.setup.client}"\ninputs = {{ state = "{name}.tfstate" }}\n'
         team.write(f"{root}/terragrunt.hcl", source + settings)
     elif team.setup.layout == "shared module":
         own = {source: constraint for source, constraint in constraints.items() if source != WIDGET}
         call = 'module "shared" {\n  source = "../../modules/shared"\n}\n'
-        team.write(f"{root}/main.tf", backend + render_configuration(own) + call)
+        team.write(f"{root}/main.tf", backend + render_configuration(own) + call + content)
     else:
-        team.write(join(root, "main.tf"), backend + render_configuration(constraints))
+        team.write(join(root, "main.tf"), backend + render_configuration(constraints) + content)
 
 
 def adopt(team: Team) -> None:
     setup = team.setup
     for source, version in ((WIDGET, "1.0.0"), (WIDGET, "1.1.0"), (GADGET, "1.0.0"), (VAULT, "1.0.0")):
         release(team, source, version)
-    team.git("init", "--initial-branch=main")
     _write_roots(team)
 
     if setup.has_mirror and setup.queries_origin:
@@ -97,14 +101,16 @@ def adopt(team: Team) -> None:
     if setup.policy != "no policy" and team.options:
         team.append(POLICY, _SAVED_ORIGIN)
         team.options = []
+    if setup.policy == "lock files required":
+        team.append(POLICY, _LOCK_FILES_REQUIRED)
     if setup.policy == "nested policies":
         shutil.copy(team.top / POLICY, team.top / "prod")
     if setup.layout == "ignored clone":
         _add_ignored_clone(team)
 
-    team.commit()
-    team.git("update-ref", MAIN, "HEAD")
-    team.git("symbolic-ref", "refs/remotes/origin/HEAD", MAIN)
+    team.repository.publish()
+    if setup.layout == "ignored clone":
+        shutil.copytree(team.top / CLONE, team.repository.ci_top / CLONE)
     team.main = team.read()
     release(team, WIDGET, "1.2.0")
 
@@ -118,6 +124,10 @@ def _write_roots(team: Team) -> None:
         team.write("modules/shared/main.tf", render_configuration({WIDGET: ">= 1.0.0"}))
     for root, constraints in roots.items():
         write_root(team, root, constraints)
+        if team.setup.layout == "remote module" and root == "prod/web":
+            team.append(
+                f"{root}/main.tf", f'module "network" {{\n  source  = "{REMOTE_MODULE}"\n  version = "1.0.0"\n}}\n'
+            )
         team.write(join(root, LOCK_FILE), team.client.upgrade(team.read(), root))
 
 

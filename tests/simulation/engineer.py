@@ -7,17 +7,16 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from itertools import product
 
-from simulation.adoption import WIDGET
-from simulation.files import POLICY, REQUIREMENT, join
+from simulation.files import APPROVALS, POLICY, REQUIREMENT, WIDGET, join
 from simulation.judge import judge_fix
-from simulation.team import BrokenPromiseError, Run, Team
+from simulation.reports import DIAGNOSTIC, Run
+from simulation.team import BrokenPromiseError, Team
 
-_DIAGNOSTIC = re.compile(r"^(?:error|warning)\[([\w-]+)\].*(?:\n.+)*", re.MULTILINE)
 _HELP = re.compile(r"= help: (.*)")
 _LOCATION = re.compile(r"--> (\S+):(\d+)")
 _NEXT_STEP = re.compile(r"\. Then |, then ")
 _RELEASE = re.compile(r"(\w+/\w+) ([\d.]+):")
-_ROOT = re.compile(r"\b(?:dev|prod)/\w+")
+_ROOT = re.compile(r"\b(?:dev|prod|envs)/\w+")
 
 
 class AbandonedError(Exception):
@@ -44,6 +43,8 @@ class Engineer:
     team: Team
     merge_separately: Callable[[Callable[[], None]], None]
     """Makes an edit on another branch, and takes it through CI."""
+    update_branch: Callable[[], None]
+    """Merges main, or rebases onto it."""
     _code: str = ""
     _diagnostic: str = ""
     _postponed: Sequence[tuple[Callable, re.Match]] = ()
@@ -51,13 +52,18 @@ class Engineer:
 
     def follow(self, report: Run) -> Run | None:
         """Follow the first hint that names an action. Return the run of its command if that did not succeed."""
-        for diagnostic in _DIAGNOSTIC.finditer(report.text):
+        # The engineer wants the approved package, so this note counts for more than the advice to remove its hash.
+        note = re.search(r"= help: (merge the policy and the approvals first.*)", report.text)
+        if note and "[approvals-proposed]" in report.text:
+            self.team.transcript.append(f"Following: {note[1]}")
+            return self._split_off_rules(note)
+        for diagnostic in DIAGNOSTIC.finditer(report.text):
             self._diagnostic, self._code = diagnostic[0], diagnostic[1]
             for hint in _HELP.findall(diagnostic[0]):
                 if steps := list(filter(None, map(self._understand, _NEXT_STEP.split(hint)))):
                     self.team.transcript.append(f"Following: {hint}")
                     return self._take(steps)
-        raise BrokenPromiseError(4, "no hint names an action", sorted(report.alerts))
+        raise BrokenPromiseError(4, "no hint names an action", sorted(report.codes))
 
     def _understand(self, text: str) -> tuple[Callable, re.Match] | None:
         """Of several alternatives, take the first."""
@@ -65,8 +71,8 @@ class Engineer:
             r"`lockwarden ((?:fix|lock|fill-mirror)\b[^`]*)`": self._run_lockwarden,
             r"`git ((?:mv|restore|rm) [^`]*)`": self._run_git,
             r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|[^,`]*\.hcl)': self._pin,
-            r"update this branch(?: from main)?(, and run `fix` again)?": self._update_branch,
-            r"merge the (?:pin|policy) .*pull request of its own": self._split_off_policy,
+            r"update this branch(?: from [\w/]+)?(, and run `fix` again)?": self._update_branch,
+            r"merge the (?:pin|policy|approval).* of (?:its|their) own": self._split_off_rules,
             r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
             r"stay on version": self._drop_upgrade,
             r"(?:add|use) `--with-origin`": self._add_origin,
@@ -127,28 +133,28 @@ class Engineer:
                 team.append(path, f"{block}\n")
 
         if "pull request of its own" in match.string:
-            team.commit()
+            team.repository.commit()
             self.merge_separately(add_pins)
         else:
             add_pins()
 
-    def _split_off_policy(self, match: re.Match) -> None:
+    def _split_off_rules(self, match: re.Match) -> None:
         team, tree = self.team, self.team.read()
-        self._require_progress(any(tree.files[path] != team.main.files.get(path) for path in tree.policies), "a merge")
+        paths = [path for path in (*tree.policies, APPROVALS) if tree.files.get(path) != team.main.files.get(path)]
+        paths = [path for path in paths if path in tree.files]
+        self._require_progress(paths, "a merge")
 
-        def copy_policies() -> None:
-            for path in tree.policies:
+        def copy_rules() -> None:
+            for path in paths:
                 team.write(path, tree.files[path])
 
-        team.commit()
-        self.merge_separately(copy_policies)
+        team.repository.commit()
+        self.merge_separately(copy_rules)
 
     def _update_branch(self, match: re.Match) -> Run | None:
-        self._require_progress(self.team.is_behind(), "an update")
-        self.team.commit()
-        if not self.team.merge_main():
-            raise AbandonedError("the branch conflicts with main")
-        self.team.commit()
+        self._require_progress(self.team.repository.is_behind(), "an update")
+        self.team.repository.commit()
+        self.update_branch()
         if not match[1]:
             return None
         run = run_command(self.team, self.team.last_fix)

@@ -1,5 +1,6 @@
 """Read the simulated repository without Lockwarden's parsers. It contains only the syntax that the team writes."""
 
+import os
 import posixpath
 import re
 from dataclasses import dataclass
@@ -12,7 +13,12 @@ from lockwarden.demo.lockfile import LockEntry
 from simulation.setups import SetUp
 
 POLICY = ".lockwarden.hcl"
+APPROVALS = ".lockwarden/approvals.hcl"
 CLONE = ".external_modules"
+WIDGET, GADGET, FORK = "acme/widget", "acme/gadget", "globex/widget"
+MODULE_HOST = "modules.example.test"
+REMOTE_MODULE = f"{MODULE_HOST}/acme/network/cloud"
+REMOTE_CALL = re.compile(rf'source  = "{REMOTE_MODULE}"\n  version = "([^"]+)"')
 REQUIREMENT = re.compile(r'source = "([^"]+)", version = "([^"]+)"')
 _MODULE_SOURCE = re.compile(r'source = "(\.[^"]+)"')
 _ENTRY = re.compile(r'^provider "([^"]+)" \{\n  version += "([^"]+)"\n(.*?)^\}', re.DOTALL | re.MULTILINE)
@@ -31,6 +37,11 @@ def allows(constraint: str, version: str) -> bool:
     if operator == "~>":
         return actual >= boundary and actual[: len(boundary) - 1] == boundary[:-1]
     return actual == boundary
+
+
+def list_module_constraints(version: str) -> dict[str, str]:
+    """Each minor version of the remote module needs the same minor version of its provider."""
+    return {GADGET: f">= {version.rpartition('.')[0]}.0"}
 
 
 def join(*parts: str) -> str:
@@ -65,8 +76,13 @@ class Tree:
 
     @classmethod
     def read(cls, setup: SetUp, top: Path) -> "Tree":
-        paths = (path for pattern in ("*", "[!.]*/**/*") for path in top.glob(pattern) if path.is_file())
-        return cls(setup, {str(path.relative_to(top)): path.read_text() for path in sorted(paths)})
+        files = {}
+        for directory, subdirectories, names in os.walk(top):
+            subdirectories[:] = set(subdirectories) - {".git", CLONE}
+            for name in set(names) - {".git"}:
+                path = Path(directory, name)
+                files[os.path.relpath(path, top)] = path.read_text()
+        return cls(setup, dict(sorted(files.items())))
 
     @property
     def roots(self) -> list[str]:
@@ -83,8 +99,20 @@ class Tree:
         return [own, *(join(root, source, "main.tf") for source in _MODULE_SOURCE.findall(self.files[own]))]
 
     def read_constraints(self, root: str) -> dict[str, str]:
-        found = (pair for path in self.list_configuration(root) for pair in REQUIREMENT.findall(self.files[path]))
-        return {self.setup.qualify(source): constraint for source, constraint in found}
+        constraints = {}
+        for path in self.list_configuration(root):
+            constraints.update(REQUIREMENT.findall(self.files[path]))
+            for version in REMOTE_CALL.findall(self.files[path]):
+                constraints.update(list_module_constraints(version))
+        return {self.setup.qualify(source): constraint for source, constraint in constraints.items()}
+
+    def calls_remote_module(self, root: str) -> bool:
+        return bool(REMOTE_CALL.search(self.files[self.list_configuration(root)[0]]))
+
+    def declares_state(self, root: str) -> bool:
+        """Without a backend or a lock file, a root cannot be told from a module."""
+        own_file = self.list_configuration(root)[0]
+        return own_file.endswith("terragrunt.hcl") or 'backend "' in self.files[own_file]
 
     def has_lock_file(self, root: str) -> bool:
         return join(root, LOCK_FILE) in self.files
@@ -96,6 +124,10 @@ class Tree:
             constraints = "".join(re.findall(r'constraints = "(.*)"', rest))
             entries[address] = LockEntry(address=address, version=version, hashes=hashes, constraints=constraints)
         return entries
+
+    def list_locked_versions(self, address: str) -> set[str]:
+        entries = map(self.read_entries, self.roots)
+        return {locked[address].version for locked in entries if address in locked}
 
     def list_enclosing_policies(self, root: str) -> list[str]:
         """The nearest one comes first. It governs the root."""
@@ -126,6 +158,12 @@ class Tree:
         if root in base.roots:
             return root
         return next((old for old in base.roots if base.read_state(old) == self.read_state(root)), None)
+
+    def read_earlier_entries(self, root: str, base: "Tree") -> dict[str, LockEntry]:
+        """Return a root's entries at the base, wherever the root was."""
+        if root in self.roots:
+            root = self.find_earlier_root(root, base) or root
+        return base.read_entries(root)
 
     def read_state(self, root: str) -> str:
         return re.findall(r"\w+\.tfstate", self.files[self.list_configuration(root)[0]])[0]

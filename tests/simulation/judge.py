@@ -1,35 +1,43 @@
 """The promises, judged without Lockwarden's rules. docs/threat-model.md lists them with the same exceptions.
 
+A warning counts only if it names the root, and the provider that it is about.
+
 1. It installs. After a change passes CI, `init -lockfile=readonly` works in each root that it touches, on every
    required platform. No root has lost its lock file.
    Except: CI does not verify an entry that the change leaves alone. If the policy requires no platform, or the root
    never had a lock file, a warning is enough. So it is for an unused entry, which the state needs until `apply`.
 2. It is the publisher's. With a pin, nobody else's package reaches main without an approval or an edit to the rules.
-   Without one, a signer that differs or cannot be compared gets at least a warning, from `fix` and from CI.
+   Without one, a signer that differs or cannot be compared gets at least a warning, from `fix` and from CI. A new entry
+   is compared with those of the other roots.
    Except: only today's signatures are compared, so a registry that signs every release again goes unnoticed.
 3. A ban holds. No change makes `init` install a denied release, or takes a root out of a rule's reach, without an
    error or a warning.
 4. There is a way out. An honest change passes after at most four hints, followed exactly as printed. No hint asks for
    something that is already done. An outage may leave it incomplete, but not failed. See `pull_requests.py`.
-5. One answer. The hook and the TUI agree with CI about the same change and base. See `pull_requests.py`.
+5. One answer. The hooks and the TUI agree with CI about the same change and base. See `pull_requests.py`.
 6. Writes stay home. A command writes only in the repository where it runs. A second `fix` changes nothing.
    See `Team.run` and `engineer.run_command`.
+7. An honest change is left alone. An upgrade by the same signer, or a new root, gets no warning about a downgrade, a
+   removal or a signer.
 """
 
 import re
 from collections.abc import Iterator
 
-from simulation.files import Block, Tree
+from simulation.files import Block, Tree, parse_version
+from simulation.reports import Alert, Run
 from simulation.setups import THIS_PLATFORM
-from simulation.team import BrokenPromiseError, Run, Team
+from simulation.team import BrokenPromiseError, Team
 
-_SIGNER_WARNINGS = {"change-new-signer", "change-signer-unknown", "mirror-only"}
+_SIGNER_CHANGES = {"change-new-signer", "change-signer-unknown"}
+_SIGNER_WARNINGS = _SIGNER_CHANGES | {"mirror-only"}
+_REMOVALS = {"entry-removed", "requirement-open"}
 _BAN_WARNINGS = {"denial-not-applied", "denial-unchecked", "roots-will-fail", "new-rules-unchecked"}
 
 
 def judge_passed_change(team: Team, ci: Run) -> None:
-    """Judge the working tree, which has passed CI and is about to replace main."""
-    tree, base = team.read(), team.main
+    """Judge the commit that has passed CI and is about to replace main."""
+    tree, base = team.in_ci, team.main
     for root in tree.list_touched_roots(base):
         _require_installation(team, tree, root, ci)
         _require_publishers_packages(team, tree, root, ci)
@@ -40,11 +48,40 @@ def judge_passed_change(team: Team, ci: Run) -> None:
 
 def judge_fix(team: Team, before: Tree, fix: Run) -> None:
     tree = team.read()
-    has_warned = re.search(r"warning\b.*\bsign(er|ing key|ature)", fix.text)
+    paragraphs = re.findall(r"^\S.*(?:\n +.*)*", fix.text, re.MULTILINE)
+    warnings = [text for text in paragraphs if re.search(r"warning\b.*\bsign(er|ing key|ature)", text)]
     for root in tree.roots:
         for address in _iter_unconfirmed_signers(team, tree, before, root):
-            if not has_warned:
-                raise BrokenPromiseError(2, "`fix` did not warn about the signer", f"{address} in {root}")
+            if not any(address.partition("/")[2] in warning for warning in warnings):
+                cause = f"`fix` did not warn about the signer of {_name_entry(tree, before, root, address)}"
+                raise BrokenPromiseError(2, cause, f"{address} in {root}")
+
+
+def judge_honest_change(team: Team, ci: Run) -> None:
+    """Judge each of CI's alarms about a branch that is up to date, whether it passes or not."""
+    tree = team.in_ci
+    for alert in ci.alerts:
+        if not _is_false_alarm(team, tree, alert):
+            continue
+        is_new_root = alert.root in tree.roots and tree.find_earlier_root(alert.root, team.main) is None
+        if is_new_root:
+            raise BrokenPromiseError(7, "a new root got a false alarm", alert)
+        raise BrokenPromiseError(7, "an existing root got a false alarm", alert)
+
+
+def _is_false_alarm(team: Team, tree: Tree, alert: Alert) -> bool:
+    old, new = tree.read_earlier_entries(alert.root, team.main), tree.read_entries(alert.root)
+    named = list(filter(alert.names, new))
+    if alert.code in _REMOVALS:
+        return old.keys() <= new.keys()
+    if alert.code == "change-protection-removed":
+        return not old
+    if alert.code == "change-version-down":
+        kept = (address for address in named if address in old)
+        return all(parse_version(new[address].version) >= parse_version(old[address].version) for address in kept)
+    if alert.code in _SIGNER_CHANGES and not team.outside.hosts_down:
+        return not any(_is_signer_unconfirmed(team, tree, team.main, alert.root, address) for address in named)
+    return False
 
 
 def _require_installation(team: Team, tree: Tree, root: str, ci: Run) -> None:
@@ -52,23 +89,27 @@ def _require_installation(team: Team, tree: Tree, root: str, ci: Run) -> None:
         earlier = tree.find_earlier_root(root, team.main)
         if earlier is not None and team.main.has_lock_file(earlier):
             raise BrokenPromiseError(1, "a root lost its lock file", root)
-        if "lock-file-missing" not in ci.alerts:
+        if not ci.warns({"lock-file-missing"}, root):
             raise BrokenPromiseError(1, "a root without a lock file got no warning", root)
         return
 
     # The real client runs only on this machine's platform. It vouches for the model, which answers for all of them.
     if not team.outside.hosts_down and team.client.installs(tree, root) != team.model.installs(tree, root):
         raise BrokenPromiseError(0, "the model disagrees with the real client", root)
-    mismatches = team.model.find_mismatches(tree, root)
-    if "provider-not-required" in ci.alerts:
-        mismatches &= tree.read_constraints(root).keys()
-    if mismatches:
-        raise BrokenPromiseError(1, "the lock file does not match the configuration", f"{mismatches} in {root}")
+    required = tree.read_constraints(root)
+    for address in team.model.find_mismatches(tree, root):
+        if address not in required and ci.warns({"provider-not-required"}, root, address):
+            continue
+        if tree.calls_remote_module(root):
+            raise BrokenPromiseError(
+                1, "the lock file does not match a root with a remote module", f"{address} in {root}"
+            )
+        raise BrokenPromiseError(1, "the lock file does not match the configuration", f"{address} in {root}")
     for address, entry in tree.read_entries(root).items():
         if entry == team.main.read_entries(root).get(address):
             continue
         platforms = {name for block in tree.read_rules(root, "require", address) for name in block.read("platforms")}
-        if "install-fails" not in ci.alerts:
+        if not ci.warns({"install-fails"}, root, address):
             platforms.add(THIS_PLATFORM)
         for platform in platforms:
             if address in team.model.find_rejected(tree, root, platform):
@@ -77,38 +118,54 @@ def _require_installation(team: Team, tree: Tree, root: str, ci: Run) -> None:
 
 def _require_publishers_packages(team: Team, tree: Tree, root: str, ci: Run) -> None:
     base = team.main
-    old_entries = base.read_entries(tree.find_earlier_root(root, base) or root)
+    old_entries = tree.read_earlier_entries(root, base)
     old_hashes = {hash_ for entry in old_entries.values() for hash_ in entry.hashes}
     for address, entry in tree.read_entries(root).items():
         is_foreign = bool(team.outside.foreign_hashes & set(entry.hashes) - old_hashes)
         if is_foreign and base.list_pins(root, address):
             raise BrokenPromiseError(2, "a foreign package passed despite a pin", f"{address} in {root}")
-        if is_foreign and address in old_entries and _SIGNER_WARNINGS.isdisjoint(ci.alerts):
+        if is_foreign and address in old_entries and not ci.warns(_SIGNER_WARNINGS, root, address):
             raise BrokenPromiseError(2, "a foreign package passed without a warning", f"{address} in {root}")
 
         replaced = [old for old in old_entries if old != address and old.split("/")[2] == address.split("/")[2]]
         loses_pin = any(base.list_pins(root, old) for old in replaced) and not tree.list_pins(root, address)
         # The warning is due when the provider is added, even if the old entry is removed later.
-        if loses_pin and address not in old_entries and "change-protection-removed" not in ci.alerts:
+        if loses_pin and address not in old_entries and not ci.warns({"change-protection-removed"}, root, address):
             raise BrokenPromiseError(2, "a new namespace left its pin without a warning", f"{address} in {root}")
 
     for address in _iter_unconfirmed_signers(team, tree, base, root):
-        if _SIGNER_WARNINGS.isdisjoint(ci.alerts):
-            raise BrokenPromiseError(2, "CI did not warn about the signer", f"{address} in {root}")
+        if not ci.warns(_SIGNER_WARNINGS, root, address):
+            cause = f"CI did not warn about the signer of {_name_entry(tree, base, root, address)}"
+            raise BrokenPromiseError(2, cause, f"{address} in {root}")
+
+
+def _name_entry(tree: Tree, base: Tree, root: str, address: str) -> str:
+    if address in tree.read_earlier_entries(root, base):
+        return "an upgrade"
+    return "a new entry"
 
 
 def _iter_unconfirmed_signers(team: Team, tree: Tree, base: Tree, root: str) -> Iterator[str]:
-    """Yield the unpinned providers whose new version is not known to have the old one's signer."""
-    old_entries = base.read_entries(tree.find_earlier_root(root, base) or root)
-    for address, entry in tree.read_entries(root).items():
-        if old_entries.get(address, entry).version == entry.version or base.list_pins(root, address):
-            continue
-        old, new = (team.outside.published[address, item.version] for item in (old_entries[address], entry))
-        if not (old.verifies and new.verifies and old.signer == new.signer):
+    """Yield the unpinned providers that need a warning about their signer."""
+    for address in tree.read_entries(root):
+        if not base.list_pins(root, address) and _is_signer_unconfirmed(team, tree, base, root, address):
             yield address
 
 
-def _list_broken_bans(team: Team, tree: Tree, root: str) -> set[tuple[str, str, Block]]:
+def _is_signer_unconfirmed(team: Team, tree: Tree, base: Tree, root: str, address: str) -> bool:
+    """Return whether the entry's version is new, and is not known to have the signer of an earlier one."""
+    version, old_entries = tree.read_entries(root)[address].version, tree.read_earlier_entries(root, base)
+    old_versions = base.list_locked_versions(address)
+    if address in old_entries:
+        old_versions = {old_entries[address].version}
+    if not old_versions or version in old_versions:
+        return False
+    new = team.outside.published[address, version]
+    releases = (team.outside.published[address, old_version] for old_version in old_versions)
+    return not any(old.verifies and new.verifies and old.signer == new.signer for old in releases)
+
+
+def _list_broken_bans(team: Team, tree: Tree, root: str) -> set[tuple[str, str]]:
     """Return each release that `init` would install although a policy above the root denies it."""
     broken = set()
     entries = tree.read_entries(root)
@@ -116,8 +173,8 @@ def _list_broken_bans(team: Team, tree: Tree, root: str) -> set[tuple[str, str, 
         version = entries[address].version if address in entries else team.model.select_version(address, constraint)
         if team.model.download(address, version, THIS_PLATFORM) is None:
             continue
-        bans = _find_bans(team, tree, tree.list_enclosing_policies(root), address, version)
-        broken.update((address, version, ban) for ban in bans)
+        if _find_bans(team, tree, tree.list_enclosing_policies(root), address, version):
+            broken.add((address, version))
     return broken
 
 
@@ -129,23 +186,27 @@ def _find_bans(team: Team, tree: Tree, policies: list[str], address: str, versio
 
 def _require_bans(team: Team, tree: Tree, root: str, ci: Run) -> None:
     broken = _list_broken_bans(team, tree, root)
-    was_broken = root in team.main.roots and _list_broken_bans(team, team.main, root)
-    releases = {ban[:2] for ban in broken} - {ban[:2] for ban in was_broken or ()}
-    if not releases or not _BAN_WARNINGS.isdisjoint(ci.alerts):
-        return
-    if not tree.has_lock_file(root):
-        raise BrokenPromiseError(3, "a root without a lock file escapes a ban", f"{releases} in {root}")
-    raise BrokenPromiseError(3, "a locked release escapes a ban", f"{releases} in {root}")
+    if root in team.main.roots:
+        broken -= _list_broken_bans(team, team.main, root)
+    for address, version in broken:
+        if ci.warns(_BAN_WARNINGS, root, address):
+            continue
+        detail = f"{address} {version} in {root}"
+        if tree.has_lock_file(root):
+            raise BrokenPromiseError(3, "a locked release escapes a ban", detail)
+        if tree.declares_state(root):
+            raise BrokenPromiseError(3, "a root without a lock file escapes a ban", detail)
+        raise BrokenPromiseError(3, "a root without a backend escapes a ban", detail)
 
 
 def _require_same_reach(tree: Tree, base: Tree, root: str, ci: Run) -> None:
     earlier = tree.find_earlier_root(root, base)
-    if earlier is None or "policy-weakened" in ci.alerts:
+    if earlier is None:
         return
     for address in tree.read_constraints(root):
         loses_ban = not set(base.read_rules(earlier, "deny", address)) <= set(tree.read_rules(root, "deny", address))
         loses_pins = base.list_pins(earlier, address) and not tree.list_pins(root, address)
-        if loses_ban or loses_pins:
+        if (loses_ban or loses_pins) and not ci.warns({"policy-weakened"}, root, address):
             raise BrokenPromiseError(3, "a root left a rule's reach", f"{address} in {root}")
 
 

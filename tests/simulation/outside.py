@@ -8,14 +8,15 @@ from io import BytesIO
 from pathlib import Path
 from zipfile import ZipFile
 
-from builders.versioned_releases import make_key
+from builders.versioned_releases import make_key, render_configuration
+from end_to_end.module_packages import build_zip
 
 from lockwarden.demo.keys import KeyMaker, SigningKey
 from lockwarden.demo.mirrors import MirroredRelease, write_packed
 from lockwarden.demo.packages import DemoPackage, format_archive_name, zip_package
 from lockwarden.demo.releases import Release, build_registry_sites, sign_release
 from lockwarden.demo.world import Response, World
-from simulation.files import parse_version
+from simulation.files import MODULE_HOST, list_module_constraints, parse_version
 from simulation.setups import PUBLISHED_PLATFORMS, TEAM_PLATFORMS
 
 MIRROR_HOST = "mirror.example.test"
@@ -43,6 +44,7 @@ class Outside:
         self.foreign_hashes: set[str] = set()
         """The hashes of every package that its publisher did not build."""
         self.hosts_down: set[str] = set()
+        self.module_versions = ["1.0.0"]
         self._maker = maker
         self._keys: dict[str, list[SigningKey]] = {}
         self._world: World | None = None
@@ -117,6 +119,8 @@ class Outside:
             return Response.from_status(503)
         if host == MIRROR_HOST:
             return self._serve_mirror(self.mirror / path.lstrip("/"))
+        if host == MODULE_HOST:
+            return self._serve_module(path)
         needs_token = host == PRIVATE_HOST and path.startswith("/v1/")
         if needs_token and headers.get("authorization") != f"Bearer {TOKEN}":
             return Response.from_status(401)
@@ -130,6 +134,19 @@ class Outside:
         if file.suffix == ".json":
             return Response.from_json(json.loads(file.read_text()))
         return Response.from_bytes(file.read_bytes())
+
+    def _serve_module(self, path: str) -> Response:
+        listing = {"modules": [{"versions": [{"version": version} for version in self.module_versions]}]}
+        site = {
+            "/.well-known/terraform.json": Response.from_json({"modules.v1": "/m/"}),
+            "/m/acme/network/cloud/versions": Response.from_json(listing),
+        }
+        for version in self.module_versions:
+            location = (("X-Terraform-Get", f"https://{MODULE_HOST}/{version}.zip"),)
+            configuration = render_configuration(list_module_constraints(version))
+            site[f"/m/acme/network/cloud/{version}/download"] = Response(status=204, headers=location)
+            site[f"/{version}.zip"] = Response.from_bytes(build_zip({"main.tf": configuration.encode()}))
+        return site.get(path.partition("?")[0], Response.from_status(404))
 
     def _build_world(self) -> World:
         listed = [published for published in self.published.values() if published.is_listed]

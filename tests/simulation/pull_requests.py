@@ -1,100 +1,231 @@
-"""Take a change through the hook, CI and the hints, until it is merged or closed."""
+"""Take a change through Git, the hooks, CI and the hints, until it is merged or closed."""
 
-from collections.abc import Callable
+import subprocess
+from collections.abc import Callable, Sequence
 from functools import partial
 
 from simulation.adoption import VAULT
 from simulation.engineer import AbandonedError, Engineer
 from simulation.files import LOCK_FILE, POLICY, Tree
-from simulation.judge import judge_passed_change
-from simulation.steps import MERGES_MAIN, UP_TO_DATE, require
-from simulation.team import MAIN, BrokenPromiseError, Run, Team
+from simulation.judge import judge_honest_change, judge_passed_change
+from simulation.reports import Run
+from simulation.steps import Choices, Step, require
+from simulation.team import BrokenPromiseError, Team
 
 MAX_HINTS = 4
 _INCOMPLETE = 3
 _READY = "Ready to commit"
+HABITS = {
+    "branch": ("is up to date", "falls behind", "merges main", "merges main first", "is rebased"),
+    "commit": ("everything", "git commit PATH", "a staged part"),
+    "push": (False, True),
+}
+"""The ways in which an engineer uses Git. Each pull request chooses among them."""
 
 
 class PullRequest:
-    def __init__(self, team: Team, *, is_honest: bool = True) -> None:
+    def __init__(self, team: Team, choices: Choices, *, is_honest: bool = True) -> None:
         self._team = team
+        self._repository = team.repository
+        self._choices = choices
         self._is_honest = is_honest
-        self._engineer = Engineer(team, partial(_merge_separately, team))
+        self._engineer = Engineer(team, partial(_merge_separately, team), self._update_branch)
         self._hints = 0
         self._has_failed = False
+        self._has_token = True
+        self._has_skipped_push_hook = False
 
-    def submit(self, edit: Callable[[], Run | None], timing: str = UP_TO_DATE, commits_behind: int = 0) -> bool:
+        self._commits_behind = 0
+        self._branch = HABITS["branch"][0]
+        if earlier_commits := min(3, self._repository.count_commits(self._repository.main) - 1):
+            self._branch = choices.pick("branch", HABITS["branch"], (8, 2, 2, 1, 1))
+        if self._branch != "is up to date":
+            self._commits_behind = choices.pick("behind", range(1, earlier_commits + 1))
+        self._pushes = self._repository.has_remote and choices.flip("push", odds_against=2)
+
+    def submit(self, edit: Callable[[], Run | None]) -> bool:
         """Return whether the change was merged."""
         team = self._team
-        with team.branch(f"{MAIN}~{commits_behind}"):
-            before = team.read()
-            command = edit()
-            was_refused = command is not None and command.code != 0
-            require(team.read() != before or was_refused)
-            team.pull_requests += 1
+        with self._repository.branch(self._commits_behind):
             try:
-                if team.read() == before:
-                    self._follow_hints(command)
-                ci = self._commit(before)
-                if timing == MERGES_MAIN and team.is_behind():
-                    ci = self._update()
+                if self._branch == "merges main first":
+                    self._start_with_a_merge()
+                self._make_change(edit)
+                ci = self._commit_change()
+                if self._branch in {"merges main", "is rebased"} and self._repository.is_behind():
+                    self._update_branch()
+                    ci = self._push()
                 self._get_merged(ci)
             except AbandonedError as reason:
                 team.transcript.append(f"Closed, because {reason}.")
+                if self._is_honest:
+                    team.given_up[str(reason)] += 1
                 return False
         team.transcript.append("Merged.")
         return True
 
-    def _commit(self, before: Tree) -> Run:
+    def _start_with_a_merge(self) -> None:
+        self._team.append("NOTES.md", "Work in progress.\n")
+        self._repository.commit()
+        if self._pushes:
+            self._team.git("push", "origin", "HEAD")
+        self._update_branch()
+
+    def _make_change(self, edit: Callable[[], Run | None]) -> None:
+        team = self._team
+        before = team.read()
+        command = edit()
+        was_refused = command is not None and command.code != 0
+        require(team.read() != before or was_refused)
+        team.pull_requests += 1
+        if team.read() == before:
+            self._follow_hints(command)
+        self._has_token = _changes_private_provider(team.read(), before)
+
+    # Commits
+
+    def _commit_change(self) -> Run:
         """Commit the change, even if the hook objects, and return CI's result."""
         team = self._team
-        verdict = self._ask_tui()
-        has_token = _changes_private_provider(team.read(), before)
-        hook = team.run_hook(has_token=has_token)
-        team.transcript.append(team.git("diff", "--staged", "--name-status"))
-        team.commit()
-        ci = team.run_ci()
-        has_same_base = team.git("rev-parse", "HEAD~") == team.git("rev-parse", MAIN)
-        if has_same_base and verdict.startswith(_READY) != (ci.code == 0) and (verdict or ci.code != 0):
-            raise BrokenPromiseError(5, f"the TUI disagrees with CI, which exits {ci.code}", verdict)
-        if has_same_base and (hook.code == 0) != (ci.code == 0):
-            # If CI needs the token too, the two agree.
-            peer = team.run_ci(has_token=has_token)
-            if (hook.code == 0) != (peer.code == 0):
-                cause = f"the hook exits {hook.code} and CI exits {peer.code}"
-                raise BrokenPromiseError(5, cause, hook.alerts ^ peer.alerts)
+        verdict = None
+        if self._choices.pick("opens_tui", (False, True), (0, 1)):  # A story saves time by not always opening it.
+            verdict = self._ask_tui()
+        team.git("add", "--all")
+        paths = team.git("diff", "--staged", "--name-only", "--no-renames").splitlines()
+        team.transcript.append("Changed: " + " ".join(paths))
+
+        # Some engineers commit the configuration, and notice only then that the lock files are missing.
+        configuration = [path for path in paths if not path.endswith(LOCK_FILE)]
+        habit = "everything"
+        if configuration and configuration != paths:
+            habit = self._choices.pick("commit", HABITS["commit"], (2, 1, 1))
+        if habit == "git commit PATH":
+            self._compare_with_ci(self._commit("--", *configuration), "`git commit PATH`", base="HEAD~")
+        elif habit == "a staged part":
+            team.git("reset", "--", *set(paths).difference(configuration))
+            self._compare_with_ci(self._commit(), "the commit of a staged part", base="HEAD~")
+        if habit != "everything":
+            self._repository.commit()
+            return self._push()
+
+        hook = self._commit()
+        ci = self._push()
+        peer = ci
+        if team.git("rev-parse", "HEAD~") != team.git("rev-parse", self._repository.main):
+            peer = team.run_ci(base="HEAD~")
+        if verdict is not None:
+            _compare_tui_with_ci(verdict, peer)
+        self._compare_with_ci(hook, "a commit", base="HEAD~", ci=peer)
         return ci
+
+    def _commit(self, *arguments: str) -> Run:
+        command = ("commit", "--allow-empty", "--message=Change")
+        has_committed, hook = self._team.git_with_hooks(*command, *arguments, has_token=self._has_token)
+        if not has_committed:
+            self._team.git(*command, *arguments)
+        return hook
+
+    def _compare_with_ci(self, hook: Run, action: str, *, base: str, ci: Run | None = None) -> None:
+        if ci is not None and (hook.code == 0) == (ci.code == 0):
+            return
+        # If CI needs the token too, the two agree.
+        ci = self._team.run_ci(base=base, has_token=self._has_token)
+        if hook.code == 0 and ci.code != 0:
+            raise BrokenPromiseError(5, f"the hook passes {action} that CI fails", ci.codes)
+        if hook.code != 0 and ci.code == 0:
+            raise BrokenPromiseError(5, f"the hook blocks {action} that CI passes", hook.codes)
 
     def _ask_tui(self) -> str:
         """Return the verdict once the index no longer has a third version of a file."""
         team = self._team
         verdict = team.ask_tui()
-        status = team.git("status", "--porcelain").splitlines()
-        is_partly_staged = any(line.startswith("MM") and line.endswith((LOCK_FILE, POLICY)) for line in status)
+        status = team.git("status", "--porcelain", "--branch").splitlines()
+        is_partly_staged = any(line.startswith(("MM", "RM")) and line.endswith((LOCK_FILE, POLICY)) for line in status)
         if not is_partly_staged:
             return verdict
         if not verdict or verdict.startswith(_READY):
             raise BrokenPromiseError(5, "the TUI ignores the index", verdict)
-        team.stage()
+        team.git("add", "--all")
         return team.ask_tui()
 
-    def _update(self) -> Run:
+    def _push(self) -> Run:
+        """Push the branch, even if the hook objects, and return CI's result."""
         team = self._team
-        if not team.merge_main():
-            raise AbandonedError("the branch conflicts with main")
-        hook = team.run_hook()
-        team.commit()
-        ci = team.run_ci()
-        if ci.code == 0 and hook.code != 0:
-            raise BrokenPromiseError(5, "the hook blocks a merge of main that CI passes", hook.alerts)
+        if not self._pushes:
+            return self._run_ci()
+        command = ("push", "--force", "origin", "HEAD")
+        has_pushed, hook = team.git_with_hooks(*command, has_token=self._has_token)
+        if not has_pushed:
+            team.git(*command)
+        ci = self._run_ci()
+
+        # The hook need not repeat an objection to commits that are already pushed.
+        if hook is not None and (hook.code != 0 or not self._has_skipped_push_hook):
+            if self._repository.is_behind():
+                self._compare_with_ci(hook, "a push", base=team.git("merge-base", "HEAD", self._repository.main))
+            else:
+                self._compare_with_ci(hook, "a push", base=self._repository.main, ci=ci)
+        self._has_skipped_push_hook |= not has_pushed
         return ci
+
+    def _run_ci(self) -> Run:
+        ci = self._team.run_ci()
+        if self._is_honest and not self._repository.is_behind():
+            judge_honest_change(self._team, ci)
+        return ci
+
+    # Updates from main
+
+    def _update_branch(self) -> None:
+        if self._branch == "is rebased":
+            self._rebase()
+        else:
+            self._merge_main()
+
+    def _merge_main(self) -> None:
+        team = self._team
+        has_merged, hook = team.git_with_hooks("merge", "--no-ff", self._repository.main, has_token=self._has_token)
+        if hook is None and not has_merged:
+            self._resolve_conflicts()
+            hook = self._commit()
+        elif not has_merged:
+            team.git("commit", "--no-edit")
+        if hook.code != 0 and team.run_ci(has_token=self._has_token).code == 0:
+            raise BrokenPromiseError(5, "the hook blocks a merge of main that CI passes", hook.codes)
+
+    def _rebase(self) -> None:
+        """Git runs no hook for the rebased commits."""
+        command = ["rebase", self._repository.main]
+        while True:
+            self._team.transcript.append(f"$ git {' '.join(command)}")
+            try:
+                self._team.git(*command)
+            except subprocess.CalledProcessError:
+                self._resolve_conflicts()
+                command = ["rebase", "--continue"]
+            else:
+                return
+
+    def _resolve_conflicts(self) -> None:
+        team = self._team
+        paths = team.git("diff", "--name-only", "--diff-filter=U").splitlines()
+        if not paths or _list_lock_files_with_markers(team.read(), paths) != paths:
+            raise AbandonedError("the branch has a conflict that is not between two versions of a lock file")
+        for path in paths:
+            team.run("resolve", "--write", *team.options, path)
+        if _list_lock_files_with_markers(team.read(), paths):
+            raise AbandonedError("`resolve` cannot settle a conflict")
+        team.git("add", "--", *paths)
+
+    # Hints
 
     def _get_merged(self, ci: Run) -> None:
         """As the manual advises, only a branch that is up to date can be merged."""
         team = self._team
-        while ci.code != 0 or team.is_behind():
+        while ci.code != 0 or self._repository.is_behind():
             if ci.code == 0:
-                ci = self._update()
+                self._update_branch()
+                ci = self._push()
                 continue
             if not self._is_honest:
                 raise AbandonedError("CI caught the change")
@@ -105,16 +236,17 @@ class PullRequest:
                 team.failed_reports.append(ci)
             self._has_failed = True
             self._follow_hints(ci)
-            team.commit()
-            ci = team.run_ci()
+            self._repository.commit()
+            ci = self._push()
         judge_passed_change(team, ci)
-        team.squash_into_main()
+        self._repository.squash_into_main()
+        team.main = team.in_ci
 
     def _wait_for_end_of_outage(self, during: Run) -> Run:
         self._team.outside.hosts_down.clear()
-        after = self._team.run_ci()
+        after = self._run_ci()
         if during.code != _INCOMPLETE and after.code == 0:
-            raise BrokenPromiseError(4, "an outage fails an honest change", during.alerts)
+            raise BrokenPromiseError(4, "an outage fails an honest change", during.codes)
         return after
 
     def _follow_hints(self, report: Run | None) -> None:
@@ -125,7 +257,7 @@ class PullRequest:
             while report is not None:
                 self._hints += 1
                 if self._hints > MAX_HINTS:
-                    raise BrokenPromiseError(4, "four hints were not enough", sorted(report.alerts))
+                    raise BrokenPromiseError(4, "four hints were not enough", sorted(report.codes))
                 report = self._engineer.follow(report)
         except BrokenPromiseError as error:
             if error.promise == 4 and self._team.is_compromised:
@@ -135,8 +267,18 @@ class PullRequest:
 
 def _merge_separately(team: Team, edit: Callable[[], None]) -> None:
     team.transcript.append("In a pull request of its own:")
-    if not PullRequest(team).submit(edit):
+    if not PullRequest(team, Choices(Step("edit of the rules"))).submit(edit):
         raise AbandonedError("the other pull request was closed")
+
+
+def _compare_tui_with_ci(verdict: str, ci: Run) -> None:
+    sees_no_change = not verdict and ci.code == 0
+    if verdict.startswith(_READY) != (ci.code == 0) and not sees_no_change:
+        raise BrokenPromiseError(5, f"the TUI disagrees with CI, which exits {ci.code}", verdict)
+
+
+def _list_lock_files_with_markers(tree: Tree, paths: Sequence[str]) -> list[str]:
+    return [path for path in paths if path.endswith(LOCK_FILE) and "<<<<<<<" in tree.files.get(path, "")]
 
 
 def _changes_private_provider(tree: Tree, base: Tree) -> bool:

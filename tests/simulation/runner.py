@@ -1,12 +1,10 @@
-"""Run a seed, and shorten its sequence of events if it breaks a promise."""
+"""Run a sequence of steps, and shorten it to a story if it breaks a promise."""
 
 import re
 from collections import Counter
-from collections.abc import Collection
-from contextlib import suppress
-from dataclasses import astuple, dataclass, field
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, fields, replace
 from functools import partial
-from random import Random
 
 from simulation import outside_events, team_events  # noqa: F401 - they register the events
 from simulation.adoption import adopt, start_team
@@ -14,19 +12,19 @@ from simulation.clients import RealClient
 from simulation.expected import EXPECTED_FAILURES
 from simulation.pull_requests import PullRequest
 from simulation.setups import SetUp
-from simulation.steps import EVENTS, UP_TO_DATE, NotApplicableError, Step, plan
-from simulation.team import MAIN, BrokenPromiseError, Team
+from simulation.steps import EVENTS, Choices, NotApplicableError, Step, plan, require
+from simulation.team import BrokenPromiseError, Team
 
 
 @dataclass
 class Outcome:
-    seed: int
     setup: SetUp
     has_real_client: bool
+    seed: int | None = None
     steps: list[Step] = field(default_factory=list)
-    """The steps that happened. If a promise was broken, the last one did that."""
-    events: Counter = field(default_factory=Counter)
+    """The steps that happened, with their choices. If a promise was broken, the last one did that."""
     pull_requests: int = 0
+    given_up: Counter = field(default_factory=Counter)
     report_sizes: list[tuple[int, int]] = field(default_factory=list)
     """The number of lines and of distinct commands in each report on an honest change that failed."""
     failure: tuple[int, str] | None = None
@@ -37,25 +35,28 @@ class Outcome:
     def is_unexpected(self) -> bool:
         return self.failure is not None and self.failure not in EXPECTED_FAILURES
 
-    def describe_failure(self) -> str:
-        options = f"--seed {self.seed} --steps {','.join(str(step.number) for step in self.steps)}"
-        if not self.has_real_client:
-            options += " --model"
-        lines = [f"Seed {self.seed} breaks {self.transcript[-1]}", f"Set-up: {', '.join(astuple(self.setup))}"]
-        return "\n  ".join([*lines, *map(str, self.steps), f'Replay: make simulate SIMULATE="{options}"'])
+    def format_story(self) -> str:
+        """Return the failure, and the source code of a story for `stories.py`."""
+        promise, cause = self.failure
+        lines = [f'"{cause}",', f"promise={promise},", f"setup={self.setup},", "steps=["]
+        lines += [*(f"    {step}," for step in self.steps), "],"]
+        return f"Seed {self.seed} breaks {self.transcript[-1]}\n" + "\n    ".join(["Story(", *lines]) + "\n),"
 
 
-def run_seed(seed: int, numbers: Collection[int] | None = None, *, uses_real_client: bool) -> Outcome:
-    """Run the seed's steps, or only those with the given numbers, until one breaks a promise."""
-    setup, steps = plan(seed)
+def run_seed(seed: int, *, uses_real_client: bool) -> Outcome:
+    return replace(run_steps(*plan(seed), uses_real_client=uses_real_client), seed=seed)
+
+
+def run_steps(setup: SetUp, steps: Sequence[Step], *, uses_real_client: bool) -> Outcome:
+    """Run the steps until one breaks a promise. A step that cannot happen is left out."""
     with start_team(setup, uses_real_client=uses_real_client) as team:
-        outcome = Outcome(seed, setup, isinstance(team.client, RealClient), transcript=team.transcript)
+        outcome = Outcome(setup, isinstance(team.client, RealClient), transcript=team.transcript)
         adopt(team)
         for step in steps:
-            if outcome.failure is None and (numbers is None or step.number in numbers):
-                with suppress(NotApplicableError):
-                    _take_step(team, step, outcome)
+            if outcome.failure is None:
+                _take_step(team, step, outcome)
     outcome.pull_requests = team.pull_requests
+    outcome.given_up = team.given_up
     for report in team.failed_reports:
         commands = set(re.findall(r"`((?:lockwarden|git)\b[^`]*)`", report.text))
         outcome.report_sizes.append((len(report.text.splitlines()), len(commands)))
@@ -63,25 +64,25 @@ def run_seed(seed: int, numbers: Collection[int] | None = None, *, uses_real_cli
 
 
 def _take_step(team: Team, step: Step, outcome: Outcome) -> None:
-    event, rng = EVENTS[step.event], Random(step.seed)
-    team.transcript.append(f"\n=== {step}")
-    apply = partial(event.apply, team, rng)
-    behind = 0
-    if step.timing != UP_TO_DATE:
-        behind = min(rng.randint(1, 3), int(team.git("rev-list", "--count", MAIN)) - 1)
+    event, choices = EVENTS[step.event], Choices(step)
+    heading = len(team.transcript)
+    apply = partial(event.apply, team, choices)
+    is_merged = True
     try:
+        require(event.is_possible(team.setup))
         if event.is_change:
-            PullRequest(team, is_honest=event.is_honest).submit(apply, step.timing, behind)
+            is_merged = PullRequest(team, choices, is_honest=event.is_honest).submit(apply)
             _recover(team)
         else:
             apply()
+    except NotApplicableError:
+        del team.transcript[heading:]
+        return
     except BrokenPromiseError as error:
         outcome.failure = error.promise, error.cause
         team.transcript.append(str(error))
-    outcome.steps.append(step)
-    outcome.events[step.event] += 1
-    if behind:
-        outcome.events[step.timing] += 1
+    outcome.steps.append(Step(step.event, is_merged=is_merged, **choices.made))
+    team.transcript.insert(heading, f"\n=== {outcome.steps[-1]}")
 
 
 def _recover(team: Team) -> None:
@@ -91,13 +92,29 @@ def _recover(team: Team) -> None:
 
 
 def shrink(outcome: Outcome) -> Outcome:
-    """Leave out one step at a time, until no step can go without losing the failure."""
-    while True:
-        before = outcome
-        for left_out in before.steps[:-1]:
-            numbers = [step.number for step in outcome.steps if step != left_out]
-            shorter = run_seed(outcome.seed, numbers, uses_real_client=outcome.has_real_client)
-            if shorter.failure == outcome.failure and len(shorter.steps) < len(outcome.steps):
-                outcome = shorter
-        if outcome is before:
-            return outcome
+    """Leave out steps, choices and parts of the set-up, for as long as the failure stays."""
+    tried = 0
+    while tried < len(candidates := list(_simplify(outcome))):
+        simpler = run_steps(*candidates[tried], uses_real_client=outcome.has_real_client)
+        if simpler.failure == outcome.failure and _measure(simpler) < _measure(outcome):
+            outcome = replace(simpler, seed=outcome.seed)
+        else:
+            tried += 1
+    return outcome
+
+
+def _simplify(outcome: Outcome) -> Iterator[tuple[SetUp, list[Step]]]:
+    setup, steps = outcome.setup, outcome.steps
+    for index in reversed(range(len(steps) - 1)):
+        yield setup, [*steps[:index], *steps[index + 1 :]]
+    for index, step in enumerate(steps):
+        for left_out in step.choices:
+            others = {name: value for name, value in step.choices.items() if name != left_out}
+            yield setup, [*steps[:index], Step(step.event, **others), *steps[index + 1 :]]
+    for part in fields(setup):
+        if getattr(setup, part.name) != part.default:
+            yield replace(setup, **{part.name: part.default}), steps
+
+
+def _measure(outcome: Outcome) -> tuple[int, int, int]:
+    return len(outcome.steps), sum(len(step.choices) for step in outcome.steps), len(str(outcome.setup))

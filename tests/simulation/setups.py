@@ -1,6 +1,6 @@
 """The ways in which a team can set up Lockwarden. The manual recommends each of them."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from random import Random
 
 from lockwarden.core.values.platforms import current_platform
@@ -13,19 +13,26 @@ CHOICES = {
     "client": ("terraform", "tofu"),
     "source": ("origin", "network mirror and origin", "directory and origin", "network mirror", "directory"),
     "registries": ("public registry", "private registry"),
-    "policy": ("no policy", "starter policy", "nested policies"),
-    "layout": ("plain roots", "top is a root", "shared module", "Terragrunt units", "ignored clone"),
+    "policy": ("no policy", "starter policy", "nested policies", "lock files required"),
+    "layout": ("plain roots", "top is a root", "shared module", "Terragrunt units", "ignored clone", "remote module"),
+    "git": ("origin/main", "fork of upstream", "develop ahead of main", "no remote"),
 }
 _WEIGHTS = {"source": (4, 2, 2, 1, 1)}
 
 
 @dataclass(frozen=True)
 class SetUp:
-    client: str
-    source: str
-    registries: str
-    policy: str
-    layout: str
+    client: str = "terraform"
+    source: str = "origin"
+    registries: str = "public registry"
+    policy: str = "no policy"
+    layout: str = "plain roots"
+    git: str = "origin/main"
+
+    def __str__(self) -> str:
+        """Return the source code for a story."""
+        changed = (field.name for field in fields(self) if getattr(self, field.name) != field.default)
+        return "SetUp({})".format(", ".join(f'{name}="{getattr(self, name)}"' for name in changed))
 
     @classmethod
     def choose(cls, rng: Random) -> "SetUp":

@@ -1,5 +1,6 @@
-"""The registry of events, and the steps that a seed chooses from it."""
+"""The registry of events, the steps that take them, and the choices that an event makes."""
 
+import json
 from collections.abc import Callable, Sequence
 from dataclasses import astuple, dataclass
 from random import Random
@@ -7,7 +8,6 @@ from random import Random
 from simulation.setups import SetUp
 from simulation.team import Team
 
-UP_TO_DATE, FALLS_BEHIND, MERGES_MAIN = "branch is up to date", "branch falls behind", "branch merges main"
 STEP_COUNT = 14
 
 
@@ -15,15 +15,75 @@ class NotApplicableError(Exception):
     """The event cannot happen now, such as a revert before the first change."""
 
 
+def require(condition: object) -> None:
+    if not condition:
+        raise NotApplicableError
+
+
+class Step:
+    """An event and its choices. A choice that is not named takes its first option, unless the step has a seed."""
+
+    def __init__(self, event: str, *, seed: int | None = None, is_merged: bool = True, **choices: object) -> None:
+        self.event = event
+        self.seed = seed
+        self.is_merged = is_merged
+        """False for a pull request that is closed, so that a story notices if the engineer starts to give up."""
+        self.choices = choices
+
+    def __str__(self) -> str:
+        """Return the source code for a story."""
+        arguments = [_quote(self.event), *(f"{name}={_quote(value)}" for name, value in self.choices.items())]
+        if not self.is_merged:
+            arguments.append("is_merged=False")
+        return f"Step({', '.join(arguments)})"
+
+
+def _quote(value: object) -> str:
+    if isinstance(value, str):
+        return json.dumps(value)
+    return repr(value)
+
+
+class Choices:
+    """Makes the choices of one step, and records those that a story would have to name."""
+
+    def __init__(self, step: Step) -> None:
+        self._step = step
+        self._rng = Random(step.seed)
+        self.made: dict[str, object] = {}
+
+    def pick(self, name: str, options: Sequence, weights: Sequence[int] | None = None):
+        """The options must be the same in every run, so a fingerprint or a hash cannot be one."""
+        require(options)
+        if self._step.seed is None:
+            value = self._step.choices.get(name, options[0])
+            require(value in options)
+        else:
+            (value,) = self._rng.choices(options, weights)
+        if value != options[0]:
+            self.made[name] = value
+        return value
+
+    def flip(self, name: str, odds_against: int = 1) -> bool:
+        return self.pick(name, (False, True), (odds_against, 1))
+
+    def pick_recent(self, name: str, oldest_first: Sequence, limit: int = 3):
+        """Choose by age, so that the choice survives if an earlier release is left out. The newest has age 0."""
+        return oldest_first[-1 - self.pick(name, range(min(limit, len(oldest_first))))]
+
+
 @dataclass(frozen=True)
 class Event:
     name: str
-    apply: Callable[[Team, Random], object]
+    apply: Callable[[Team, Choices], object]
     weight: int = 1
     is_change: bool = False
     """Whether `apply` edits the working tree for a pull request."""
     is_honest: bool = True
     impossible_with: tuple[str, ...] = ()
+
+    def is_possible(self, setup: SetUp) -> bool:
+        return set(astuple(setup)).isdisjoint(self.impossible_with)
 
 
 EVENTS: dict[str, Event] = {}
@@ -37,38 +97,9 @@ def event(name: str, **settings) -> Callable:
     return register
 
 
-def require(condition: object) -> None:
-    if not condition:
-        raise NotApplicableError
-
-
-def choose(rng: Random, options: Sequence):
-    require(options)
-    return rng.choice(options)
-
-
-@dataclass(frozen=True)
-class Step:
-    number: int
-    event: str
-    timing: str
-    seed: int
-    """Each step has its own, so that leaving one out does not change the choices of the others."""
-
-    def __str__(self) -> str:
-        if self.timing == UP_TO_DATE:
-            return f"{self.number}. {self.event}"
-        return f"{self.number}. {self.event} ({self.timing})"
-
-
 def plan(seed: int) -> tuple[SetUp, list[Step]]:
     rng = Random(seed)
     setup = SetUp.choose(rng)
-    possible = [event for _, event in sorted(EVENTS.items()) if set(astuple(setup)).isdisjoint(event.impossible_with)]
-    steps = []
-    for number, chosen in enumerate(rng.choices(possible, [event.weight for event in possible], k=STEP_COUNT)):
-        timing = UP_TO_DATE
-        if chosen.is_change:
-            (timing,) = rng.choices((UP_TO_DATE, FALLS_BEHIND, MERGES_MAIN), (4, 1, 1))
-        steps.append(Step(number, chosen.name, timing, rng.getrandbits(32)))
-    return setup, steps
+    possible = [event for _, event in sorted(EVENTS.items()) if event.is_possible(setup)]
+    chosen = rng.choices(possible, [event.weight for event in possible], k=STEP_COUNT)
+    return setup, [Step(event.name, seed=rng.getrandbits(32)) for event in chosen]

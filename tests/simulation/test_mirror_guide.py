@@ -13,8 +13,9 @@ from lockwarden.demo.releases import Release
 from simulation.adoption import start_team, write_root
 from simulation.files import LOCK_FILE, POLICY
 from simulation.outside import MIRROR_HOST
+from simulation.reports import Run
 from simulation.setups import TEAM_PLATFORMS, THIS_PLATFORM, SetUp
-from simulation.team import MAIN, Team
+from simulation.team import Team
 
 pytestmark = pytest.mark.integration
 SOURCE = "acme/random"
@@ -45,9 +46,14 @@ def assert_starts(team: Team, version: str) -> None:
     assert b"random_password" in subprocess.check_output(command, cwd=client.scratch / "prod", env=variables)
 
 
+def check(team: Team, *options: str) -> Run:
+    arguments = ("--recursive", "--affected-only", "--base", team.repository.main)
+    return team.run("check", *arguments, *options, has_cache=False)
+
+
 def merge(team: Team) -> str:
-    team.commit()
-    team.git("update-ref", MAIN, "HEAD")
+    team.repository.commit()
+    team.git("update-ref", team.repository.main, "HEAD")
     return team.git("rev-parse", "--short=12", "HEAD").strip()
 
 
@@ -59,7 +65,6 @@ def test_fill_bump_and_revert_during_an_outage(client: str, tmp_path: Path) -> N
     setup = SetUp(client, "network mirror and origin", "public registry", "starter policy", "plain roots")
     with start_team(setup, uses_real_client=True) as team:
         fill, bundle = ("fill-mirror", f"--output={team.outside.mirror}"), tmp_path / "evidence.tar"
-        team.git("init", "--initial-branch=main")
         write_root(team, "prod", {SOURCE: ">= 1.0.0"})
         publish(team, "1.0.0", Path(provider).read_bytes())
         succeed(team, "fix", "--source=direct", f"--client={client}", f"--platform={','.join(TEAM_PLATFORMS)}")
@@ -72,21 +77,21 @@ def test_fill_bump_and_revert_during_an_outage(client: str, tmp_path: Path) -> N
 
         publish(team, "1.1.0", Path(provider).read_bytes())
         succeed(team, *list_commands(succeed(team, "list", "--outdated"))[0])
-        unfilled = team.run_ci()
-        assert (unfilled.code, unfilled.alerts) == (1, {"install-fails"})
+        unfilled = check(team)
+        assert (unfilled.code, unfilled.codes) == (1, {"install-fails"})
         assert not team.client.installs(team.read(), "prod")
         succeed(team, *fill)
-        assert team.run_ci().code == 0
+        assert check(team).code == 0
         merge(team)
         assert_starts(team, "1.1.0")
 
         team.outside.hosts_down.add(setup.registry)
         team.git("revert", "--no-edit", "HEAD")
-        during = team.run_ci()
+        during = check(team)
         assert during.code == 3
         assert before_upgrade in during.text
         assert "lockwarden bundle" not in during.text
-        assert team.run_ci(f"--evidence={bundle}", f"--source=https://{MIRROR_HOST}/").code == 0, team.transcript[-1]
+        assert check(team, f"--evidence={bundle}", f"--source=https://{MIRROR_HOST}/").code == 0, team.transcript[-1]
         assert_starts(team, "1.0.0")
 
         team.outside.hosts_down.clear()
