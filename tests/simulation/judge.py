@@ -6,6 +6,7 @@ A warning counts only if it names the root, and the provider that it is about.
    required platform. No root has lost its lock file.
    Except: CI does not verify an entry that the change leaves alone. If the policy requires no platform, or the root
    never had a lock file, a warning is enough. So it is for an unused entry, which the state needs until `apply`.
+   A directory that has neither a backend nor a lock file may be a module, and needs no warning.
 2. It is the publisher's. With a pin, nobody else's package reaches main without an approval or an edit to the rules.
    Without one, a signer that differs or cannot be compared gets at least a warning, from `fix` and from CI. A new entry
    is compared with those of the other roots.
@@ -89,7 +90,7 @@ def _require_installation(team: Team, tree: Tree, root: str, ci: Run) -> None:
         earlier = tree.find_earlier_root(root, team.main)
         if earlier is not None and team.main.has_lock_file(earlier):
             raise BrokenPromiseError(1, "a root lost its lock file", root)
-        if not ci.warns({"lock-file-missing"}, root):
+        if tree.declares_state(root) and not ci.warns({"lock-file-missing"}, root):
             raise BrokenPromiseError(1, "a root without a lock file got no warning", root)
         return
 
