@@ -13,7 +13,6 @@ EXPECTED_FAILURES: dict[tuple[int, str], str] = {
     (4, "a hint asks for a pin that changes nothing"): "only `origin`'s default branch is searched for the pin",
     (4, "four hints were not enough"): "`fix` recommends itself for a finding that it has just left",
     (4, "no hint names an action"): "CI cannot tell whether a remote module still needs a removed provider",
-    (5, "the TUI disagrees with CI, which exits 1"): _DEFAULT_BRANCH,
     (5, "the hook blocks a merge of main that CI passes"): _DEFAULT_BRANCH,
     (5, "the hook passes a commit that CI fails"): _DEFAULT_BRANCH,
     (5, "the hook blocks `git commit PATH` that CI passes"): _REAL_INDEX,

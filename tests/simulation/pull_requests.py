@@ -113,9 +113,9 @@ class PullRequest:
         peer = ci
         if team.git("rev-parse", "HEAD~") != team.git("rev-parse", self._repository.main):
             peer = team.run_ci(base="HEAD~")
+        self._compare_with_ci(hook, "a commit", base="HEAD~", ci=peer)
         if verdict is not None:
             _compare_tui_with_ci(verdict, peer)
-        self._compare_with_ci(hook, "a commit", base="HEAD~", ci=peer)
         return ci
 
     def _commit(self, *arguments: str) -> Run:

@@ -134,7 +134,7 @@ _STORIES = (
         promise=5,
         setup=SetUp(registries="private registry", policy="starter policy"),
         steps=[
-            Step("bump by init -upgrade", root="prod/web"),
+            Step("bump from the origin", root="prod/web"),
             Step("planted hash", opens_tui=True, is_merged=False),
             Step("partly staged lock file", opens_tui=True),
             Step("partly staged policy", opens_tui=True),
