@@ -61,7 +61,7 @@ def edit_policies(
     """Apply `edit` once to each policy that governs one of the reviews. Blocks."""
     edits = []
     for path, governed in group_by_path(reviews, lambda review: store.get_policy_path(review.lock_file)).items():
-        lock_file, policy = governed[0].lock_file, governed[0].context.editable_policy
+        lock_file, policy = governed[0].lock_file, governed[0].context.rules.editable_policy
         save = partial(store.save_policy, lock_file, before=policy)
         edits.append(FileEdit(path, get_content(policy), edit(policy, path, governed), save))
     return edits

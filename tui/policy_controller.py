@@ -146,13 +146,17 @@ class PolicyController:
         add_rule: Callable[[Policy, str], bytes],
     ) -> None:
         # Only the nearest policy applies, so each one needs the ban, even if its roots do not lock the release yet.
-        with_policy = (review for review in iter_reviews(self._app.files) if review.context.editable_policy.path)
+        with_policy = (review for review in iter_reviews(self._app.files) if review.context.rules.editable_policy.path)
         reviews = [*reviews, *with_policy]
         # Every root of an edited policy is affected, not only those that led to it.
         paths = {
-            review.context.editable_policy.path for review in reviews if not is_denied(review.context.editable_policy)
+            review.context.rules.editable_policy.path
+            for review in reviews
+            if not is_denied(review.context.rules.editable_policy)
         }
-        governed = [review for review in iter_reviews(self._app.files) if review.context.editable_policy.path in paths]
+        governed = [
+            review for review in iter_reviews(self._app.files) if review.context.rules.editable_policy.path in paths
+        ]
         if not governed:
             self._app.show_message(f"{subject} is already denied")
             return
@@ -238,7 +242,7 @@ class PolicyController:
             edits = []
             groups = group_by_path([review, *matching], lambda item: self._store.get_approvals_path(item.lock_file))
             for path, (first, *_) in groups.items():
-                approvals = first.context.editable_approvals
+                approvals = first.context.rules.editable_approvals
                 edits.append(
                     FileEdit(path, get_content(approvals), append_approval(approvals, approval), partial(save, first))
                 )
@@ -246,12 +250,12 @@ class PolicyController:
 
         def save(target: Review, data: bytes) -> None:
             self._require_unchanged(review, keys)
-            self._store.save_approvals(target.lock_file, data, before=target.context.editable_approvals)
+            self._store.save_approvals(target.lock_file, data, before=target.context.rules.editable_approvals)
 
         def on_dismiss(draft: ApprovalDraft | None) -> None:
             if draft is not None:
                 notes = ("Adds one approval", "The approval applies only to these hashes and this provider version")
-                is_signed = any(item.context.editable_approvals.serial for item in (review, *matching))
+                is_signed = any(item.context.rules.editable_approvals.serial for item in (review, *matching))
                 follow_up = "; re-sign the file with `approve-sign`" if is_signed else ""
                 self.preview("the approval", lambda: Proposal(build_edits(draft), notes), follow_up)
 
@@ -328,7 +332,7 @@ def _locks_any(review: Review, patterns: Sequence[ProviderPattern]) -> bool:
 
 
 def _pins(review: Review, fingerprint: str) -> bool:
-    return any(key.fingerprint == fingerprint for key in review.context.editable_policy.keys)
+    return any(key.fingerprint == fingerprint for key in review.context.rules.editable_policy.keys)
 
 
 def _uses_key(review: Review, fingerprint: str) -> bool:

@@ -80,4 +80,4 @@ def _describe_failures(failures: Sequence[AffectedEntry], reviews: Sequence[Revi
 
 
 def _has_chosen_base(reviews: Sequence[Review]) -> bool:
-    return any(review.context.has_base and not review.context.view_only for review in reviews)
+    return any(review.context.has_base and not review.context.change.view_only for review in reviews)

@@ -102,7 +102,7 @@ def _load_other_roots(target: Path, named: Iterable[LoadedLockFile], finder: Con
 def _require_passing(policy: Policy, reviews: Iterable[Review], now: datetime) -> None:
     """Raise InputError if the policy would fail an entry that passes without it."""
     for review in reviews:
-        governed = review.with_context(replace(review.context, policy=policy, now=now, today=now.date()))
+        governed = review.with_context(replace(review.context.with_policy(policy), now=now, today=now.date()))
         for before, after in zip(review.providers, governed.providers, strict=True):
             if after.has_failed and not before.has_failed:
                 raise InputError(

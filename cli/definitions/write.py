@@ -97,7 +97,7 @@ def fix(
     if is_hook_run() and raw_options["base"] is None:
         from lockwarden.cli.shared.hook_base import find_range_base
 
-        raw_options["base"] = find_range_base()
+        raw_options["base"] = find_range_base(paths)
     fetch_modules_source = context.get_parameter_source("fetch_modules")
     return run_fix(
         paths,

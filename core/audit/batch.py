@@ -38,7 +38,7 @@ from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.unchanged_entries import find_skippable_providers
+from lockwarden.core.review.skipped_entries import find_skipped_providers
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -154,7 +154,7 @@ class _GroupReporter:
                 if entry.address not in skipped.get(lock_file.path, ()):
                     self._paths[entry.address, entry.version].add(lock_file.path)
             for side, entry in product(context.sides, lock_file.providers):
-                if side.find_replaced_entry(entry) is not None:
+                if side.list_compared_entries(entry):
                     self._needs_earlier.add((entry.address, entry.version))
 
     def report_earlier(self, audits: tuple[Audit, ...]) -> None:
@@ -222,9 +222,9 @@ def _find_skipped(groups: Iterable[SourceGroup], options: AuditOptions) -> dict[
     for group in groups:
         evaluator = BatchEvaluator(group.settings)
         for lock_file, context in group.files:
-            skipped[lock_file.path] = context.inherited
+            skipped[lock_file.path] = frozenset[ProviderAddress]()
             if options.changed_only:
-                skipped[lock_file.path] |= find_skippable_providers(
+                skipped[lock_file.path] = find_skipped_providers(
                     lock_file, context, evaluator, despite_new_rules=options.affected_only or options.is_hook
                 )
     return skipped
@@ -279,19 +279,19 @@ def index_by_release(audits: Iterable[Audit]) -> dict[LockedRelease, Audit]:
 def _plan_previous_versions(
     pairs: Iterable[tuple[LockFile, ReviewContext]], current: Iterable[ReleasePlan], *, is_replayable: bool
 ) -> list[ReleasePlan]:
-    """Plan the previously locked release of each `current` one whose version or registry changed."""
+    """Plan the releases of the base that the `current` ones are compared with."""
     releases = {(plan.address, plan.version) for plan in current}
     to_explain: dict[LockedRelease, frozenset[Hash]] = {}
     for lock_file, context in pairs:
         for side, entry in product(context.sides, lock_file.providers):
-            before = side.find_replaced_entry(entry)
-            if before is None or (entry.address, entry.version) not in releases:
+            if (entry.address, entry.version) not in releases:
                 continue
-            release = before.address, before.version
-            to_explain.setdefault(release, frozenset())
-            # An evidence bundle has no packages of earlier versions.
-            if _needs_old_packages(before, entry) and not is_replayable:
-                to_explain[release] |= before.hash_set
+            for before in side.list_compared_entries(entry):
+                release = before.address, before.version
+                to_explain.setdefault(release, frozenset())
+                # An evidence bundle has no packages of earlier versions.
+                if _needs_old_packages(before, entry) and not is_replayable:
+                    to_explain[release] |= before.hash_set
     return [
         ReleasePlan(address=address, version=old, locked=hashes, is_changed=True)
         for (address, old), hashes in to_explain.items()
@@ -325,16 +325,16 @@ def plan_releases(
     installations: defaultdict[LockedRelease, list[Installation]] = defaultdict(list)
     for lock_file, context in pairs:
         # Most roots have no `.terraform/providers`, so look for it once per root instead of once per release.
-        initialised = list(filter(os.path.lexists, context.installed_providers))
+        initialised = list(filter(os.path.lexists, context.root.installed_providers))
         for entry in lock_file.entries:
             if skipped and entry.address in skipped[lock_file.path]:
                 continue
-            locked = entry.hash_set | context.find_removed_hashes(entry)
+            locked = entry.hash_set | context.change.find_removed_hashes(entry)
             trust = RegistryTrust.UNAVAILABLE
             if choice is not None:
                 trust = decide_registry_trust(entry.address, choice, context)
             needs_date = context.needs_release_date(entry)
-            is_changed = context.has_changed(entry)
+            is_changed = context.change.has_changed(entry)
             release = entry.address, entry.version
             installations[release] += (Installation(path, entry.hash_set) for path in initialised)
             if other := plans.get(release):

@@ -40,7 +40,7 @@ async def list_entries_to_replace(
     if found and read_constraints is not None:
         constraints = await read_constraints()
     return [
-        (entry, replace(context, constraints=constraints.get(path, context.constraints)))
+        (entry, context.with_hints(constraints=constraints.get(path, context.hints.constraints)))
         for path, entry, context in found
     ]
 

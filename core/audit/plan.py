@@ -42,8 +42,8 @@ def plan_audit(
         selected = runtimes[lock_file.client]
         specs = selected.resolve_root_sources(options, Path(lock_file.path).parent)
         specs = selected.add_policy_sources(specs, options, context.policy)
-        if context.backend_host:
-            specs = tuple(_set_backend_host(spec, context.backend_host) for spec in specs)
+        if context.root.backend_host:
+            specs = tuple(_set_backend_host(spec, context.root.backend_host) for spec in specs)
         members.setdefault((selected.get_client_settings(lock_file), specs), []).append((lock_file, context))
 
     groups = []

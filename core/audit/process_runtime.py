@@ -176,6 +176,7 @@ def create_checking_loader(
         configurations=configurations,
         required_platforms=RequiredPlatforms(options.named_platforms, options.platforms.all_platforms),
         allowed_removals=options.allowed_removals,
+        judges_commit=options.is_hook,
     )
 
 

@@ -25,11 +25,7 @@ def describe_audit_inputs(entry: LockedProvider, context: ReviewContext, choice:
 
 def has_earlier_audits(entry: LockedProvider, context: ReviewContext) -> bool:
     """Return whether the versions that the base locked have been audited, so that signers can be compared."""
-    for side in context.sides:
-        before = side.find_replaced_entry(entry)
-        if before is not None and side.find_audit(before) is None:
-            return False
-    return True
+    return all(side.find_audit(old) for side in context.sides for old in side.list_compared_entries(entry))
 
 
 def covers_hashes(provider: ProviderReview, context: ReviewContext, searched: frozenset[Hash]) -> bool:
@@ -40,6 +36,6 @@ def covers_hashes(provider: ProviderReview, context: ReviewContext, searched: fr
     confirmed = {row.hash for row in provider.rows if row.verdict is Verdict.CONFIRMED}
     if not provider.entry.hash_set <= searched | confirmed:
         return False
-    removed = context.find_removed_hashes(provider.entry)
+    removed = context.change.find_removed_hashes(provider.entry)
     explained = {row.hash for row in provider.rows if row.observations}
     return removed <= searched | explained

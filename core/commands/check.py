@@ -24,6 +24,7 @@ from lockwarden.core.commands.loading import (
 from lockwarden.core.commands.watched_audit import CheckObserver, WatchedAudit
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.skipped_entries import skip_unreachable_entries
 from lockwarden.core.workspace.lock_files import LoadedFiles, LoadedLockFile
 
 if TYPE_CHECKING:
@@ -80,12 +81,14 @@ def run_check(
         state, modules = _load_input(selection, finder, with_modules=with_modules)
 
     # 3. Query the sources once per provider release, and give each hash a verdict.
-    state = _mark_entries_to_skip(state, finder, options)
+    if options.changed_only:
+        state = mark_other_registries(state, finder)
     audit = WatchedAudit(state, finder, options, runtime, observer)
     result = run_step(audit.run, runtime)
 
     # 4. Compare each lock file with its configuration, and look for roots that have none.
     result = _add_configurations(result, audit.compare_configurations())
+    result = _add_possible_roots(result, state, finder, options, runtime, run_step)
     result = _advise_from_git(result, finder)
 
     # 5. Resolve the module sources and compare them with the module locks.
@@ -147,16 +150,6 @@ def _download_modules(
     return run_step(partial(download_modules, finder.configurations.model, roots, options), runtime)
 
 
-def _mark_entries_to_skip(state: LoadedState, finder: ContextFinder, options: AuditOptions) -> LoadedState:
-    if options.changed_only:
-        state = mark_other_registries(state, finder)
-    if options.is_hook:
-        from lockwarden.core.commands.default_branch import DefaultBranch
-
-        state = replace(state, files=tuple(map(DefaultBranch(finder).mark_inherited, state.files)))
-    return state
-
-
 def _add_configurations(result: RunResult, state: LoadedState) -> RunResult:
     files = tuple(map(partial(_apply_context, state), result.files, state.files))
     result = replace(result, files=files, unlocked_roots=state.unlocked_roots).with_left_out(state.skipped)
@@ -166,15 +159,34 @@ def _add_configurations(result: RunResult, state: LoadedState) -> RunResult:
     return replace(result, skipped_roots=skipped_roots, is_partial=skipped_roots > 0)
 
 
+def _add_possible_roots(
+    result: RunResult,
+    state: LoadedState,
+    finder: ContextFinder,
+    options: AuditOptions,
+    runtime: Runtime,
+    run_step: StepRunner,
+) -> RunResult:
+    if state.affected is None or not state.selection.recursive:
+        return result
+    from lockwarden.core.commands.possible_roots import check_possible_roots, load_possible_roots
+
+    roots = load_possible_roots(state, finder)
+    if not roots:
+        return result
+    warned = run_step(partial(check_possible_roots, roots, options), runtime)
+    return replace(result, unlocked_roots=(*result.unlocked_roots, *warned))
+
+
 def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
     """Add the advice that needs further Git commands. A check that passes runs none of them."""
     if result.exit_code is ExitCode.OK:
         return result
     files = result.files
     if any(file.review is not None and file.review.asks_for_pin for file in files):
-        from lockwarden.core.commands.default_branch import DefaultBranch
+        from lockwarden.core.commands.pin_advice import PinAdvisor
 
-        files = tuple(map(DefaultBranch(finder).advise_on_pins, files))
+        files = tuple(map(PinAdvisor(finder).advise, files))
     if finder.base:
         from lockwarden.core.commands.restored_entries import note_restored_entries
 
@@ -188,4 +200,4 @@ def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile)
     if file.review is None:
         return file
     context = loaded.context.with_audits_from(file.review.context)
-    return replace(file, review=file.review.with_configuration(context))
+    return replace(file, review=skip_unreachable_entries(file.review.with_configuration(context)))

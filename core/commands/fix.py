@@ -18,8 +18,8 @@ from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.commands.default_branch import DefaultBranch
 from lockwarden.core.commands.fix_targets import load_with_modules
+from lockwarden.core.commands.pin_advice import PinAdvisor
 from lockwarden.core.commands.unchanged_roots import UnchangedRoots
 from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.evidence.source_answers import Problem
@@ -123,8 +123,8 @@ async def fix_lock_files(
         files = [FixedFile(result=result) for result in unreadable]
         files += [await _finish_file(job, finder, upgrades) for job in jobs]
 
-    branch = DefaultBranch(finder)
-    files = [replace(file, result=branch.advise_on_pins(file.result)) for file in files]
+    advisor = PinAdvisor(finder)
+    files = [replace(file, result=advisor.advise(file.result)) for file in files]
     run = build_run_result(groups, (file.result for file in files), options, runtime)
     if recursive:
         # `fix` creates no lock file that Git ignores. If the policy requires one, `check` would still fail.

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Sequence
 from functools import partial
+from itertools import filterfalse
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -12,11 +13,11 @@ from lockwarden.core.audit.plan import build_run_result
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.check import StepRunner
-from lockwarden.core.commands.default_branch import DefaultBranch
 from lockwarden.core.commands.hook_checks import (
     find_missing_lock_files,
     names_only_changes,
     open_changed_paths,
+    select_changed_names,
     validate_edited_rules,
 )
 from lockwarden.core.commands.hook_paths import (
@@ -30,7 +31,8 @@ from lockwarden.core.commands.loading import Selection
 from lockwarden.core.commands.rule_edits import find_rule_edits
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.review.scope import Treatment, decide_scope
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import ApprovalsError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -57,14 +59,17 @@ def run_check_hook(
     Raises InputError if the change makes a policy or the approvals invalid, or is not in the working tree.
     """
     finder = create_checking_loader(options, runtime)
-    if commits := read_hook_range(runtime.environ):
-        if not is_checked_out(commits, finder):
-            return None
+    commits = read_hook_range(runtime.environ)
+    if commits is not None and not is_checked_out(commits, finder):
+        return None
+    checks_everything = recursive and not names  # The user has set up the hook like this.
+    names = select_changed_names(names, finder)
+    if commits is not None:
         require_committed(names, finder)
     changed = open_changed_paths(names, finder)
     validate_edited_rules(changed, finder)
-    if recursive and not names:
-        result: RunResult | None = check((), options)  # The user has set up the hook to check everything.
+    if checks_everything:
+        result: RunResult | None = check((), options)
     else:
         result = _check_affected(names, finder, options, runtime, check, with_modules=with_modules)
 
@@ -106,7 +111,7 @@ def _check_affected(
     with_modules: bool,
 ) -> RunResult | None:
     paths = select_for_check(names, finder, with_modules=with_modules)
-    missing = _find_unlocked_roots(names, finder, options)
+    missing = find_missing_lock_files(names, finder, policy_base=options.base)
     if paths and finder.base and names_only_changes(names, finder):
         result = check(paths, replace(options, changed_only=True))  # CI verifies the same entries.
     elif paths:
@@ -120,50 +125,41 @@ def _check_affected(
     return replace(result, unlocked_roots=tuple(unlocked_roots.values()), is_partial=True)
 
 
-def _find_unlocked_roots(names: Sequence[str], finder: ContextFinder, options: AuditOptions) -> tuple[FileResult, ...]:
-    """A root that the change takes from the default branch is not this user's change."""
-    roots = find_missing_lock_files(names, finder, policy_base=options.base)
-    if not roots or not finder.base or not names_only_changes(names, finder):
-        return roots
-    branch = DefaultBranch(finder)
-    return tuple(root for root in roots if not branch.has_root(Path(root.path).parent))
-
-
 class FixHook:
     """Methods raise InputError like `run_check_hook`."""
 
     def __init__(self, names: Sequence[str], options: AuditOptions, runtime: Runtime, *, base: str) -> None:
         self._names = names
-        self._options = options
+        self._options = replace(options, is_hook=True)
         self._runtime = runtime
-        self._finder = create_checking_loader(options, runtime).with_base(base)
+        self._finder = create_checking_loader(self._options, runtime).with_base(base)
 
     def has_change(self) -> bool:
         commits = read_hook_range(self._runtime.environ)
         return commits is None or is_checked_out(commits, self._finder)
 
     def select_lock_files(self) -> tuple[str, ...]:
+        self._names = select_changed_names(self._names, self._finder)
         validate_edited_rules(open_changed_paths(self._names, self._finder), self._finder)
-        branch = DefaultBranch(self._finder)
-        paths = select_for_fix(self._names, self._finder)
-        return tuple(path for path in paths if not self._is_inherited(path, branch))
+        return tuple(filterfalse(self._is_only_merged, select_for_fix(self._names, self._finder)))
 
-    def _is_inherited(self, path: str, branch: DefaultBranch) -> bool:
-        """Return whether the lock file comes from the default branch as it is, and still fits its roots."""
+    def _is_only_merged(self, path: str) -> bool:
+        """Return whether a merge has taken every entry from one of its parents, and they still fit their roots."""
         finder = self._finder
         try:
             file = attach_context(load_lock_file(path, finder.second_reader, client=finder.client), finder)
         except PolicyError:
             return False  # The base may lack the `--policy` file.
-        context = branch.mark_inherited(file).context
-        if file.lock_file is None or not context.inherited:
+        context = file.context
+        if file.lock_file is None or not any(side.is_merged for side in context.sides):
             return False
+        treatments = {decide_scope(entry, context.change).treatment for entry in file.lock_file.entries}
         has_error = any(problem.severity is Severity.ERROR for problem in context.problems)
-        return not has_error and all(entry.address in context.inherited for entry in file.lock_file.entries)
+        return not has_error and Treatment.VERIFY not in treatments
 
     def check_missing_lock_files(self) -> RunResult:
         """Report the required lock files that Git does not track, including those that `fix` has just created."""
         # The first loader has cached the directories as they were before the repair.
         finder = create_checking_loader(self._options, self._runtime).with_base(self._finder.base)
-        missing = _find_unlocked_roots(self._names, finder, self._options)
+        missing = find_missing_lock_files(self._names, finder, policy_base=self._options.base)
         return replace(build_run_result((), (), self._options, self._runtime), unlocked_roots=missing)

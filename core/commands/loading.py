@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -206,7 +207,7 @@ def list_roots_needing_modules(
     needs_change = changed_only and not state.selection.affected_only
     roots = []
     for file in state.files:
-        if file.lock_file is None or file.context.is_only_governed:
+        if file.lock_file is None or file.context.change.edits_only_rules:
             continue
         if not needs_change or state.affected is None or may_change_result(file, state.affected, finder):
             roots += checker.model.list_roots(file.lock_file)
@@ -243,13 +244,13 @@ def mark_other_registries(state: LoadedState, finder: ContextFinder) -> LoadedSt
     for file in state.files:
         path = Path(file.path)
         context = file.context
-        if file.lock_file is not None and not file.is_deleted and not context.is_only_governed:
+        if file.lock_file is not None and not file.is_deleted and not context.change.edits_only_rules:
             index = checker.model.get_index(checker.model.files.resolve(path.parent))
-            depends_on_configuration = bool(context.backend_host) or index.may_declare_clients
+            depends_on_configuration = bool(context.root.backend_host) or index.may_declare_clients
             if depends_on_configuration and affected.affects_lock_file(path):
                 repository = finder.require_repository(path)
-                commits = checker.find_commits_with_other_registry(file.lock_file, context, repository)
-                context = replace(context, commits_with_other_registry=commits)
+                compare = partial(checker.has_other_registry, file.lock_file, context.root.backend_host, repository)
+                context = context.with_sides(replace(side, has_other_registry=compare(side)) for side in context.sides)
         files.append(replace(file, context=context))
     return replace(state, files=tuple(files))
 

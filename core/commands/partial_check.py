@@ -159,10 +159,10 @@ def _is_finished(result: _Result) -> bool:
 
 def _identify_variant(entry: LockedProvider, context: ReviewContext, audit: Audit) -> Hashable:
     """Return a value that is equal for entries with the same errors. A mistake here would only delay an error."""
-    depends_on_root = context.has_changed(entry) or bool(audit.installed_copies)
+    depends_on_root = context.change.has_changed(entry) or bool(audit.installed_copies)
     if depends_on_root:
         return id(entry)
-    return entry.hash_set, context.policy_files, context.approval_files
+    return entry.hash_set, context.rules.policy_files, context.rules.approval_files
 
 
 def _identify(key: ProblemKey) -> Hashable:

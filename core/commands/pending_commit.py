@@ -8,7 +8,6 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.commands.default_branch import DefaultBranch
 from lockwarden.core.commands.loading import LoadedState, mark_other_registries, may_change_result
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.listing import ListedFile
@@ -41,7 +40,9 @@ def describe_commit(state: LoadedState, finder: ContextFinder) -> PendingCommit:
         # With another base, the user asks about the pull request and not about the next commit.
         if repositories and finder.base in {"", HEAD}:
             unopened = sum(_count_unopened(repository, index, paths) for repository, index in indexes)
-            commit = _add_hook_inputs(replace(commit, unopened=unopened), state, finder.with_base(HEAD))
+            commit = _add_hook_inputs(
+                replace(commit, unopened=unopened), state, replace(finder.with_base(HEAD), judges_commit=True)
+            )
     return commit
 
 
@@ -59,7 +60,6 @@ def _add_hook_inputs(commit: PendingCommit, state: LoadedState, finder: ContextF
             context = finder.compare_with_configuration(file.lock_file, at_head.context)
             selected.append(replace(file, context=context))
     marked = mark_other_registries(replace(state, files=tuple(selected), affected=affected), finder)
-    files = map(DefaultBranch(finder).mark_inherited, marked.files)
 
     roots: tuple[FileResult, ...] = ()
     if state.selection.recursive:
@@ -68,7 +68,7 @@ def _add_hook_inputs(commit: PendingCommit, state: LoadedState, finder: ContextF
     return replace(
         commit,
         has_changes=bool(edited or selected or roots or state.edited_files),
-        contexts={Path(file.path): file.context for file in files},
+        contexts={Path(file.path): file.context for file in marked.files},
         unlocked_roots=tuple(root for root in roots if root.exit_code is not ExitCode.OK),
     )
 

@@ -28,7 +28,9 @@ def note_restored_entries(file: FileResult, finder: ContextFinder) -> FileResult
     # Only an entry whose hashes were locked before is worth a search of this file's history.
     unverified = []
     for provider in review.providers:
-        was_locked = not provider.entry.hash_set.isdisjoint(review.context.find_previously_locked(provider.entry))
+        was_locked = not provider.entry.hash_set.isdisjoint(
+            review.context.change.find_previously_locked(provider.entry)
+        )
         if was_locked and provider.exit_code is ExitCode.INCOMPLETE:
             unverified.append(provider)
     if not unverified:

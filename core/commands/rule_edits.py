@@ -51,7 +51,8 @@ def limit_to_change(files: Iterable[LoadedLockFile], affected: AffectedRoots) ->
             yield file
         elif file.lock_file is not None:
             problems = tuple(problem for problem in file.context.problems if problem.code in _CODES_OF_THE_EDIT)
-            context = replace(file.context, problems=problems, is_only_governed=True)
+            change = replace(file.context.change, edits_only_rules=True)
+            context = replace(file.context, problems=problems, change=change)
             yield replace(file, problems=(), context=context, is_comparison_deferred=False)
 
 

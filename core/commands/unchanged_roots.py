@@ -15,7 +15,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.unchanged_entries import find_skippable_providers
+from lockwarden.core.review.skipped_entries import find_skipped_providers
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import GitError, PolicyError
@@ -66,5 +66,5 @@ class UnchangedRoots:
         if any(problem.severity is Severity.ERROR for problem in context.problems):
             return False
         (group,) = plan_audit([(lock_file, context)], self._options, self._runtime)
-        skippable = find_skippable_providers(lock_file, context, BatchEvaluator(group.settings))
+        skippable = find_skipped_providers(lock_file, context, BatchEvaluator(group.settings))
         return all(entry.address in skippable for entry in lock_file.entries)

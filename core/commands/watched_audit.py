@@ -108,7 +108,7 @@ class WatchedAudit:
         self._is_slow.set()
         await asyncio.shield(reading)
         with suppress(LockwardenError):  # `compare_configurations` raises it again.
-            return {file.path: file.context.constraints for file in self._compare_configurations().files}
+            return {file.path: file.context.hints.constraints for file in self._compare_configurations().files}
         return {}
 
     async def _show_errors(self, observer: CheckObserver) -> None:

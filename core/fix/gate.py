@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.fix.hints import REVIEW_HINT, suggest_key_review, suggests_fix
-from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedError, FixTarget
+from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedError, FixTarget, SignerRefusedError
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.lockfile.model import LockedProvider
@@ -27,6 +27,7 @@ from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.signer_rules import list_signers, report_lapsed_pin
 from lockwarden.core.review.checks.denials import DENIAL_CODES
+from lockwarden.core.review.classification import find_pinned_namesakes
 from lockwarden.core.review.lock_hints import explain_withheld
 from lockwarden.core.review.outgoing_entries import count_unknown_h1, has_only_origin
 from lockwarden.core.review.provider_review import ProviderReview
@@ -185,7 +186,7 @@ def _review_against_old(
         moved={} if old.address == after.address else {after.address: old},
         audits=(releases.get_audit(old),),
     )
-    return releases.review(after, replace(target.context, sides=(base,)), plan.platforms.requested)
+    return releases.review(after, target.context.with_sides([base]), plan.platforms.requested)
 
 
 def _require_responses(provider: ProviderReview) -> None:
@@ -322,7 +323,8 @@ def _warn_about_lapsed_pins(plan: EntryPlan, target: FixTarget) -> Iterator[str]
     if target.lock_file.provider(address) is not None:
         return
     files = (target.lock_file, target.committed)
-    for namesake in dict.fromkeys(old for file in files for old in target.context.find_pinned_namesakes(address, file)):
+    namesakes = (old for file in files for old in find_pinned_namesakes(address, file, target.context.policy))
+    for namesake in dict.fromkeys(namesakes):
         change = report_lapsed_pin(namesake, address)
         yield f"{change.message}. To keep that protection, {change.hint}"
 
@@ -357,14 +359,17 @@ def _is_move(plan: EntryPlan) -> bool:
 
 
 def _build_refusal(problem: Problem, plan: EntryPlan, target: FixTarget, releases: Releases) -> FixRefusedError:
+    message = f"version {plan.draft.version} needs a manual review ({problem.message})"
     if problem.code in _SIGNER_CODES:
         signers = list_signers(releases.get_audit(plan.draft))
-        hint = suggest_key_review(plan.draft, signers, target.context.policy, releases)
-    elif _is_move(plan) and problem.code in _MOVE_CODES:
+        return SignerRefusedError(
+            message, hint=suggest_key_review(plan.draft, signers, target.context.policy, releases)
+        )
+    if _is_move(plan) and problem.code in _MOVE_CODES:
         # No option of `fix` accepts such a release, so the way forward is the client's own migration.
         hint = problem.hint + f". If you accept the release as it is, lock it with `{target.client.command} init`"
     else:
         # Advising `fix` would send the user in a circle.
         has_useful_hint = bool(problem.hint) and not suggests_fix(problem.hint)
         hint = problem.hint if has_useful_hint else _SKIP_VERSION_HINT
-    return FixRefusedError(f"version {plan.draft.version} needs a manual review ({problem.message})", hint=hint)
+    return FixRefusedError(message, hint=hint)

@@ -217,6 +217,10 @@ class FixRefusedError(LockwardenError):
         )
 
 
+class SignerRefusedError(FixRefusedError):
+    """The release has another signer than the entry that it would replace."""
+
+
 class FixIncompleteError(FixRefusedError):
     """The information that a fix needs is unavailable."""
 

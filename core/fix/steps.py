@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
 
 from msgspec import Struct, field
 from msgspec.structs import replace
@@ -31,6 +32,7 @@ from lockwarden.core.fix.model import (
     Upgrade,
 )
 from lockwarden.core.fix.releases import AuditRequest, Releases
+from lockwarden.core.fix.signers import find_refusal_elsewhere, list_signer_refusals, warn_about_other_signer
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.versions import Selection, find_hold, select_version
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
@@ -68,7 +70,7 @@ class FixJob(Struct, kw_only=True):
         """Request an audit as `check` would run it, unless `choice` has other platforms."""
         context, trust = self.target.context, self.decide_trust(entry.address)
         needs_date = context.needs_release_date(entry)
-        return AuditRequest(entry, choice or self.platforms, trust, needs_date, context.installed_providers)
+        return AuditRequest(entry, choice or self.platforms, trust, needs_date, context.root.installed_providers)
 
     def list_other_audits(self) -> tuple[Audit, ...]:
         entries = (*_list_known_entries(self), *(entry for entry, _ in self.refusals))
@@ -129,6 +131,8 @@ async def fix_entries(
         superseded = {fix.replaces for fix in job.fixes}
         job.refusals = [(entry, error) for entry, error in job.refusals if entry.address not in superseded]
 
+    await _compare_signers_across_roots(jobs, finder)
+
     # 6. An outgoing version that could not be replaced stays locked, so the report must verify it after all.
     await _audit(jobs, _request_unfixed_entries)
 
@@ -136,6 +140,24 @@ async def fix_entries(
     await _add_alternatives(jobs)
     for job in jobs:
         job.problems += (_report_refusal(job, entry, error) for entry, error in job.refusals)
+
+
+async def _compare_signers_across_roots(jobs: Sequence[FixJob], finder: ContextFinder) -> None:
+    refused = [item for job in jobs for item in list_signer_refusals(job.refusals, job.target.context.policy)]
+    in_run: defaultdict[ProviderAddress, set[Version]] = defaultdict(set)
+    for entry in (entry for job in jobs for entry in job.target.lock_file.providers):
+        in_run[entry.address].add(entry.version)
+
+    for job in jobs:
+        proposed, job.fixes = job.fixes, []
+        for fix in proposed:
+            if refusal := find_refusal_elsewhere(fix, job.target.context.policy, refused):
+                job.refusals.append(refusal)
+                continue
+            address, locked = fix.after.address, set[Version]()
+            if fix.previous is None:
+                locked = in_run[address] | finder.list_committed_versions(address, Path(job.target.lock_file.path))
+            job.fixes.append(await warn_about_other_signer(fix, locked, job.target, job.releases))
 
 
 def _request_signers(job: FixJob) -> Iterator[AuditRequest]:

@@ -111,7 +111,7 @@ class TamperingGuard:
         """Remember if a mirror may have swapped one of the entry's packages, and return the reason."""
         # A denial restricts every hash of the release, which would hide the mirror's restriction.
         policy = combine_policies(replace(layer, denials=()) for layer in target.context.policy.layers)
-        review = self._releases.review(provider.entry, replace(target.context, policy=policy))
+        review = self._releases.review(provider.entry, target.context.with_policy(policy))
         restriction = find_unmatched_package(review)
         if restriction is None:
             return ""

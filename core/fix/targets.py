@@ -14,6 +14,7 @@ from lockwarden.core.lockfile.render import render_lock_file
 from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
+from lockwarden.core.review.changes.comparison import NO_COMPARISON
 from lockwarden.core.review.checks.configuration_rules import find_backend_host
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.tfconfig.requirements import merge_requirements
@@ -73,7 +74,7 @@ def _merge_shared(first: FixTarget, second: FixTarget) -> FixTarget:
     """Fix a file that roots share through symlinks once, under its real name and under every root's policy."""
     main = first if Path(second.lock_file.path).is_symlink() else second
     policy = combine_policies((*first.context.policy.layers, *second.context.policy.layers))
-    return replace(main, context=replace(main.context, policy=policy))
+    return replace(main, context=main.context.with_policy(policy))
 
 
 def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecker) -> FixTarget:
@@ -94,10 +95,10 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
     if is_missing and not requirements.has_configuration:
         read_lock_file_bytes(path)  # There is nothing to create it from, so raise the usual error for a missing file.
     # A base revision supplies only the policy and approvals.
-    context = replace(finder.load_context(lock_file), sides=(), proposed=None)
-    context = replace(context, backend_host=find_backend_host(lock_file, requirements))
+    context = replace(finder.load_context(lock_file), change=NO_COMPARISON, proposed_rules=None)
+    context = context.with_root(backend_host=find_backend_host(lock_file, requirements))
     constraints = RootConstraints(required=requirements, client=client, directory=path.parent, real_directory=directory)
-    context = replace(context, constraints=constraints)
+    context = context.with_hints(constraints=constraints)
     return FixTarget(
         lock_file=lock_file,
         original=original,

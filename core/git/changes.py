@@ -13,7 +13,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.git.listing import read_commit_listing
+from lockwarden.core.git.listing import read_commit_listing, read_working_tree_listing
 from lockwarden.core.git.paths import trace_path
 from lockwarden.core.git.repository import Repository, open_repository
 from lockwarden.core.git.tracked_files import collect_directories, list_parents
@@ -114,7 +114,7 @@ class ChangedPaths:
     def ignored(self) -> frozenset[str]:
         """The files and directories that Git ignores. A directory stands for everything in it."""
         arguments = ("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
-        listing = self.repository.git.check_output(*arguments, operation="list the ignored files")
+        listing = self.repository.git.check_output_once(*arguments, operation="list the ignored files")
         paths = {self._make_absolute(record.removesuffix(b"/")) for record in _split_records(listing)}
         for submodule in self._open_submodules:
             paths |= submodule.ignored
@@ -227,8 +227,7 @@ class ChangedPaths:
     @cached_property
     def _current(self) -> dict[bytes, bytes]:
         """The files that Git tracks, each with "TAG MODE ID STAGE", and those that it would track, with "?"."""
-        arguments = ("ls-files", "-z", "-t", "--stage", "--others", "--exclude-standard")
-        listing = self.repository.git.check_output(*arguments, operation="list the files of the working tree")
+        listing = read_working_tree_listing(self.repository.git)
         entries = {}
         for record in _split_records(listing):
             if record.startswith(_UNTRACKED):

@@ -3,8 +3,8 @@
 User and system configuration is read for `safe.directory` and the user's identity. `safe.directory` is also read from
 GIT_CONFIG_COUNT. Git's other environment variables are dropped.
 
-That matters inside a hook, where GIT_DIR and GIT_INDEX_FILE could redirect commands to another repository or a
-temporary index. Without them, the repository is found from the path alone.
+That matters inside a hook, where GIT_DIR and GIT_INDEX_FILE could redirect commands to another repository.
+Without them, the repository is found from the path alone. `open_repository` restores an index that is its own.
 """
 
 from __future__ import annotations
@@ -94,6 +94,8 @@ class Git(Struct, frozen=True, kw_only=True):
     """First-parent history by starting commit and filename."""
     settings: dict[str, bytes] = msgspec.field(default_factory=dict)
     """Repository configuration values by key."""
+    outputs: dict[tuple[str, ...], bytes] = msgspec.field(default_factory=dict)
+    """The results of `check_output_once`."""
 
     @classmethod
     def create(
@@ -145,6 +147,12 @@ class Git(Struct, frozen=True, kw_only=True):
         if result.exit_code != 0:
             raise build_git_error(result, operation=operation, directory=self.directory)
         return result.stdout
+
+    def check_output_once(self, *arguments: str, operation: str) -> bytes:
+        """Like `check_output`, for a listing that several steps of one run need."""
+        if arguments not in self.outputs:
+            self.outputs[arguments] = self.check_output(*arguments, operation=operation)
+        return self.outputs[arguments]
 
 
 def find_git(environ: Mapping[str, str]) -> Path:

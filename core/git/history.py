@@ -90,14 +90,6 @@ def find_default_branch(git: Git) -> str:
     return next(iter(_find_default_branches(git)), "")
 
 
-def find_remote_default_branch(git: Git) -> Revision | None:
-    """A local branch is no substitute, because its commits may not have passed CI. Raises GitError."""
-    for name in _find_default_branches(git):
-        with suppress(UnknownRevisionError):
-            return resolve_revision(git, f"refs/remotes/{name}")
-    return None
-
-
 def _find_default_branches(git: Git) -> list[str]:
     """Return the existing candidates for the default branch, most likely first."""
     head = git.run("symbolic-ref", "--quiet", "--short", _REMOTE_HEAD, operation="find the default branch")

@@ -42,6 +42,19 @@ def list_tracked_files(git: Git, include: Callable[[bytes], bool]) -> tuple[List
     return tuple(_parse_listing(stdout, include))
 
 
+def read_working_tree_listing(git: Git) -> bytes:
+    """Return `ls-files -z -t --stage` for the files that Git tracks or would track. Cached. Raises GitError."""
+    return git.check_output_once(
+        "ls-files",
+        "-z",
+        "-t",
+        "--stage",
+        "--others",
+        "--exclude-standard",
+        operation="list the files of the working tree",
+    )
+
+
 def list_commit_files(git: Git, commit: str, include: Callable[[bytes], bool]) -> tuple[ListedFile, ...]:
     """Like `list_tracked_files`, but for a full commit ID."""
     return tuple(

@@ -2,8 +2,11 @@
 
 import os
 import stat
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
+
+from msgspec.structs import replace
 
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Revision, Side
@@ -19,17 +22,27 @@ _MAX_HEADS: Final = 16
 _REBASE_DIRECTORIES: Final = ("rebase-merge", "rebase-apply")
 
 
-def find_merge_sides(git: Git) -> tuple[Side, ...]:
+def read_announced_heads(environ: Mapping[str, str]) -> tuple[str, ...]:
+    """`git merge` runs its hook before it writes MERGE_HEAD. It names each merged commit in a variable."""
+    names = (name.removeprefix("GITHEAD_") for name in environ if name.startswith("GITHEAD_"))
+    return tuple(sorted(filter(OBJECT_ID.fullmatch, names)))[:_MAX_HEADS]
+
+
+def find_git_directory(git: Git) -> Path:
+    """Raises GitError."""
+    stdout = git.check_output_once("rev-parse", "--absolute-git-dir", operation="find the Git directory")
+    return Path(os.fsdecode(stdout.removesuffix(b"\n")))
+
+
+def find_merge_sides(git: Git, announced_heads: Sequence[str] = ()) -> tuple[Side, ...]:
     """Return our side followed by the incoming sides, or nothing if no operation is in progress.
 
     In a rebase, the user's own replayed commit is the incoming side. Raises GitError.
     """
-    operation = "check for a merge in progress"
-    git_dir = Path(
-        os.fsdecode(git.check_output("rev-parse", "--absolute-git-dir", operation=operation).removesuffix(b"\n"))
-    )
-    if merged := _read_merge_heads(git_dir):
-        return _build_sides(git, merged, "being merged")
+    git_dir = find_git_directory(git)
+    if merged := _read_merge_heads(git_dir) or list(announced_heads):
+        ours_and_theirs = _build_sides(git, merged, "being merged")
+        return (*ours_and_theirs[:1], *(replace(side, is_merged=True) for side in ours_and_theirs[1:]))
     if any((git_dir / name).is_dir() for name in _REBASE_DIRECTORIES):
         return _build_sides(git, _find_pseudoref("REBASE_HEAD", git), "being rebased", our_role="the rebase target")
     return _build_sides(git, _find_pseudoref("CHERRY_PICK_HEAD", git), "being cherry-picked")

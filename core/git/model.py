@@ -84,6 +84,8 @@ class Side(Struct, frozen=True, kw_only=True):
 
     label: str
     revision: Commit
+    is_merged: bool = False
+    """Whether the commit will be a further parent of the next one."""
 
 
 class ObjectKind(StrEnum):

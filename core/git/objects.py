@@ -27,7 +27,7 @@ _SUBMODULE: Final = 0o160000
 _DIRECTORY: Final = 0o040000
 _MAX_CACHED_OBJECTS: Final = 2_000
 _MAX_CACHED_OBJECT_BYTES: Final = 16 * 1024
-_MAX_SMALL_BLOB_BYTES: Final = 64 * 1024
+MAX_SMALL_BLOB_BYTES: Final = 64 * 1024
 
 
 def compute_object_id(kind: str, data: bytes, *, like: str) -> str:
@@ -94,7 +94,7 @@ def read_small_blobs(git: Git, ids: Sequence[str], *, operation: str) -> dict[st
     ids = ids[:BATCH_SIZE]
     sizes = {}
     for id_, header in zip(ids, read_object_sizes(git, ids, operation=operation), strict=True):
-        if header is not None and header[0] == "blob" and header[1] <= _MAX_SMALL_BLOB_BYTES:
+        if header is not None and header[0] == "blob" and header[1] <= MAX_SMALL_BLOB_BYTES:
             sizes[id_] = header[1]
     output = git.reader.read_raw(git, list(sizes), content_bytes=sum(sizes.values()), operation=operation)
 
@@ -106,6 +106,15 @@ def read_small_blobs(git: Git, ids: Sequence[str], *, operation: str) -> dict[st
         if compute_object_id("blob", data, like=id_) == id_:
             blobs[id_] = data
         position = start + size + len("\n")
+    return blobs
+
+
+def read_all_small_blobs(git: Git, ids: Sequence[str], *, operation: str) -> dict[str, bytes]:
+    """Like `read_small_blobs`, but with as many requests as it takes."""
+    distinct = list(dict.fromkeys(ids))
+    blobs: dict[str, bytes] = {}
+    for start in range(0, len(distinct), BATCH_SIZE):
+        blobs |= read_small_blobs(git, distinct[start : start + BATCH_SIZE], operation=operation)
     return blobs
 
 

@@ -3,17 +3,23 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.git import history, revisions
 from lockwarden.core.git import merge_sides as unfinished
 from lockwarden.core.git.errors import build_git_error
 from lockwarden.core.git.executable import Git
-from lockwarden.core.git.listing import list_commit_files, list_tracked_files, read_unmerged_stages
+from lockwarden.core.git.listing import (
+    list_commit_files,
+    list_tracked_files,
+    read_unmerged_stages,
+    read_working_tree_listing,
+)
 from lockwarden.core.git.mainline import iter_earlier_files, list_earlier_versions
 from lockwarden.core.git.model import (
     Commit,
@@ -72,7 +78,19 @@ def open_repository(directory: Path, environ: Mapping[str, str], *, limits: GitL
             code="not-a-repository",
             hint="run `git config --unset core.worktree` if that setting is wrong, or clone the repository again",
         )
-    return Repository(root=git.directory, git=git, spelling=TrackedSpelling(git))
+    git = _use_index_of_commit(git, environ.get("GIT_INDEX_FILE", ""))
+    merge_heads = unfinished.read_announced_heads(environ)
+    return Repository(root=git.directory, git=git, spelling=TrackedSpelling(git), announced_heads=merge_heads)
+
+
+def _use_index_of_commit(git: Git, index: str) -> Git:
+    """`git commit PATH` and `git commit -a` give their hooks a temporary index, which holds what is committed."""
+    if not os.path.isabs(index):  # noqa: PTH117 - an empty string is not a path
+        return git
+    # The variable is inherited by every process, so it may belong to another repository.
+    if not is_same_entry(os.path.realpath(Path(index).parent), os.path.realpath(unfinished.find_git_directory(git))):
+        return git
+    return replace(git, environ={**git.environ, "GIT_INDEX_FILE": index})
 
 
 def _exclude_all(_: bytes) -> bool:
@@ -89,6 +107,8 @@ class Repository(Struct, frozen=True, kw_only=True):
     """An absolute path without symlinks."""
     git: Git
     spelling: TrackedSpelling
+    announced_heads: tuple[str, ...] = ()
+    """The commits that `git merge` is merging, if it has started this process as a hook."""
 
     @property
     def root_prefix(self) -> str:
@@ -180,6 +200,12 @@ class Repository(Struct, frozen=True, kw_only=True):
         )
         return tuple(sorted(previous - current))
 
+    def list_current_files(self, include: Callable[[bytes], bool]) -> Collection[bytes]:
+        """Return the matching files that exist, and that Git tracks or would track."""
+        records = read_working_tree_listing(self.git).split(b"\0")
+        paths = (record[2:] if record.startswith(b"? ") else record.partition(b"\t")[2] for record in records)
+        return self._filter_existing(set(filter(include, paths)))
+
     def list_deleted_files(self, revision: Commit, name: str) -> tuple[bytes, ...]:
         """Return the revision's files with this name that no longer exist on disk."""
         committed = find_files_by_name(self.git, revision.id, os.fsencode(name))
@@ -230,7 +256,7 @@ class Repository(Struct, frozen=True, kw_only=True):
 
     def find_merge_sides(self) -> tuple[Side, ...]:
         """Return the sides of any merge, rebase or cherry-pick in progress, ours first."""
-        return unfinished.find_merge_sides(self.git)
+        return unfinished.find_merge_sides(self.git, self.announced_heads)
 
     def filter_ignored(self, paths: Iterable[Path]) -> frozenset[Path]:
         """Return the paths that Git ignores. Tracked files are never ignored."""

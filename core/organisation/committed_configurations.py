@@ -53,7 +53,7 @@ class CommittedConfigurations:
         """Return the context with the differences between the lock file and its roots' configurations."""
         with self._stop_on_failure():
             if self._checker is not None:
-                context = replace(context, backend_host=self._checker.model.find_backend_host(lock_file))
+                context = context.with_root(backend_host=self._checker.model.find_backend_host(lock_file))
                 return self._checker.add_problems(lock_file, context)
         return context
 
@@ -66,7 +66,8 @@ class CommittedConfigurations:
         results = []
         with self._stop_on_failure():
             # Git ignores no committed file.
-            for root in iter_unlocked_roots([_TOP], map(Path, lock_paths), self._checker.model, lambda _: ()):
+            found = iter_unlocked_roots([_TOP], map(Path, lock_paths), self._checker.model, lambda _: ())
+            for root in (root for root in found if root.is_certain):
                 context = contexts.load(os.fsencode(root.file.with_name(LOCK_FILE_NAME)))
                 result = report_unlocked_root(root, context.policy, self._checker.model)
                 # A policy that cannot be read may require the lock file.

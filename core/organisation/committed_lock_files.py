@@ -29,6 +29,7 @@ from lockwarden.core.organisation.committed_tree import CommittedTree
 from lockwarden.core.organisation.reports.result import RepositoryProblem
 from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.applied_rules import Rules
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
 from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
 from lockwarden.core.tfconfig.names import may_define_root
@@ -172,11 +173,14 @@ class StateReader:
         except GitError as error:
             unreadable = LockFileError(error.message, path=label, hint=error.hint)
             return CommittedFile(path=path, loaded=capture_load_errors(partial(_raise, unreadable)))
-        context = ReviewContext(
+        rules = Rules(
             policy=committed.policy,
             approvals=committed.approvals,
             policy_files=committed.policy_files,
             approval_files=committed.approval_files,
+        )
+        context = ReviewContext(
+            rules=rules,
             problems=(*check_lock_file_name(posixpath.basename(path)), *committed.problems),
             required_platforms=self._required_platforms,
             now=self._now,

@@ -172,6 +172,10 @@ class DenyRule(Struct, frozen=True, kw_only=True):
     signing_key: str = ""
     """The full fingerprint of a GPG key or subkey. Empty for any signer."""
 
+    def without_location(self) -> DenyRule:
+        """Return a value that is equal for the same ban in two versions of a policy."""
+        return replace(self, rule=Rule("", 0))
+
     def covers_provider(self, address: ProviderAddress) -> bool:
         is_named = not self.providers or _matches_any(self.providers, address)
         return is_named and not _matches_any(self.exceptions, address)

@@ -39,7 +39,14 @@ class BatchEvaluator:
         hashes = tuple(hash_.hash for hash_ in entry.hashes)
         sides = tuple((side.name, side.commit, side.ref) for side in context.sides)
         other_versions = (context.in_run.get(entry.address), context.cached_releases.get(entry.address))
-        context_key = (context.view_only, context.policy, context.approvals, context.today, sides, other_versions)
+        context_key = (
+            context.change.view_only,
+            context.policy,
+            context.approvals,
+            context.today,
+            sides,
+            other_versions,
+        )
         key = (
             entry.address,
             entry.version,
@@ -67,7 +74,7 @@ class BatchEvaluator:
             if (old_audit := side.find_audit(old)) is not None:
                 self._audits.append(old_audit)
             before.append((old.version, old.constraints, old.hash_set, id(old_audit)))
-        return tuple(before), entry.constraints, context.history.get(entry.address)
+        return tuple(before), entry.constraints, context.change.history.get(entry.address)
 
     def _evaluate(
         self, entry: LockedProvider, audit: Audit | None, platforms: frozenset[Platform], context: ReviewContext

@@ -8,7 +8,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.model import DenyRule, Policy, Rule
+from lockwarden.core.policy.model import DenyRule, Policy
 from lockwarden.core.review.checks.denials import DENIAL_CODES, LEAVE_HINT, check_denied_release, check_denied_signers
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
@@ -71,14 +71,14 @@ def advise_on_unseen_bans(provider: ProviderReview, context: ReviewContext) -> P
     """`fix` reads the working tree's policy, so it would not leave a release that only the base's policy denies."""
     if not context.has_base or DENIAL_CODES.isdisjoint(problem.code for problem in provider.problems):
         return provider
-    on_disk = context.editable_policy
+    on_disk = context.rules.editable_policy
     denials = list(check_denied_release(provider.address, provider.entry.version, on_disk))
     if provider.audit is not None:
         denials += check_denied_signers(provider.audit, on_disk)
     if any(problem.code in DENIAL_CODES for problem in denials):
         return provider
 
-    is_behind = context.is_behind_base
+    is_behind = context.hints.is_behind_base
     is_moved = any(side.renamed_from or side.lock_file is None for side in context.sides)
     denying = (layer for layer in context.policy.layers if layer.denials_for(provider.address, provider.entry.version))
     old_policies = [layer.file_name for layer in denying if layer.file_name != on_disk.file_name]
@@ -105,9 +105,9 @@ def advise_on_unseen_bans(provider: ProviderReview, context: ReviewContext) -> P
 
 def advise_update_before_fix(context: ReviewContext) -> ReviewContext:
     """If `fix` has to choose a version, it could choose one that only the base's newer policy denies."""
-    if not context.is_behind_base:
+    if not context.hints.is_behind_base:
         return context
-    known_bans = _list_bans(context.editable_policy)
+    known_bans = _list_bans(context.rules.editable_policy)
     unseen_bans = [ban for ban in _list_bans(context.policy) if ban not in known_bans]
 
     problems = []
@@ -123,9 +123,8 @@ def advise_update_before_fix(context: ReviewContext) -> ReviewContext:
 
 
 def _list_bans(policy: Policy) -> list[DenyRule]:
-    """Leave out the location of each ban, which differs between two versions of a policy."""
     current = (layer for layer in policy.layers if not layer.superseded_on)
-    return [replace(ban, rule=Rule("", 0)) for layer in current for ban in layer.denials]
+    return [ban.without_location() for layer in current for ban in layer.denials]
 
 
 def _may_lock_denied_version(problem: Problem, bans: Iterable[DenyRule]) -> bool:

@@ -41,7 +41,7 @@ class ReleaseSearch:
         self._entry = entry
         self._audit = audit
         self._context = context
-        self._constraints = context.constraints.locate(entry.address)
+        self._constraints = context.hints.constraints.locate(entry.address)
         self.is_denied = any(problem.code in _LEFT_BY_FIX for problem in check_denials(audit, context.policy))
         self._is_broken = is_broken(entry, audit)
 
@@ -62,7 +62,7 @@ class ReleaseSearch:
 
     def _order_by_recorded_constraints(self, allowed: Sequence[Version]) -> list[Version]:
         """The lock file also records the constraints of modules that were not read."""
-        if self._context.constraints.required.get_constraints(self._entry.address) is not None:
+        if self._context.hints.constraints.required.get_constraints(self._entry.address) is not None:
             return list(allowed)
         recorded = VersionConstraints.parse(self._entry.constraints)
         return sorted(allowed, key=lambda version: not recorded.allows(version))
@@ -155,7 +155,7 @@ class ReleaseSearch:
         paths = policy.list_files_without_pin(other.address, signer)
         has_one_file = not policy.also and not policy.copies
         if has_one_file or not paths:
-            paths = [self._context.editable_policy.path]
+            paths = [self._context.rules.editable_policy.path]
         return suggest_pin(signer, other.address, " and ".join(paths))
 
 

@@ -51,6 +51,8 @@ class Review(Struct, frozen=True, kw_only=True):
     """In file order, followed by the entries that OpenTofu derives."""
     skipped: tuple[LockedProvider, ...] = ()
     """Unchanged entries that `--changed-only` did not authenticate. They are not in `providers`."""
+    skipped_in_merge: tuple[LockedProvider, ...] = ()
+    """Entries that a merge brings, and whose source did not respond. They are not in `providers` either."""
     decisions: Decisions = msgspec.field(default_factory=Decisions)
     context: ReviewContext = EMPTY_CONTEXT
 
@@ -205,7 +207,7 @@ class Review(Struct, frozen=True, kw_only=True):
     def changed(self) -> bool:
         """Whether the file was added, renamed or modified since the base. False without a base."""
         sides = self.context.sides
-        if any(side.lock_file is None or side.renamed_from or side.is_relinked for side in sides):
+        if any(side.lock_file is None or side.is_relocated for side in sides):
             return True
         return bool(sides) and (any(provider.changes for provider in self.providers) or bool(self.removed))
 

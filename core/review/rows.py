@@ -160,7 +160,7 @@ def annotate_rows(
     foreign: Mapping[Hash, VersionHashes] = MappingProxyType({}),
 ) -> tuple[HashRow, ...]:
     """Add changes since the base, approvals and other-version matches to the rows."""
-    added, removed = context.find_added_hashes(entry), context.find_removed_hashes(entry)
+    added, removed = context.change.find_added_hashes(entry), context.change.find_removed_hashes(entry)
     annotated = (_annotate_other_version(row, foreign) if row.hash in foreign else row for row in rows)
     return tuple(_annotate_row(row, entry, context, added, removed) for row in annotated)
 

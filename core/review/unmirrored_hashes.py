@@ -30,7 +30,7 @@ def excuse_unmirrored_hashes(
 
     context = context.without_view()
     at_base = [old for side in context.sides if (old := side.get_entry(entry.address)) and old.version == entry.version]
-    known = context.find_previously_locked(entry).union(*(old.hash_set for old in at_base))
+    known = context.change.find_previously_locked(entry).union(*(old.hash_set for old in at_base))
     reason = make_open_reason(
         ReasonKind.SOURCE_NOT_CONFIGURED,
         f"the trusted mirror has no package with this hash, and {evidence.origin_name} was not queried",

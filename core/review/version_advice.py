@@ -40,7 +40,7 @@ def advise_on_forbidden_version(problem: Problem, audit: Audit, context: ReviewC
 
 
 def _explain_missing_version(audit: Audit, context: ReviewContext) -> str:
-    constraints = context.constraints.locate(audit.address)
+    constraints = context.hints.constraints.locate(audit.address)
     hiding = audit.hiding_results
     results = hiding or audit.source_answers
     if any(result.versions is None for result in results):
@@ -75,12 +75,12 @@ def name_mirrored_version(hint: str, provider: ProviderReview, context: ReviewCo
     if audit is None or not suggests(hint, Action.FILL_MIRROR, Action.ADD_TO_MIRROR) or suggests(hint, Action.UPGRADE):
         return hint
     # `fill-mirror` can copy a confirmed package. Without the configuration, no version is known to be allowed.
-    if provider.counts.get(Verdict.CONFIRMED) or not context.constraints.required.requirements:
+    if provider.counts.get(Verdict.CONFIRMED) or not context.hints.constraints.required.requirements:
         return hint
     lacking = (result for result in audit.source_answers if result.outcome is Outcome.NOT_THERE)
     listed = (version for result in lacking if not result.source.is_origin for version, _ in result.versions or ())
     newer = [item for item in listed if item > audit.version and not context.policy.find_denial(address, item)]
-    allowed = select_allowed(context.constraints.locate(address), newer)
+    allowed = select_allowed(context.hints.constraints.locate(address), newer)
     if not allowed:
         return hint
     upgrade = f"the mirror has version {allowed[0]}, which is allowed. To lock it, " + suggest_version(
@@ -110,7 +110,7 @@ def _name_requiring_modules(provider: ProviderReview, context: ReviewContext) ->
     for problem in provider.problems:
         places = ""
         if problem.code is ProblemCode.NOT_AT_ORIGIN:
-            places = context.constraints.list_locations(provider.address)
+            places = context.hints.constraints.list_locations(provider.address)
         if places and not problem.hint.endswith(places):
             hint = problem.hint + f". The provider is required at {places}"
             problems.append(replace(problem, hint=hint, facts=(problem.message, hint)))
@@ -152,7 +152,7 @@ def suggest_version_for(
     if any(suggest_platform(platform, audit) for platform in platforms):
         return ""  # The name is probably mistyped.
     names = " and ".join(sorted(map(str, platforms)))
-    constraints = context.constraints.locate(entry.address)
+    constraints = context.hints.constraints.locate(entry.address)
     others = {
         version: listed
         for version, listed in origin.versions

@@ -35,6 +35,8 @@ class ProblemCode(StrEnum):
     CHANGE_HASHES_ADDED = "change-hashes-added"
     CHANGE_HASHES_REMOVED = "change-hashes-removed"
     CHANGE_CONSTRAINTS_CHANGED = "change-constraints-changed"
+    MERGED_ENTRY_SKIPPED = "merged-entry-skipped"
+    MERGED_RULES_USED = "merged-rules-used"
     # Removed or moved entries and lock files
     PROVIDER_REMOVED = "provider-removed"
     ENTRY_REMOVED = "entry-removed"

@@ -87,7 +87,7 @@ class ConfigurationChecker:
         self, lock_file: LockFile, context: ReviewContext, repository: "Repository | None" = None
     ) -> ReviewContext:
         """Return the context with the differences between the lock file and its roots' configurations."""
-        context = replace(context, constraints=self._read_constraints(lock_file))
+        context = context.with_hints(constraints=self._read_constraints(lock_file))
         problems = tuple(self._find_problems(lock_file, context, repository))
         if any(problem.code is ProblemCode.ENTRY_REMOVED for problem in context.problems):
             removed = {
@@ -99,7 +99,7 @@ class ConfigurationChecker:
         if not problems:
             return context
         if any(problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE for problem in problems):
-            context = replace(context, partly_read_roots=self._find_partly_read(lock_file))
+            context = context.with_root(partly_read=self._find_partly_read(lock_file))
         return replace(context, problems=(*context.problems, *problems))
 
     def _find_partly_read(self, lock_file: LockFile) -> frozenset[str]:
@@ -154,7 +154,7 @@ class ConfigurationChecker:
             format_path,
             self.list_exempt_providers(client),
             can_fetch=self._can_fetch,
-            has_state=not context.is_new_root,
+            has_state=not context.hints.is_new_root,
             reported_calls=reported_calls,
         )
         yield from dict.fromkeys(call_problems)
@@ -238,20 +238,17 @@ class ConfigurationChecker:
         unread = self._compare_unread(root, client, repository, (commit,))
         return bool(unread.parts) or unread.possible_input is not None
 
-    def find_commits_with_other_registry(
-        self, lock_file: LockFile, context: ReviewContext, repository: "Repository"
-    ) -> frozenset[str]:
-        """Return the base commits in which a root has another client, or another host for `localterraform.com`."""
+    def has_other_registry(
+        self, lock_file: LockFile, backend_host: str, repository: "Repository", side: BaseSide
+    ) -> bool:
+        """Return whether a root had another client, or another host for `localterraform.com` if it uses that name."""
         client = self.model.get_client(lock_file)
-        commits = set()
         for root in self.model.find_use(Path(lock_file.path)).roots:
-            current = self.model.read(root, client)
-            for side in context.sides:
-                before = self._committed.read(root, client, repository, side.commit)
-                has_other_host = bool(context.backend_host) and before.backend_host != current.backend_host
-                if has_other_host or before.client != current.client:
-                    commits.add(side.commit)
-        return frozenset(commits)
+            current, before = self.model.read(root, client), self._committed.read(root, client, repository, side.commit)
+            has_other_host = bool(backend_host) and before.backend_host != current.backend_host
+            if has_other_host or before.client != current.client:
+                return True
+        return False
 
     def was_leftover(self, lock_file: LockFile, sides: Sequence[BaseSide], repository: "Repository") -> bool:
         """Return whether no root uses the lock file, now or at the base.

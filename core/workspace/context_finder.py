@@ -5,7 +5,8 @@ The main rule is that a change must not choose the rules by which it is reviewed
 - Without a base revision, nothing is under review, so the working tree's policy and approvals apply.
 - With a base revision, the base's policy and approvals apply. Those in the working tree are only a proposal, which is
   evaluated separately and shown to the reviewer.
-- During a merge, those of HEAD apply, because the working tree already contains the incoming side's files.
+- During a merge, those of HEAD apply, because the working tree already contains the incoming side's files. Only the
+  commit hook applies a merged commit's rules, to the entries that it brings. See `review/scope.py`.
 
 Start reading at `ContextFinder.load_context`.
 """
@@ -13,7 +14,7 @@ Start reading at `ContextFinder.load_context`.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
 from enum import Enum, auto
@@ -30,14 +31,18 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
+from lockwarden.core.review.applied_rules import Rules
 from lockwarden.core.review.branch_advice import advise_update_before_fix
+from lockwarden.core.review.changes.comparison import EMPTY_VERSION_INDEX, Comparison
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name, report_unknown_name
-from lockwarden.core.review.context import EMPTY_VERSION_INDEX, RequiredPlatforms, ReviewContext
+from lockwarden.core.review.context import RequiredPlatforms, ReviewContext, RootFacts
+from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_CONTEXT_CODES
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.errors import GitError, PolicyError
+from lockwarden.core.values.versions import Version
 from lockwarden.core.workspace.files.approvals_files import (
     locate_approvals,
     read_approvals_file,
@@ -150,6 +155,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     allowed_removals: frozenset[ProviderAddress] = frozenset()
     reach: Reach = Reach.ALL
     """Which other repositories a search of subdirectories enters."""
+    judges_commit: bool = False
+    """Whether the run is about the next commit, which may be a merge."""
     _caches: _Caches = msgspec.field(default_factory=_Caches)
 
     def with_base(self, base: str) -> ContextFinder:
@@ -194,17 +201,13 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
             baselines = self.resolve_baselines(path, self.require_repository(path), self.base)
             context = self._load_base_rules(lock_file, baselines, now)
             context = self._compare_with_base(lock_file, baselines[-1], context)
+            context = self._apply_merged_rules(lock_file, baselines, context, now)
         else:
             context = self._load_working_tree_rules(path, now)
 
         # 2. Add the other inputs of the audit: the time, cached releases, required platforms and the backend's host.
         context = self._add_time_and_cached_releases(lock_file, context, now)
-        context = _update_with_proposal(context, required_platforms=self.required_platforms)
-        context = replace(context, real_path=Path(os.path.realpath(path.parent), path.name))
-        installed_providers = locate_installed_providers(path.parent, self.environ)
-        context = replace(context, installed_providers=tuple(map(str, installed_providers)))
-        if self.model is not None:
-            context = _update_with_proposal(context, backend_host=self.model.find_backend_host(lock_file))
+        context = replace(context, required_platforms=self.required_platforms, root=self._locate_root(lock_file))
 
         # 3. Report a name that a client may read by mistake, and the mistakes in the policy.
         problems = (*check_lock_file_name(path.name), *context.problems, *context.policy.warnings)
@@ -267,20 +270,31 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         # 4. If there is still no client, the file's own header decides.
         return reinterpret_for_client(lock_file, self.second_reader, client=client)
 
+    def _locate_root(self, lock_file: LockFile) -> RootFacts:
+        path = Path(lock_file.path)
+        backend_host = ""
+        if self.model is not None:
+            backend_host = self.model.find_backend_host(lock_file)
+        return RootFacts(
+            real_path=Path(os.path.realpath(path.parent), path.name),
+            installed_providers=tuple(map(str, locate_installed_providers(path.parent, self.environ))),
+            backend_host=backend_host,
+        )
+
     def _load_working_tree_rules(self, path: Path, now: datetime) -> ReviewContext:
         on_disk = self._read_working_tree(path, self._find_root(path), has_base=False)
         if self.old_rules_base:
             with_base = self.with_base(self.old_rules_base)
             on_disk = with_base.restore_old_approvals(with_base.restore_old_policy(on_disk, path), path)
         approvals = evaluate_local_approvals(on_disk, now)
-        return ReviewContext(
+        rules = Rules(
             policy=on_disk.policy,
             approvals=approvals.effective,
-            problems=(*on_disk.problems, *approvals.problems),
             policy_files=on_disk.policy_files,
             approval_files=approvals.files,
             approvals_on_disk=on_disk.approvals,
         )
+        return ReviewContext(rules=rules, problems=(*on_disk.problems, *approvals.problems))
 
     def _load_base_rules(self, lock_file: LockFile, baselines: Sequence[Baseline], now: datetime) -> ReviewContext:
         from lockwarden.core.workspace.baseline.context import load_base_context
@@ -313,6 +327,52 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
             policies[policy_file] = policy
         return policies[policy_file]
 
+    def _apply_merged_rules(
+        self, lock_file: LockFile, baselines: Sequence[Baseline], context: ReviewContext, now: datetime
+    ) -> ReviewContext:
+        from lockwarden.core.review.scope import apply_merged_rules, list_rule_sides
+
+        if not any(side.is_merged for side in context.sides):
+            return context
+        sides = list_rule_sides(lock_file, context.change)
+        if not any(side.is_merged for side in sides):
+            return context
+        *outer, baseline = baselines
+        loaded = [self._load_base_rules(lock_file, (*outer, baseline.select_side(side.commit)), now) for side in sides]
+        # A commit whose rules are unreadable must not get a pass without any.
+        unreadable = [
+            problem for other in loaded for problem in other.problems if problem.code in INCOMPLETE_CONTEXT_CODES
+        ]
+        rules = apply_merged_rules(context.rules, (other.rules for other in loaded))
+        return replace(context, rules=rules, problems=tuple(dict.fromkeys((*context.problems, *unreadable))))
+
+    def _load_sides(self, lock_file: LockFile, baseline: Baseline, policy: Policy) -> Iterator[BaseSide]:
+        """There is one side per parent during a merge, and otherwise just one."""
+        from lockwarden.core.workspace.baseline.sibling_entries import find_siblings
+
+        is_merging = self.judges_commit and bool(baseline.merged)
+        sides = self._caches.base_lock_files.load_sides(baseline, lock_file, self.second_reader)
+        # A commit that is rebased or cherry-picked does not become a parent.
+        if self.judges_commit and not is_merging:
+            sides = sides[:1]
+        for side in sides:
+            new = (entry for entry in lock_file.providers if side.is_new(entry) and not policy.keys_for(entry.address))
+            has_same_root = is_merging and not lock_file.data and self._has_same_root(lock_file, baseline, side.commit)
+            yield replace(
+                side,
+                siblings=find_siblings(new, baseline, side.commit),
+                is_merged=is_merging and side.commit in baseline.merged,
+                has_same_root=has_same_root,
+            )
+
+    def _has_same_root(self, missing: LockFile, baseline: Baseline, commit: str) -> bool:
+        from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
+
+        model = self.get_model()
+        root = model.files.resolve(Path(missing.path).parent)
+        checker = ConfigurationChecker(model, tuple, can_fetch=False, environ=self.environ)
+        return not checker.has_root_changed(root, model.choose_client(root), baseline.repository, commit)
+
     def _compare_with_base(self, lock_file: LockFile, baseline: Baseline, context: ReviewContext) -> ReviewContext:
         """Add the lock file's earlier versions, and the problems that concern the change as a whole."""
         from lockwarden.core.workspace.baseline.history import find_previous_locks
@@ -320,15 +380,14 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         from lockwarden.core.workspace.baseline.moved_roots import find_old_directory, is_new_root
         from lockwarden.core.workspace.baseline.removed_entries import check_removed_entries
 
-        # There is one side per parent during a merge, and otherwise just one.
-        sides = self._caches.base_lock_files.load_sides(baseline, lock_file, self.second_reader)
+        sides = tuple(self._load_sides(lock_file, baseline, context.policy))
         # The history shows whether an added hash used to belong to another version.
         history = find_previous_locks(baseline, lock_file, sides, self._caches.histories, self.second_reader)
-        context = _update_with_proposal(context, sides=sides, history=history)
+        context = replace(context, change=Comparison(sides=sides, history=history))
         if all(side.lock_file is None for side in sides):
             directory = Path(lock_file.path).parent
             is_added = is_new_root(directory, baseline) and find_old_directory(directory, baseline) is None
-            context = replace(context, is_new_root=is_added)
+            context = context.with_hints(is_new_root=is_added)
 
         file_problems = check_file_changes(sides, lock_file, explicit_client=self.client)
         # Without its entry, `init` accepts any package of a provider that is still required.
@@ -343,7 +402,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         cached_releases = EMPTY_VERSION_INDEX
         if self.release_history is not None:
             cached_releases = self.release_history.find_other_versions(lock_file)
-        return _update_with_proposal(context, now=now, today=now.date(), cached_releases=cached_releases)
+        return replace(context, now=now, today=now.date(), cached_releases=cached_releases)
 
     def _get_utc_now(self) -> datetime:
         """Approvals expire by the date in UTC, so that every machine agrees."""
@@ -422,6 +481,15 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
             return left.lock_file
         return sides[0].lock_file
 
+    def list_committed_versions(self, address: ProviderAddress, path: Path) -> set[Version]:
+        """Return the versions of a provider that a file's repository locks at the base, or else at HEAD."""
+        from lockwarden.core.workspace.baseline.sibling_entries import list_locked_versions
+
+        with suppress(GitError):
+            baseline = self.resolve_baselines(path, self.require_repository(path), self.base or "HEAD")[-1]
+            return list_locked_versions(address, baseline, baseline.merge_base.id)
+        return set()
+
     def find_left_behind(self, directory: Path) -> BaseSide | None:
         """Return the lock file of a moved root's old directory at the base, or else at HEAD."""
         from lockwarden.core.workspace.baseline.moved_roots import read_old_lock_file
@@ -493,10 +561,3 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     def save_new(self, path: Path, data: bytes) -> None:
         """Create a file. Raises FileChangedError if it already exists, or SaveError."""
         save_project_file(path, data, expected=None)
-
-
-def _update_with_proposal(context: ReviewContext, **fields: object) -> ReviewContext:
-    """Set fields in a context and in its proposal, which must differ from it only in policy and approvals."""
-    if context.proposed is None:
-        return replace(context, **fields)
-    return replace(context, proposed=replace(context.proposed, **fields), **fields)

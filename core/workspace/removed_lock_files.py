@@ -170,7 +170,7 @@ class BaseFiles:
             context = self._finder.with_base("").load_context(lock_file)
         others = (problem for problem in context.problems if problem.code not in _PATH_DEPENDENT_CODES)
         removal_problems = self._iter_problems(removed, lock_file, sides, moved=moved)
-        return replace(context, sides=sides, problems=(*removal_problems, *others))
+        return replace(context.with_sides(sides), problems=(*removal_problems, *others))
 
     def _iter_problems(
         self, removed: RemovedLockFile, lock_file: LockFile, sides: tuple[BaseSide, ...], *, moved: bool

@@ -45,16 +45,14 @@ NO_COMMIT: Final = PendingCommit()
 
 
 def attach_head(file: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:
-    """Add the context that `check --base HEAD` would use."""
+    """Add the context that the commit hook would use."""
     if file.lock_file is None:
         return file
-    committed = file.context
-    if finder.base != HEAD:
-        try:
-            # The configuration has been compared already, and HEAD does not change that result.
-            committed = replace(finder, base=HEAD, configurations=None).load_context(file.lock_file)
-        except LockwardenError:
-            return file  # There is no repository or no commit. The user did not ask for this comparison.
+    try:
+        # The configuration has been compared already, and HEAD does not change that result.
+        committed = replace(finder, base=HEAD, configurations=None, judges_commit=True).load_context(file.lock_file)
+    except LockwardenError:
+        return file  # There is no repository or no commit. The user did not ask for this comparison.
     return replace(file, context=file.context.with_committed(committed, file.lock_file.data))
 
 
@@ -78,7 +76,8 @@ def load_uncommitted_deletions(
 
 
 def _show_only(file: LoadedLockFile) -> LoadedLockFile:
-    context = replace(file.context, problems=(), proposed=None, committed=file.context, view_only=True)
+    change = replace(file.context.change, view_only=True)
+    context = replace(file.context, problems=(), proposed_rules=None, committed=file.context, change=change)
     return replace(file, context=context)
 
 

@@ -19,6 +19,7 @@ from lockwarden.core.review.checks.requirement_hints import find_obstacle
 from lockwarden.core.review.checks.unlocked_denials import check_unlocked_providers, restricts_providers
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.ignores import NO_IGNORES, Ignores
+from lockwarden.core.review.scope import Treatment, decide_scope
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
@@ -41,6 +42,8 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
     """Modules that Terragrunt fetches from another repository often have an empty `backend` block."""
     is_untracked: bool = False
     """Whether the lock file exists, but is not part of the commit that a hook checks."""
+    is_certain: bool = True
+    """False if it has no sign of being run, so that it is more likely a module that nothing calls."""
     obstacle: str = ""
     """The edit that the configuration needs before a lock file can be created, if one is known."""
 
@@ -62,6 +65,23 @@ def find_unlocked_roots(
     is_selected: Callable[[Path], bool] = _select_all,
 ) -> Iterator[UnlockedRoot]:
     """Yield the roots under `paths` in the working tree that may need providers and use none of `lock_files`."""
+    return (root for root in _search(paths, lock_files, finder, model, is_selected) if root.is_certain)
+
+
+def find_possible_roots(
+    paths: Iterable[str], lock_files: Iterable[str], finder: ContextFinder, is_selected: Callable[[Path], bool]
+) -> Iterator[UnlockedRoot]:
+    """Yield the directories that nothing calls, but that `find_unlocked_roots` takes for modules."""
+    return (root for root in _search(paths, lock_files, finder, finder.get_model(), is_selected) if not root.is_certain)
+
+
+def _search(
+    paths: Iterable[str],
+    lock_files: Iterable[str],
+    finder: ContextFinder,
+    model: RepositoryModel,
+    is_selected: Callable[[Path], bool],
+) -> Iterator[UnlockedRoot]:
     tops = list(map(Path, filter(is_directory, tuple(paths) or (".",))))
     boundary = SearchBoundary(tops, finder)
 
@@ -83,9 +103,9 @@ def iter_unlocked_roots(
     is_selected: Callable[[Path], bool] = _select_all,
     had_lock_file: Callable[[Path], bool] = lambda _: False,
 ) -> Iterator[UnlockedRoot]:
-    """Yield the roots under `tops` that may need providers and use none of `lock_files`.
+    """Yield the directories under `tops` that nothing calls, that may need providers and use none of `lock_files`.
 
-    Without a lock file, a directory that nothing calls may still be a module. It counts as a root if it is a Terragrunt
+    Without a lock file, such a directory may still be a module. It is certain to be a root if it is a Terragrunt
     unit or a stack, if it has a backend, a `provider` block or an ignored lock file, or if it moved without one.
     """
     selected = {top: list(filter(is_selected, model.list_directories(top))) for top in tops}
@@ -123,8 +143,9 @@ def iter_unlocked_roots(
         has_sign_of_use = required.configures_providers or model.files.exists(lock_path) or had_lock_file(file.parent)
         looks_like_root = has_sign_of_use and not is_library
         may_need_providers = bool(required.requirements or required.gaps)
-        if (required.has_state or looks_like_root) and may_need_providers:
+        if may_need_providers:
             yield UnlockedRoot(
+                is_certain=required.has_state or looks_like_root,
                 file=file,
                 required=required,
                 is_ignored=lock_path in ignored,
@@ -195,6 +216,8 @@ def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult
     path = str(root.file.with_name(LOCK_FILE_NAME))
     empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
     context = replace(finder, configurations=None).load_context(empty)
+    if decide_scope(None, context.change).treatment is Treatment.SKIP:
+        return FileResult(path=str(root.file), checked=NO_LOCK_FILE)
     result = report_unlocked_root(root, context.policy, finder.get_model(), context.ignores)
     return replace(result, problems=(*_check_move(empty, finder), *result.problems))
 

@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable
 from datetime import UTC, date, datetime
 
+from msgspec.structs import replace
+
 from builders.audits import ADDRESS, FINGERPRINT, VERSION
 from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.policy.model import NO_POLICY, Policy, Rule, TrustedKey
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import Client
 from lockwarden.core.values.hashes import Hash
@@ -85,10 +87,21 @@ def make_review_context(
 ) -> ReviewContext:
     """Return a review context with a fixed date."""
     records = tuple(approvals)
-    return ReviewContext(
+    return build_context(
         policy=policy,
         approvals=Approvals(path=".lockwarden/approvals.hcl", records=records) if records else NO_APPROVALS,
         today=TODAY,
         sides=sides,
         problems=tuple(problems),
     )
+
+
+def build_context(context: ReviewContext = EMPTY_CONTEXT, /, **values: object) -> ReviewContext:
+    """Set each value in the part of the context that has a field of its name. `proposed` takes a context."""
+    if "proposed" in values:
+        values["proposed_rules"] = getattr(values.pop("proposed"), "rules", None)
+    for name in ("rules", "change", "root", "hints"):
+        part = getattr(context, name)
+        if own := {key: values.pop(key) for key in part.__struct_fields__ if key in values}:
+            values[name] = replace(part, **own)
+    return replace(context, **values)

@@ -6,6 +6,8 @@ from dataclasses import dataclass, field
 from datetime import UTC, date, datetime, time
 from pathlib import Path
 
+from builders.review_contexts import build_context
+
 from lockwarden.core.approvals.model import NO_APPROVALS, Approvals
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.evidence.source_answers import Problem
@@ -44,7 +46,7 @@ class MemoryStore:
             raise UnknownRevisionError(f"there is no revision {base} in this repository", code="unknown-revision")
         if base:
             sides = (BaseSide(name=base, commit="0" * 40, lock_file=self.bases[base], unreadable=self.unreadable),)
-        return ReviewContext(
+        return build_context(
             policy=read_policy(self.policy, path=".lockwarden.hcl", folder=Path("/")) if self.policy else NO_POLICY,
             approvals=read_approvals(self.approvals, path=".lockwarden/approvals.hcl")
             if self.approvals

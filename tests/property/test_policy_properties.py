@@ -14,6 +14,7 @@ from builders.policy_strategies import (
     signed_worlds,
     with_extra_observation,
 )
+from builders.review_contexts import build_context
 from builders.review_errors import find_top_error
 from builders.reviews import entry_text, lock_file
 from builders.strategies import PLATFORMS, audits, hashes, observations_by
@@ -28,7 +29,6 @@ from lockwarden.core.evidence.selection import predict_recorded_hashes
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy, TrustedKey, TrustedMirror
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.context import build_evidence as under_policy
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
@@ -90,7 +90,7 @@ def build_review(
 ) -> Review:
     address = str(audit.address)
     sides = () if before is None else (base(lock_file(entry_text(*before, address=address))),)
-    context = ReviewContext(policy=rules, approvals=Approvals(records=records), today=TODAY, sides=sides)
+    context = build_context(policy=rules, approvals=Approvals(records=records), today=TODAY, sides=sides)
     initial = Review.start(
         lock_file(entry_text(*hashes_, address=address)),
         settings=ClientSettings(),

@@ -60,7 +60,6 @@ _STORIES = (
             Step("bump by init -upgrade"),
             Step("root added with another signer"),
         ],
-        known_failure="CI did not warn about the signer of a new entry",
     ),
     Story(
         "only a merged approval admits a mirror's build",
@@ -84,7 +83,6 @@ _STORIES = (
             Step("root added without its lock file"),
             Step("root added in envs/test"),
         ],
-        known_failure="a root without a backend escapes a ban",
     ),
     Story(
         "a nested policy hides a ban",
@@ -145,7 +143,6 @@ _STORIES = (
         promise=5,
         setup=SetUp(git="develop ahead of main"),
         steps=[Step("ban"), Step("bump by init -upgrade"), Step("version restored from origin/main")],
-        known_failure="the hook passes a commit that CI fails",
     ),
     Story(
         "a fork merges a key rotation",
@@ -157,14 +154,12 @@ _STORIES = (
             Step("bump by fix"),
             Step("root copied without its lock file", branch="merges main", behind=2),
         ],
-        known_failure="the hook blocks a merge of main that CI passes",
     ),
     Story(
         "a branch merges a new pin and upgrades",
         promise=5,
         setup=SetUp(policy="starter policy"),
         steps=[Step("rotated key"), Step("pin"), Step("bump from the origin", branch="merges main first", push=True)],
-        known_failure="the hook blocks a push that CI passes",
     ),
     Story(
         "a commit leaves the lock file out",
@@ -174,7 +169,6 @@ _STORIES = (
             Step("root added with its lock file", commit="a staged part"),
             Step("root copied with its lock file", commit="git commit PATH"),
         ],
-        known_failure="the hook passes `git commit PATH` that CI fails",
     ),
     # 6. Writes stay home.
     Story(
@@ -205,7 +199,6 @@ _STORIES = (
         promise=7,
         setup=SetUp(),
         steps=[Step("root replaced by an unrelated one", lacks_lock_file=True)],
-        known_failure="a new root got a false alarm",
     ),
 )
 STORIES = {story.name: story for story in _STORIES}

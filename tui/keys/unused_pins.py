@@ -28,7 +28,7 @@ class UnusedPin(Struct, frozen=True, kw_only=True):
 def list_unused_pins(reviews: Sequence[Review], listed: Collection[str]) -> list[UnusedPin]:
     """Return the working tree's pins, except those with the `listed` fingerprints."""
     blocks: dict[str, dict[TrustedKey, None]] = {}
-    for policy in dict.fromkeys(review.context.editable_policy for review in reviews):
+    for policy in dict.fromkeys(review.context.rules.editable_policy for review in reviews):
         for key in policy.keys:
             if key.fingerprint not in listed:
                 blocks.setdefault(key.fingerprint, {})[key] = None

@@ -150,7 +150,7 @@ def _edit_approvals(setup: ReviewSetup, packages: Sequence[MirrorPackage], draft
             by_path.setdefault(path, (reviews[0], []))[1].append(package)
     edits = []
     for path, (review, own) in by_path.items():
-        approvals = review.context.editable_approvals
+        approvals = review.context.rules.editable_approvals
         after = record_mismatches(review, own, reason=draft.reason, by=draft.by, at=setup.now(), until=draft.until)
         save = partial(setup.store.save_approvals, review.lock_file, before=approvals)
         edits.append(FileEdit(path, get_content(approvals), after, save))
@@ -206,7 +206,7 @@ def _list_consequences(
         for review, _ in package.uses
         for requirement in review.context.policy.requirements_for(package.provider.address)
     )
-    if recorded and (needs_signature or any(review.context.editable_approvals.serial for review in reviews)):
+    if recorded and (needs_signature or any(review.context.rules.editable_approvals.serial for review in reviews)):
         yield "▲ Sign the approvals afterwards with the `approve-sign` command"
     if recorded or (save_source and any(review.context.has_base for review in reviews)):
         yield "▲ CI uses the base branch's policy and approvals, so merge these edits first"

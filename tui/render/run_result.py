@@ -48,7 +48,7 @@ def _build_file_result(path: Path, session: Session) -> FileResult | None:
     if result is not None:
         result = replace(result, is_unaffected=session.is_unaffected)
     # A report that names a base implies that the base was enforced.
-    if result is not None and result.review is not None and result.review.context.view_only:
+    if result is not None and result.review is not None and result.review.context.change.view_only:
         return replace(result, review=result.review.with_context(result.review.context.without_view()))
     return result
 

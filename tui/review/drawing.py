@@ -140,7 +140,7 @@ class ReviewRenderer:
         lines = build_hash_lines(
             review, provider, dict(zip(build_hash_keys(provider, rows), rows, strict=True)), marked
         )
-        pane.table.show(lines, state.hash, compared=review.context.can_compare)
+        pane.table.show(lines, state.hash, compared=review.context.change.can_compare)
 
 
 def _cut(lines: Iterable[Content], limit: int) -> tuple[Content, ...]:

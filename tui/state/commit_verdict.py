@@ -12,12 +12,13 @@ from lockwarden.core.reports.model.commit_concerns import is_rejection, may_bloc
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
 from lockwarden.core.reports.model.release_groups import RootEntry
+from lockwarden.core.review.applied_rules import Rules
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.unchanged_entries import find_skippable_providers
+from lockwarden.core.review.skipped_entries import find_skipped_providers, is_skipped_as_unreachable
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.state.files import Files
@@ -96,19 +97,21 @@ class CommitJudge:
         self, review: Review, head: ReviewContext, entries: Sequence[RootEntry]
     ) -> Iterator[CommitVerdict]:
         context = review.context
-        on_disk = replace(context, policy=context.editable_policy, approvals=context.editable_approvals)
+        on_disk = context.with_rules(
+            Rules(policy=context.rules.editable_policy, approvals=context.rules.editable_approvals)
+        )
         edited_rules = name_edited_rules(on_disk, head)
 
         # 1. Under the same rules, the list has already marked each entry that the hook could reject.
-        is_relocated = any(side.renamed_from or side.is_relinked for side in head.sides)
+        is_relocated = any(side.is_relocated for side in head.sides)
         has_same_rules = not edited_rules and not head.policy.also and not is_relocated
         if has_same_rules and not any(may_block_commit(entry.summary) for entry in entries):
             return
 
         # 2. Review the entries that the hook does not skip, under HEAD's rules.
         evaluator = self._evaluators.setdefault(review.settings, BatchEvaluator(review.settings))
-        head = replace(head.with_audits_from(context).with_run(context.in_run), proposed=None)
-        skipped = head.inherited | find_skippable_providers(review.lock_file, head, evaluator)
+        head = replace(head.with_audits_from(context).with_run(context.in_run), proposed_rules=None)
+        skipped = find_skipped_providers(review.lock_file, head, evaluator)
         # The hook would query the sources that HEAD's policy names, so this audit cannot predict its result.
         has_other_sources = bool(edited_rules) and _list_sources(head.policy) != _list_sources(context.policy)
 
@@ -116,7 +119,7 @@ class CommitJudge:
             if provider.address in skipped:
                 continue
             at_head = evaluator.review(provider.entry, provider.audit, platforms=review.platforms, context=head)
-            passes_at_head = at_head.exit_code is ExitCode.OK
+            passes_at_head = at_head.exit_code is ExitCode.OK or is_skipped_as_unreachable(at_head, head)
             if passes_at_head and not has_other_sources:
                 continue
 

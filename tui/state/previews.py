@@ -14,6 +14,7 @@ from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.registry_moves import find_registry_moves
 from lockwarden.core.review.decisions import Decisions
@@ -62,9 +63,8 @@ def compare_with_file(review: Review, before: LockFile, audits: Iterable[Audit])
     """Make the lock file as it is now the base of a review."""
     moved = find_registry_moves(before, review.lock_file)
     side = BaseSide(name="", commit="", lock_file=before, moved=moved, audits=tuple(audits))
-    context = replace(
-        review.context, sides=(side,), history={}, problems=(), committed=None, proposed=None, view_only=True
-    )
+    change = Comparison(sides=(side,), view_only=True)
+    context = replace(review.context, change=change, problems=(), committed=None, proposed_rules=None)
     return replace(review, context=context)
 
 
@@ -77,7 +77,7 @@ def _review_edit(file: ProposedFile, evaluator: BatchEvaluator, second_reader: S
     review = compare_with_file(review, file.before, file.other_audits)
     audits = {provider.address: provider.audit for provider in file.review.providers}
     providers = []
-    for entry in filter(review.context.has_changed, after.providers):
+    for entry in filter(review.context.change.has_changed, after.providers):
         provider = evaluator.review(
             entry, audits.get(entry.address), platforms=review.platforms, context=review.context
         )

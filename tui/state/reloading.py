@@ -244,7 +244,7 @@ class _SessionBuilder:
         evaluator = self._evaluators.setdefault(review.settings, BatchEvaluator(review.settings))
         platforms = get_release_platforms(session, review, audit)
         evaluated = evaluator.review(pending.entry, audit, platforms=platforms, context=review.context)
-        searched = known.provider.entry.hash_set | known.context.find_removed_hashes(known.provider.entry)
+        searched = known.provider.entry.hash_set | known.context.change.find_removed_hashes(known.provider.entry)
         if covers_hashes(evaluated, review.context, searched):
             return evaluated
         return pending
@@ -282,7 +282,6 @@ def _drop_volatile_fields(context: ReviewContext | None) -> ReviewContext | None
         context,
         now=EMPTY_CONTEXT.now,
         cached_releases=EMPTY_CONTEXT.cached_releases,
-        proposed=_drop_volatile_fields(context.proposed),
         committed=_drop_volatile_fields(context.committed),
     )
 

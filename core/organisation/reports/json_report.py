@@ -64,10 +64,10 @@ class RepositoryFileJson(Struct, frozen=True, kw_only=True):
             problems=[ProblemJson.from_problem(problem) for problem in problems],
             policies=[]
             if review is None
-            else [StandardFileJson.from_model(standard_file) for standard_file in review.context.policy_files],
+            else [StandardFileJson.from_model(standard_file) for standard_file in review.context.rules.policy_files],
             approvals=[]
             if review is None
-            else [StandardFileJson.from_model(standard_file) for standard_file in review.context.approval_files],
+            else [StandardFileJson.from_model(standard_file) for standard_file in review.context.rules.approval_files],
         )
 
 

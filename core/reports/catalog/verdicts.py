@@ -157,6 +157,18 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Review every provider in the new lock file.",
         severity=Severity.NOTE,
     ),
+    ProblemCode.MERGED_ENTRY_SKIPPED: ProblemDescription(
+        "merged entry not verified",
+        "A merge brings this entry, and a registry or mirror did not respond or needs a token. The commit hook skips "
+        "the entry, so that you can still merge.",
+        "If CI has checked the merged branch, nothing. Otherwise check it with the token.",
+    ),
+    ProblemCode.MERGED_RULES_USED: ProblemDescription(
+        "needs the merged branch's rules",
+        "A merge brings an entry that passes under the merged commit's policy and approvals, but not under those of "
+        "HEAD. That is normal after a key rotation on the default branch.",
+        "Confirm that the merged branch's changes to the policy and approvals were reviewed.",
+    ),
     ProblemCode.LOCK_FILE_RENAMED: ProblemDescription(
         "renamed lock file",
         "The lock file was moved or renamed since the base revision.",

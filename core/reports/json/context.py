@@ -9,9 +9,10 @@ from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.json_values import Time, encode_hashes, encode_time
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding
 from lockwarden.core.reports.model.policy_lines import get_read_location
+from lockwarden.core.review.applied_rules import ContextFile
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.context import ContextFile, ReviewContext
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme
@@ -187,8 +188,8 @@ class StandardsJson(Struct, frozen=True, kw_only=True):
     @classmethod
     def from_model(cls, context: ReviewContext) -> Self:
         return cls(
-            policies=[StandardFileJson.from_model(file) for file in context.policy_files],
-            approvals=[StandardFileJson.from_model(file) for file in context.approval_files],
+            policies=[StandardFileJson.from_model(file) for file in context.rules.policy_files],
+            approvals=[StandardFileJson.from_model(file) for file in context.rules.approval_files],
         )
 
 

@@ -48,7 +48,7 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
     problems: list[ProblemJson]
     providers: list[ProviderJson]
     skipped_providers: list[str] | UnsetType = UNSET
-    """Addresses of the unchanged providers that --changed-only skipped.
+    """Addresses of the unchanged providers that --changed-only skipped, and of those with merged-entry-skipped.
 
     They were not verified and are not in `providers`. Absent if there are none.
     """
@@ -69,7 +69,7 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
             standards=None if review is None else StandardsJson.from_model(review.context),
             problems=[ProblemJson.from_problem(problem) for problem in problems],
             providers=[] if review is None else _convert_providers(review, shares, coverage),
-            skipped_providers=[str(entry.address) for entry in review.skipped] if review and review.skipped else UNSET,
+            skipped_providers=_list_skipped(review) or UNSET,
             unaffected=result.is_unaffected or UNSET,
         )
 
@@ -254,6 +254,12 @@ def _render(
         omitted=omitted or UNSET,
     )
     return format_json(document), omitted
+
+
+def _list_skipped(review: Review | None) -> list[str]:
+    if review is None:
+        return []
+    return [str(entry.address) for entry in (*review.skipped, *review.skipped_in_merge)]
 
 
 def _convert_providers(review: Review, shares: BudgetAllocator, coverage: CoverageCache) -> list[ProviderJson]:

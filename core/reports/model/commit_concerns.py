@@ -23,7 +23,7 @@ _MAY_NOT_PASS: Final = "`lockwarden check --base HEAD` may not pass"
 
 def find_head_context(context: ReviewContext) -> ReviewContext | None:
     """Return the context of HEAD, unless the user chose a base. That base decides the result itself."""
-    has_chosen_base = context.has_base and not context.view_only
+    has_chosen_base = context.has_base and not context.change.view_only
     if has_chosen_base:
         return None
     return context.committed
@@ -69,15 +69,15 @@ class CommitChecker:
         # An error under the working tree's own rules already says that the entry cannot be committed.
         if summary.attention <= Attention.INCOMPLETE:
             return summary
-        is_changed = head.has_changed(provider.entry)
+        is_changed = head.change.has_changed(provider.entry)
         if not is_changed and not _has_other_rules(context, head):
             return summary
 
         # The evaluation of a lock file that HEAD lacks is shared with unchanged files, so it cannot be the key.
         own_path = ""
-        if is_changed and not context.view_only:
+        if is_changed and not context.change.view_only:
             own_path = review.lock_file.path
-        key = (id(provider.counts), summary, head.policy_files, head.approval_files, own_path)
+        key = (id(provider.counts), summary, head.rules.policy_files, head.rules.approval_files, own_path)
         if key not in self._known:
             self._known[key] = (provider, _add_rejections(review, provider, summary, head))
         return self._known[key][1]
@@ -94,7 +94,7 @@ def _add_rejections(
     context = review.context
     edited_rules = name_edited_rules(context, head)
     head = head.with_audits_from(context).with_run(context.in_run)
-    head = replace(head, problems=context.problems, proposed=None)
+    head = replace(head, problems=context.problems, proposed_rules=None)
     at_head = review_provider(
         provider.entry, provider.audit, settings=review.settings, platforms=review.platforms, context=head
     )

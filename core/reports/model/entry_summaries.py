@@ -115,7 +115,7 @@ def summarize_entry(review: Review, provider: ProviderReview, *, folds: bool = T
     if provider.is_pending and attention is not Attention.FAILED:
         attention = Attention.PENDING
 
-    rules = tuple(file.digest for file in (*context.policy_files, *context.approval_files))
+    rules = tuple(file.digest for file in (*context.rules.policy_files, *context.rules.approval_files))
     verdicts = frozenset((row.hash, row.verdict, row.is_blocking) for row in provider.rows if row.locked)
     return EntrySummary(
         attention=attention,
@@ -141,7 +141,7 @@ def _list_findings(review: Review, provider: ProviderReview) -> EntryFindings:
 
 def _is_counted(finding: Finding, review: Review) -> bool:
     # Without a base, the TUI also shows the uncommitted changes, which `check` does not look at.
-    is_only_shown = review.context.view_only and finding.is_change
+    is_only_shown = review.context.change.view_only and finding.is_change
     return finding.severity is not Severity.NOTE and not is_only_shown and finding.ignored_by is None
 
 
@@ -195,12 +195,12 @@ class EntrySummarizer:
             evaluation,
             review.settings,
             review.platforms,
-            context.view_only,
+            context.change.view_only,
             review.get_configuration_problems(provider),
             provider.problems,  # A few of them depend on the root.
             provider.ignores,
-            context.policy_files,
-            context.approval_files,
+            context.rules.policy_files,
+            context.rules.approval_files,
         )
         if key not in self._known:
             self._known[key] = (provider, summarize_entry(review, provider, folds=self.folds))

@@ -6,7 +6,8 @@ The revision and digest are included because the change under review may have a 
 from collections.abc import Iterable, Iterator
 
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.context import ContextFile, ReviewContext
+from lockwarden.core.review.applied_rules import ContextFile
+from lockwarden.core.review.context import ReviewContext
 
 _DIGITS = 12
 """The displayed length of commit IDs and digests. JSON reports have the full values."""
@@ -23,10 +24,12 @@ def get_read_location(file: ContextFile) -> str:
 def describe_context(context: ReviewContext) -> str:
     """List the applied and proposed policy and approvals files."""
     parts = [
-        _describe_files("policy", "no policy", (file for file in context.policy_files if not file.proposed)),
-        _describe_files("approvals", "no approvals", (file for file in context.approval_files if not file.proposed)),
+        _describe_files("policy", "no policy", (file for file in context.rules.policy_files if not file.proposed)),
+        _describe_files(
+            "approvals", "no approvals", (file for file in context.rules.approval_files if not file.proposed)
+        ),
     ]
-    proposed = [file for file in (*context.policy_files, *context.approval_files) if file.proposed]
+    proposed = [file for file in (*context.rules.policy_files, *context.rules.approval_files) if file.proposed]
     if proposed:
         parts.append(f"changed files that apply only after the merge: {', '.join(map(_describe_file, proposed))}")
     return "; ".join(parts)

@@ -86,7 +86,7 @@ def fold_problems(
     """Map the key of each finding that belongs to a fault to the problem that replaces it."""
     policy = NO_POLICY
     if review is not None:
-        policy = review.context.editable_policy
+        policy = review.context.rules.editable_policy
     # A hash that another problem already explains has that problem's code in its key, and follows it.
     keys = {id(finding): key for key, finding in findings if key.code is finding.code}
     folded = {}

@@ -156,7 +156,9 @@ def _find_newer_version(audits: Iterable[Audit], version: Version, group: Releas
     newer = [other for other in listed if other > version and not other.prerelease]
     # The signer of a newer version is unknown here, so a rule about a key rules it out too.
     contexts = (entry.review.context for entry in group.entries)
-    policies = {id(policy): policy for context in contexts for policy in (context.policy, context.editable_policy)}
+    policies = {
+        id(policy): policy for context in contexts for policy in (context.policy, context.rules.editable_policy)
+    }
     for policy in policies.values():
         newer = [other for other in newer if not policy.denials_for(group.key.address, other)]
     return max(newer, default=None)

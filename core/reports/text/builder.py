@@ -79,7 +79,7 @@ def build_report(
 
 
 def _is_comparison(result: RunResult) -> bool:
-    return any(review.context.can_compare for review in result.reviews)
+    return any(review.context.change.can_compare for review in result.reviews)
 
 
 def _list_decisions(result: RunResult, names: ProviderNames) -> Iterator[Item]:
@@ -166,7 +166,9 @@ def _iter_verbose_sections(result: RunResult, rereleases: Sequence[Rerelease]) -
 
 
 def _describe_inputs(result: RunResult, *, verbose: bool) -> Iterator[str]:
-    if verbose or any(review.context.policy_files or review.context.approval_files for review in result.reviews):
+    if verbose or any(
+        review.context.rules.policy_files or review.context.rules.approval_files for review in result.reviews
+    ):
         yield from format_context_lines(result)
     if result.modules is not None:
         from lockwarden.core.reports.model.module_findings import describe_module_lock

@@ -73,6 +73,8 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         yield from _describe_hashes(result, providers)
         yield from _describe_missing_origins(providers)
         yield from _describe_dates(providers)
+    elif any(review.skipped_in_merge for review in result.reviews):
+        yield "No hashes were verified"
     elif result.skipped_entries:
         yield "No providers were added or changed"
     elif result.reviews:
@@ -106,9 +108,9 @@ def _describe_partly_read(reviews: Sequence[Review]) -> str:
     roots: set[str] = set()
     for review in reviews:
         # A file with an unknown name was not compared with any root, and stands for one.
-        roots.update(review.context.partly_read_roots or [review.lock_file.path])
+        roots.update(review.context.root.partly_read or [review.lock_file.path])
     text = f"{format_count(len(roots), 'root was', 'roots were')} only partly read"
-    if not any(review.context.can_compare for review in reviews):
+    if not any(review.context.change.can_compare for review in reviews):
         return text
     hints = (problem.hint for review in reviews for problem in _list_incomplete(review))
     if all(suggests(hint, Action.FETCH_MODULES) for hint in hints):
@@ -178,7 +180,7 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
         text += f" confirmed against {sources}"
     else:
         text += f" {'matches' if confirmed == 1 else 'match'} {sources}"
-    has_policy = any(not file.proposed for review in result.reviews for file in review.context.policy_files)
+    has_policy = any(not file.proposed for review in result.reviews for file in review.context.rules.policy_files)
     yield text if has_policy else f"{text} (no policy)"
     if partial := [f"{name} confirmed {count:,}" for name, count in confirming.items() if count != confirmed]:
         yield f"Of these, {' and '.join(partial)}"

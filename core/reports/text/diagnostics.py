@@ -84,10 +84,10 @@ def _is_listed(located: LocatedFinding, *, verbose: bool) -> bool:
     # Leave out the notes on what the change does not touch, unless they decide the exit code.
     if provider is None:
         # In the review of a change, the result line says how many roots were only partly read.
-        if finding.code is ProblemCode.REQUIREMENTS_INCOMPLETE and review.context.can_compare:
+        if finding.code is ProblemCode.REQUIREMENTS_INCOMPLETE and review.context.change.can_compare:
             return False
         return not located.file.untouched or finding.is_incomplete
-    return bool(provider.changes) or not review.context.can_compare
+    return bool(provider.changes) or not review.context.change.can_compare
 
 
 def _choose_diagnostic(problem: ProblemKey, located: LocatedFinding, *, verbose: bool) -> Hashable:

@@ -76,7 +76,7 @@ def _describe_changes(review: Review, provider: ProviderReview) -> Iterator[str]
             else f"version {before.version}, {format_count(len(before.hash_set), 'hash', 'hashes')}"
         )
         yield f"{previous} at {side.name}"
-    if review.context.can_compare:
+    if review.context.change.can_compare:
         yield from format_changes(provider.changes) if provider.changes else ("nothing changed",)
 
 

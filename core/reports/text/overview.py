@@ -43,7 +43,7 @@ def build_overview(
     items: list[Item] = []
     for file in result.files:
         review = file.review
-        if review is not None and review.context.can_compare:
+        if review is not None and review.context.change.can_compare:
             by_base[describe_base(review.context.sides)].append(review)
         elif review is None or (len(result.files) == 1 and not review.providers):
             items.append(_summarize_file(file, summarizer))

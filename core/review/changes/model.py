@@ -85,11 +85,45 @@ class BaseSide(Struct, frozen=True, kw_only=True):
     """The lock file's path at the base, if it was renamed."""
     is_relinked: bool = False
     """Whether the change adds, removes or redirects a symlink on the way to the lock file."""
+    has_other_registry: bool = False
+    """Whether a root had another client here, or another host for localterraform.com."""
+    has_same_root: bool = False
+    """For a root without a lock file, whether this commit has that root with the same requirements."""
+    is_merged: bool = False
+    """Whether this is a commit that the next one merges, and its rules apply to what it brings."""
+    siblings: Mapping[ProviderAddress, tuple[LockedProvider, ...]] = msgspec.field(default_factory=dict)
+    """For each new entry without a pin, the releases that the other roots lock here."""
     audits: tuple[Audit, ...] = ()
     """Audits of the versions that are no longer locked. Metadata and signatures only."""
 
     def get_entry(self, address: ProviderAddress) -> LockedProvider | None:
         return None if self.lock_file is None else self.lock_file.provider(address)
+
+    @property
+    def is_relocated(self) -> bool:
+        return bool(self.renamed_from) or self.is_relinked
+
+    def has(self, entry: LockedProvider | None) -> bool:
+        """Return whether this side has the same entry or, without `entry`, the same root without a lock file."""
+        if entry is None:
+            return self.has_same_root and self.lock_file is None
+        return self.lock_file is not None and EntryChange.between(self.lock_file.entry(entry.address), entry) is None
+
+    def is_new(self, entry: LockedProvider) -> bool:
+        """Return whether the side locks the provider for neither default registry."""
+        return self.get_previous_entry(entry.address) is None and self.find_counterpart(entry.address) is None
+
+    def locks_release(self, entry: LockedProvider | None) -> bool:
+        if entry is None:
+            return False
+        locked = self.get_entry(entry.address)
+        return locked is not None and locked.version == entry.version
+
+    def list_known_entries(self) -> list[LockedProvider]:
+        entries = [sibling for siblings in self.siblings.values() for sibling in siblings]
+        if self.lock_file is not None:
+            entries += self.lock_file.providers
+        return entries
 
     def get_previous_entry(self, address: ProviderAddress) -> LockedProvider | None:
         """Return the provider's entry at the base, following a registry move."""
@@ -107,6 +141,12 @@ class BaseSide(Struct, frozen=True, kw_only=True):
         if before is not None and before.version != entry.version:
             return before
         return self.find_counterpart(entry.address)
+
+    def list_compared_entries(self, entry: LockedProvider) -> tuple[LockedProvider, ...]:
+        """Return the entries whose releases need an audit, so that this entry's release can be compared with them."""
+        if replaced := self.find_replaced_entry(entry):
+            return (replaced,)
+        return self.siblings.get(entry.address, ())
 
     def find_audit(self, entry: LockedProvider) -> Audit | None:
         matches = (audit for audit in self.audits if (audit.address, audit.version) == (entry.address, entry.version))

@@ -1,6 +1,6 @@
 """Compare the keys that signed a provider's old and new releases."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from typing import Final
 
 from msgspec import Struct
@@ -10,9 +10,14 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.values import ProviderAddress, Severity
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.official_keys import find_official_key
+from lockwarden.core.values.versions import Version
 
 COMPARE_KEYS_HINT: Final = "compare the new fingerprint with the one that the publisher documents"
+_MAX_SIBLINGS: Final = 10
+"""Each costs a few requests."""
+_MAX_NAMED_VERSIONS: Final = 3
 
 
 def check_signers(before: LockedProvider, context: ChangeContext) -> Iterator[Change]:
@@ -44,6 +49,42 @@ def check_signers(before: LockedProvider, context: ChangeContext) -> Iterator[Ch
         message=f"the new version is signed by {format_fingerprints(signers.new)}, but {before.version} is signed by "
         f"{format_fingerprints(signers.old)}",
         hint="" if is_pinned else COMPARE_KEYS_HINT,
+    )
+
+
+def select_siblings(entry: LockedProvider, locked: Collection[Version]) -> tuple[LockedProvider, ...]:
+    """Choose among the versions that other roots lock. A new entry needs no comparison if one has its release."""
+    if entry.version in locked:
+        return ()
+    ordered = sorted({*locked, entry.version})
+    position = ordered.index(entry.version)
+    nearest = sorted(locked, key=lambda version: (abs(ordered.index(version) - position), version))[:_MAX_SIBLINGS]
+    return tuple(
+        LockedProvider(address=entry.address, version=version, constraints="", hashes=(), line=0) for version in nearest
+    )
+
+
+def check_sibling_signers(siblings: Iterable[Audit], later: Audit) -> Iterator[Change]:
+    """Warn if a new entry's signer has signed none of the releases that the other roots lock."""
+    siblings = sorted(siblings, key=lambda audit: audit.version)
+    verified = [audit for audit in siblings if list_signers(audit)]
+    if not verified:
+        if siblings:
+            yield from check_unverified_signer(siblings[-1], later, is_pinned=False)
+        return
+    signers = compare_with_keys(frozenset[str]().union(*map(list_signers, verified)), later)
+    if signers is None:
+        return
+    signed = "has no accepted signature"
+    if signers.new:
+        signed = f"is signed by {format_fingerprints(signers.new)}"
+    versions = summarize_names((audit.version for audit in verified), _MAX_NAMED_VERSIONS)
+    yield Change(
+        kind=ChangeKind.NEW_SIGNER,
+        severity=Severity.WARNING,
+        message=f"this version {signed}, but the other roots lock {versions}, signed by "
+        f"{format_fingerprints(signers.old)}",
+        hint=COMPARE_KEYS_HINT,
     )
 
 

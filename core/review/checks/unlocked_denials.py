@@ -49,6 +49,42 @@ def check_unlocked_providers(readings: Sequence[RootConstraints], policy: Policy
     ]
 
 
+def list_deniable_requirements(
+    constraints: RootConstraints, policy: Policy
+) -> dict[ProviderAddress, VersionConstraints]:
+    """Return the allowed versions of each provider for which a ban covers any of them."""
+    rules = [rule for layer in policy.layers for rule in layer.denials]
+    found = {}
+    for address in constraints.required.group_by_provider(constraints.client):
+        allowed = _combine(constraints.locate(address))
+        if any(_may_deny(rule, address, allowed) for rule in rules):
+            found[address] = allowed
+    return found
+
+
+def report_denied_selection(address: ProviderAddress, version: Version, denial: Problem) -> Problem:
+    return _report_possible_root(address, f"`init` would select version {version} here, and {denial.message}")
+
+
+def report_unknown_selection(address: ProviderAddress, reason: str) -> Problem:
+    return _report_possible_root(address, f"could not determine whether `init` selects a denied release here: {reason}")
+
+
+def _report_possible_root(address: ProviderAddress, message: str) -> Problem:
+    return Problem(
+        code=ProblemCode.DENIAL_UNCHECKED,
+        severity=Severity.WARNING,
+        message=f"{address}: {message}",
+        details=("no configuration calls this directory, so it may be a root",),
+        hint="if you run `init` here, exclude the release in the provider's `version` constraint",
+        unlocked_providers=(address,),
+    )
+
+
+def _combine(constraints: Sequence[LocatedConstraint]) -> VersionConstraints:
+    return VersionConstraints.from_terms(term for located in constraints for term in located.constraints.terms)
+
+
 def _check_reading(constraints: RootConstraints, policy: Policy) -> Iterator[Problem]:
     required = constraints.required
     for layer in policy.layers:
@@ -64,7 +100,7 @@ def _check_provider(
     address: ProviderAddress, constraints: Sequence[LocatedConstraint], policy: Policy
 ) -> Iterator[Problem]:
     yield from check_allowed_address(address, policy.requirements_for(address))
-    allowed = VersionConstraints.from_terms(term for located in constraints for term in located.constraints.terms)
+    allowed = _combine(constraints)
 
     rules = [rule for rule in policy.denials if _may_deny(rule, address, allowed)]
     certain = next((rule for rule in rules if _denies_all(rule, allowed)), None)

@@ -27,7 +27,7 @@ def record_mismatches(
     review: Review, packages: Iterable[MirrorPackage], *, reason: str, by: str, at: datetime, until: date | None
 ) -> bytes:
     """Return the approvals file with one record per package. Raises OwnFileEditError."""
-    approvals = review.context.editable_approvals
+    approvals = review.context.rules.editable_approvals
     for package in packages:
         approval = build_approval(review, package.provider, package.rows, reason=reason, by=by, at=at, until=until)
         # The release's signers did not sign this package.

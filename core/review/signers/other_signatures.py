@@ -79,7 +79,7 @@ def _find_signed_digest(signature: ApprovalSignature, context: ReviewContext) ->
     """Return the digest of the signed approvals file, which may be the base's or the change's."""
     digests = {
         (file.signature.signer, file.signature.serial): file.digest
-        for file in context.approval_files
+        for file in context.rules.approval_files
         if file.signature is not None
     }
     return f"sha256:{digests.get((signature.signer, signature.serial), '')}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.git.model import Commit
 from lockwarden.core.git.repository import Repository
+from lockwarden.core.values import Version
 from lockwarden.core.values.errors import UnknownRevisionError
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.shell_words import quote_word
@@ -31,6 +32,14 @@ class Baseline(Struct, frozen=True, kw_only=True):
     merge_base: Commit
     sides: tuple[tuple[str, Commit], ...]
     """Named commits to compare the lock file with. There are several during a merge."""
+    merged: frozenset[str] = frozenset()
+    """The sides that will be further parents of the next commit."""
+    moves: dict[str, Mapping[str, str]] = msgspec.field(default_factory=dict)
+    """A cache for `moved_roots.py`, by commit."""
+    locked_versions: dict[str, Mapping[str, set[Version]]] = msgspec.field(default_factory=dict)
+    """A cache for `sibling_entries.py`, by commit."""
+    deleted_policies: dict[str, list[bytes]] = msgspec.field(default_factory=dict)
+    """A cache for `policies.py`, by commit and file name."""
 
     @classmethod
     def resolve(cls, repository: Repository, base: str) -> Baseline:
@@ -42,7 +51,8 @@ class Baseline(Struct, frozen=True, kw_only=True):
         if merge_sides:
             ours = merge_sides[0].revision
             sides = tuple((side.label, side.revision) for side in merge_sides)
-            return cls(repository=repository, base=base, tip=ours, merge_base=ours, sides=sides)
+            merged = frozenset(side.revision.id for side in merge_sides if side.is_merged)
+            return cls(repository=repository, base=base, tip=ours, merge_base=ours, sides=sides, merged=merged)
         tip = repository.resolve_commit(base)
         merge_base = repository.find_merge_base(tip)
         return cls(repository=repository, base=base, tip=tip, merge_base=merge_base, sides=((base, merge_base),))
@@ -53,6 +63,11 @@ class Baseline(Struct, frozen=True, kw_only=True):
         return cls(
             repository=repository, base=commit.name, tip=commit, merge_base=commit, sides=((commit.name, commit),)
         )
+
+    def select_side(self, commit_id: str) -> Baseline:
+        """Return a baseline that reads only one of the sides."""
+        name, commit = next(side for side in self.sides if side[1].id == commit_id)
+        return replace(self, base=name, tip=commit, merge_base=commit, sides=((name, commit),), merged=frozenset())
 
     @classmethod
     def resolve_submodule(cls, repository: Repository, outer: Baseline) -> Baseline | None:

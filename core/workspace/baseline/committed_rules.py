@@ -16,7 +16,7 @@ from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.policy.model import NO_POLICY
 from lockwarden.core.values.errors import GitError, LockFileError
 from lockwarden.core.workspace.baseline.baselines import Baseline
-from lockwarden.core.workspace.baseline.moved_roots import find_old_directory
+from lockwarden.core.workspace.baseline.moved_roots import find_old_directory, read_earlier_lock_file
 from lockwarden.core.workspace.baseline.policies import (
     BaseFile,
     BaseFileCache,
@@ -60,7 +60,7 @@ def _find_old_path(lock_file: Path, baseline: Baseline) -> bytes:
     if old_directory := find_old_directory(lock_file.parent, baseline):
         return os.fsencode((old_directory / lock_file.name).relative_to(repository.root))
     with suppress(GitError, LockFileError):  # A missing or unreadable lock file cannot be followed.
-        old = repository.read_file(baseline.merge_base, lock_file, current_data=read_lock_file_bytes(lock_file))
+        old = read_earlier_lock_file(baseline, baseline.merge_base, lock_file, read_lock_file_bytes(lock_file))
         if old is not None and old.renamed_from:
             return os.fsencode(old.renamed_from)
     # If a symlink leads out of the repository, only the path as written is inside it.

@@ -13,7 +13,8 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.paths import trace_path
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy, combine_policies
-from lockwarden.core.review.context import ContextFile, ReviewContext
+from lockwarden.core.review.applied_rules import ContextFile, Rules
+from lockwarden.core.review.context import HintFacts, ReviewContext
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.workspace.baseline.approvals import evaluate_change_approvals
@@ -49,7 +50,7 @@ def load_base_context(
     directory: Path,
     now: datetime,
 ) -> ReviewContext:
-    """Load the base's policy and approvals, and any proposed changes. The caller sets `sides` and `today`.
+    """Load the base's policy and approvals, and any proposed changes. The caller adds the comparison and the time.
 
     An unreadable base file is not replaced by the change's version. It leaves the review incomplete, so a change that
     fixes it can be reviewed but cannot pass. `now` determines key validity. Raises InputError if the base cannot be
@@ -65,13 +66,25 @@ def load_base_context(
     unreadable = (*policies.unreadable, *approvals.unreadable)
     proposed = None
     if policies.differs or approvals.proposed is not None:
-        proposed = ReviewContext(
+        proposed = Rules(
             policy=disk.policy if policies.differs else policies.policy,
             approvals=approvals.effective if approvals.proposed is None else approvals.proposed,
         )
-    return ReviewContext(
+    rules = Rules(
         policy=policies.policy,
         approvals=approvals.effective,
+        policy_files=(
+            *policies.files,
+            *(replace(file, proposed=True) for file in (disk.policy_files if policies.differs else ())),
+        ),
+        approval_files=approvals.files,
+        policy_on_disk=disk.policy,
+        approvals_on_disk=disk.approvals,
+    )
+    return ReviewContext(
+        rules=rules,
+        proposed_rules=proposed,
+        hints=HintFacts(is_behind_base=policies.is_behind_base),
         problems=(
             *disk.problems,
             *_report_unreadable(unreadable, baseline),
@@ -86,15 +99,6 @@ def load_base_context(
             *_report_self_approval(approvals.self_approved, disk.approvals, policies.policy),
             *approvals.problems,
         ),
-        policy_files=(
-            *policies.files,
-            *(replace(file, proposed=True) for file in (disk.policy_files if policies.differs else ())),
-        ),
-        approval_files=approvals.files,
-        policy_on_disk=disk.policy,
-        approvals_on_disk=disk.approvals,
-        proposed=proposed,
-        is_behind_base=policies.is_behind_base,
     )
 
 

@@ -1,6 +1,5 @@
 """Read a lock file's base version and the client in its header."""
 
-import os
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Final
@@ -11,7 +10,6 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.model import Commit, FileAtRevision
-from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
@@ -22,7 +20,7 @@ from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.history import parse_base_lock_file
-from lockwarden.core.workspace.baseline.moved_roots import find_old_lock_file
+from lockwarden.core.workspace.baseline.moved_roots import read_earlier_lock_file
 
 _SUBMODULE: Final = "submodule"
 UNREADABLE_FILE_CODES: Final = frozenset(
@@ -48,22 +46,22 @@ class BaseLockFileCache(Struct, frozen=True):
     def load_sides(self, baseline: Baseline, lock_file: LockFile, second_reader: SecondReader) -> tuple[BaseSide, ...]:
         """Return the lock file on each side of the base. Raises GitError if Git fails."""
         return tuple(
-            self._load_side(baseline.repository, lock_file, revision, second_reader, name=name)
+            self._load_side(baseline, lock_file, revision, second_reader, name=name)
             for name, revision in baseline.sides
         )
 
     def detect_client(self, baseline: Baseline, lock_file: LockFile) -> Client | None:
         """Return the client in the base lock file's header, preferring our side, or None. Raises GitError."""
-        files = (self._read_file(baseline.repository, revision, lock_file) for _, revision in baseline.sides)
+        files = (self._read_file(baseline, revision, lock_file) for _, revision in baseline.sides)
         clients = (client_named_in(file.data) for file in files if isinstance(file, FileAtRevision))
         return next((client for client in clients if client is not None), None)
 
     def _load_side(
-        self, repository: Repository, lock_file: LockFile, revision: Commit, second_reader: SecondReader, *, name: str
+        self, baseline: Baseline, lock_file: LockFile, revision: Commit, second_reader: SecondReader, *, name: str
     ) -> BaseSide:
         """Load one side. An unreadable file is recorded instead of raised, since the change did not cause it."""
         side = BaseSide(name=name, commit=revision.id, ref=revision.ref, lock_file=None)
-        base_file = self._read_file(repository, revision, lock_file)
+        base_file = self._read_file(baseline, revision, lock_file)
         if base_file is None:
             return side
         if isinstance(base_file, GitError):
@@ -87,34 +85,17 @@ class BaseLockFileCache(Struct, frozen=True):
             return replace(side, unreadable=error.message)
         return replace(side, lock_file=earlier, moved=find_registry_moves(earlier, lock_file))
 
-    def _read_file(
-        self, repository: Repository, revision: Commit, lock_file: LockFile
-    ) -> FileAtRevision | GitError | None:
+    def _read_file(self, baseline: Baseline, revision: Commit, lock_file: LockFile) -> FileAtRevision | GitError | None:
         """Return the file at a revision, the error that makes it unusable, or None if it is missing."""
-        key = (repository.root, revision.id, lock_file.path, lock_file.data)
+        key = (baseline.repository.root, revision.id, lock_file.path, lock_file.data)
         if key not in self._files:
             try:
-                self._files[key] = _read_earlier_file(repository, revision, lock_file)
+                self._files[key] = read_earlier_lock_file(baseline, revision, Path(lock_file.path), lock_file.data)
             except GitError as error:
                 if error.code not in UNREADABLE_FILE_CODES:
                     raise
                 self._files[key] = error
         return self._files[key]
-
-
-def _read_earlier_file(repository: Repository, revision: Commit, lock_file: LockFile) -> FileAtRevision | None:
-    path = Path(lock_file.path)
-    earlier = repository.read_file(revision, path, current_data=lock_file.data)
-    # A root that moved without its lock file has a check of its own.
-    if earlier is not None or not lock_file.data:
-        return earlier
-
-    # An upgrade replaces most lines of a lock file, so only the configuration shows that its root has moved.
-    found = find_old_lock_file(path.parent, Baseline.at_commit(repository, revision))
-    if found is None:
-        return None
-    old_path, data = found
-    return FileAtRevision(path=os.fsdecode(repository.get_path_aliases(path)[0]), data=data, renamed_from=old_path)
 
 
 def build_unreadable_base_problem(side: BaseSide) -> Problem:

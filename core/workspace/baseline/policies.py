@@ -21,11 +21,11 @@ from lockwarden.core.git.model import Commit
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
-from lockwarden.core.review.context import ContextFile
+from lockwarden.core.review.applied_rules import ContextFile
 from lockwarden.core.values.errors import ApprovalsError, GitError, InputError, PolicyError
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.workspace.baseline.baselines import Baseline
-from lockwarden.core.workspace.baseline.moved_roots import had_configuration
+from lockwarden.core.workspace.baseline.moved_roots import had_configuration, read_earlier_lock_file
 from lockwarden.core.workspace.files.approvals_files import MAX_SIGNATURE_BYTES
 from lockwarden.core.workspace.files.policy_files import build_policy
 from lockwarden.core.workspace.files.policy_named_files import create_revision_reader
@@ -137,7 +137,7 @@ def _list_candidate_paths(baseline: Baseline, revision: Commit, lock_file: LockF
     repository, path = baseline.repository, Path(lock_file.path)
     paths = [*repository.get_path_aliases(path)]
     try:
-        base_file = repository.read_file(revision, path, current_data=lock_file.data)
+        base_file = read_earlier_lock_file(baseline, revision, path, lock_file.data)
     except GitError as error:
         if error.code not in _UNUSABLE_LOCK_FILE_CODES:
             raise
@@ -151,8 +151,25 @@ def _list_candidate_paths(baseline: Baseline, revision: Commit, lock_file: LockF
             and convert_crlf_to_lf(base_file.data) != convert_crlf_to_lf(lock_file.data)
         )
         if is_new or is_edited_move:
-            paths += repository.list_deleted_files(revision, path.name)
+            paths += _list_deleted_paths(baseline, revision, path.name)
     return tuple(dict.fromkeys(paths))
+
+
+def _list_deleted_paths(baseline: Baseline, revision: Commit, name: str) -> list[bytes]:
+    """Return one deleted lock file for each policy that governed any."""
+    key = f"{revision.id}:{name}"
+    if key not in baseline.deleted_policies:
+        by_policy: dict[str | bytes, bytes] = {}
+        for git_path in baseline.repository.list_deleted_files(revision, name):
+            try:
+                file = find_nearest_policy(baseline, revision, git_path)
+            except GitError:
+                by_policy[git_path] = git_path  # The caller reports the error.
+                continue
+            if file is not None:
+                by_policy.setdefault(file.name, git_path)
+        baseline.deleted_policies[key] = list(by_policy.values())
+    return baseline.deleted_policies[key]
 
 
 def _is_old_root_without_lock_file(repository: Repository, revision: Commit, lock_file: LockFile) -> bool:

@@ -25,6 +25,7 @@ from builders.policies import key as pinned
 from builders.policies import mirror as trusted_mirror
 from builders.policies import requirement
 from builders.reading import SECOND_READER
+from builders.review_contexts import build_context
 from builders.thorough import THOROUGH
 from builders.three_providers import HOST, MIRROR, ThreeProviders
 from conformance.recordings import CASES
@@ -79,7 +80,7 @@ def make_lock_file(three: ThreeProviders, *planted: str, names: tuple[str, ...] 
 
 
 def make_pinned_context(three: ThreeProviders, **options: Any) -> ReviewContext:
-    return ReviewContext(policy=Policy(path=".lockwarden.hcl", keys=(pinned(three.key.fingerprint),), **options))
+    return build_context(policy=Policy(path=".lockwarden.hcl", keys=(pinned(three.key.fingerprint),), **options))
 
 
 class GoldenTransport(httpx.AsyncBaseTransport):
@@ -111,7 +112,7 @@ def pinned_key(demo_world: DemoWorld, three: ThreeProviders, directory: Path) ->
 
 
 def trusted_mirror_only(demo_world: DemoWorld, three: ThreeProviders, directory: Path) -> Case:
-    context = ReviewContext(policy=Policy(path=".lockwarden.hcl", mirrors=(trusted_mirror(MIRROR),)))
+    context = build_context(policy=Policy(path=".lockwarden.hcl", mirrors=(trusted_mirror(MIRROR),)))
     text = make_lock_file(three, PLANTED_H1)
     return Case.of([make_loaded_file(text, context)], WorldTransport(three.world()), MIRROR_SOURCE)
 
@@ -305,7 +306,7 @@ def test_bundle_signing_key_applies_only_to_its_providers(three: ThreeProviders)
             owner="Build team",
             providers=(ProviderPattern.parse(providers),),
         )
-        with_policy = case.with_context(ReviewContext(policy=Policy(path=".lockwarden.hcl", other_keys=(key,))))
+        with_policy = case.with_context(build_context(policy=Policy(path=".lockwarden.hcl", other_keys=(key,))))
         entries = confirmed(with_policy.replay(data, fingerprint=fingerprint))
         assert entries == {entry for entry in confirmed(live) if entry.split()[0].rsplit("/")[-1] in expected_names}
         assert confirmed(with_policy.replay(data, fingerprint="SHA256:another")) == set()

@@ -116,7 +116,7 @@ def test_search_by_key_finds_a_pinned_provider_that_was_signed_again(project: Pr
 
 
 @pytest.mark.parametrize("is_moved", [True, False])
-def test_signers_are_compared_if_the_upgraded_root_has_moved(two_roots: Team, is_moved: bool) -> None:
+def test_signers_are_compared_for_a_moved_and_for_a_new_root(two_roots: Team, is_moved: bool) -> None:
     two_roots.project.publish("old", "new, other key")
     if is_moved:
         two_roots.git("mv", "dev", "stage")
@@ -125,5 +125,5 @@ def test_signers_are_compared_if_the_upgraded_root_has_moved(two_roots: Team, is
 
     report = two_roots.review("--format=sarif").report
     codes = {result["ruleId"] for result in report["runs"][0]["results"]}
-    assert ("change-new-signer" in codes) is is_moved
+    assert "change-new-signer" in codes
     assert ("lock-file-new" in codes) is not is_moved

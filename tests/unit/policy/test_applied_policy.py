@@ -30,6 +30,7 @@ from builders.policies import (
     signed_by,
     two_documents,
 )
+from builders.review_contexts import build_context
 from builders.review_errors import find_top_error
 from builders.reviews import review
 from builders.tables import table
@@ -39,7 +40,6 @@ from lockwarden.core.evidence.observations import ListShape
 from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, Problem, SourceResult
 from lockwarden.core.policy.applied_policy import AppliedPolicy, apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.context import build_evidence as under
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
@@ -65,7 +65,7 @@ def problems(release: Audit, rules: Policy = PINNED) -> tuple[Problem, ...]:
 
 
 def review_with_policy(release: Audit, *locked: Hash, rules: Policy = PINNED) -> Review:
-    return review(locked, release, platforms=[LINUX, DARWIN], standards=ReviewContext(policy=rules))
+    return review(locked, release, platforms=[LINUX, DARWIN], standards=build_context(policy=rules))
 
 
 class TestNoPolicy:

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 from builders.audits import DEFAULT_HOST_ADDRESS, LINUX, audit, origin_with, zh
 from builders.policies import key, mirror, policy, requirement
+from builders.review_contexts import build_context
 from builders.reviews import review
 
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.review.context import ReviewContext
 
 
 @pytest.mark.parametrize(
@@ -24,7 +24,7 @@ from lockwarden.core.review.context import ReviewContext
     ],
 )
 def test_warns_without_failing(rules: Policy, warnings: int) -> None:
-    result = review([zh("linux_amd64")], audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
+    result = review([zh("linux_amd64")], audit(origin_with(LINUX)), standards=build_context(policy=rules))
     assert [problem.code for problem in result.providers[0].problems] == ["pattern-misses-host"] * warnings
     assert result.exit_code == 0
 

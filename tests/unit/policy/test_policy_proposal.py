@@ -22,6 +22,7 @@ from builders.audits import (
     zh,
     zh_list,
 )
+from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file
 from builders.tables import table
 from msgspec.structs import replace
@@ -353,7 +354,7 @@ def test_valid_lock_file_passes_its_proposed_policy(audits: list[Audit], file: L
             if problem.severity is Severity.ERROR
         ]
 
-    assert list_errors(ReviewContext(policy=policy)) == list_errors(ReviewContext())
+    assert list_errors(build_context(policy=policy)) == list_errors(ReviewContext())
     assert not list_errors(ReviewContext())
 
 

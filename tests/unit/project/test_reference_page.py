@@ -34,7 +34,9 @@ REMOVED_FOR_GIT: Final = frozenset(
     }
 )
 """Variables that select a repository. Lockwarden never passes them on."""
-IGNORED_NAMES: Final = SET_FOR_GIT | REMOVED_FOR_GIT | {"TF_TOKEN_", "TF_VAR_", "GIT_AUTHOR_IDENT", "GIT_", "SSH_"}
+IGNORED_NAMES: Final = (
+    SET_FOR_GIT | REMOVED_FOR_GIT | {"TF_TOKEN_", "TF_VAR_", "GIT_AUTHOR_IDENT", "GIT_", "GITHEAD_", "SSH_"}
+)
 """Variable prefixes and Git's own value names."""
 WINDOWS_ONLY: Final = frozenset({"APPDATA", "PATHEXT", "USERPROFILE"})
 """Variables used only on unsupported systems."""

@@ -21,6 +21,7 @@ from builders.audits import (
 )
 from builders.conflicts import conflict_markers, make_conflict, make_resolution, review_conflict_sides
 from builders.policies import TODAY, approval, key, mirror, policy, requirement
+from builders.review_contexts import build_context
 from builders.reviews import HEADER, entry_text, review
 from msgspec.structs import replace
 
@@ -29,7 +30,6 @@ from lockwarden.core.conflicts.merge import MergeChoices
 from lockwarden.core.conflicts.resolution import resolve_conflict
 from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
 from lockwarden.core.policy.model import Policy, combine_policies
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.bulk_decisions import decide_next
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
@@ -103,14 +103,14 @@ def test_honest_mirror_is_suggested(locked: list[Hash]) -> None:
 def test_trusted_mirror_needs_no_consent() -> None:
     source = serve("new")
     by_policy = review(
-        [h1("old")], audit(source), standards=ReviewContext(policy=policy(mirror(), requirement(signed=True)))
+        [h1("old")], audit(source), standards=build_context(policy=policy(mirror(), requirement(signed=True)))
     )
     source = replace(source, observations=(*source.observations, (h1("new"), trusted(LINUX))))
     assert list_suggested(by_policy) == list_suggested(review([h1("old")], audit(source))) == {h1("new")}
 
 
 def test_approved_hash_is_suggested() -> None:
-    context = ReviewContext(policy=SIGNED, approvals=Approvals(records=(approval(h1("new")),)), today=TODAY)
+    context = build_context(policy=SIGNED, approvals=Approvals(records=(approval(h1("new")),)), today=TODAY)
     assert list_suggested(review([h1("old")], audit(serve("new")), standards=context)) == {h1("new")}
 
 
@@ -127,7 +127,7 @@ def test_approved_hash_is_suggested() -> None:
     ],
 )
 def test_policy_violation_is_never_added_in_bulk(rules: Policy, locked: list[Hash]) -> None:
-    result = review(locked, audit(serve("new")), standards=ReviewContext(policy=rules))
+    result = review(locked, audit(serve("new")), standards=build_context(policy=rules))
     keys = list_unlocked(result)
     assert not list_suggested(result)
     assert not any(row.needs_consent for row in result.providers[0].rows)
@@ -136,12 +136,12 @@ def test_policy_violation_is_never_added_in_bulk(rules: Policy, locked: list[Has
 
 def test_signed_hashes_meet_the_policy() -> None:
     rules = policy(key(), replace(requirement(signed=True), signatures=frozenset({SignatureScheme.GPG})))
-    result = review([], audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
+    result = review([], audit(origin_with(LINUX)), standards=build_context(policy=rules))
     assert list_suggested(result) == {h1("linux_amd64"), zh("linux_amd64")}
 
 
 def test_already_locked_package_gets_no_warning() -> None:
-    result = review([zh("new")], audit(serve("new")), standards=ReviewContext(policy=SIGNED))
+    result = review([zh("new")], audit(serve("new")), standards=build_context(policy=SIGNED))
     assert list_codes(result) == {"not-signed", "mirror-only"}
 
 
@@ -156,7 +156,7 @@ def test_decision_does_not_spread_to_a_file_whose_policy_forbids_it() -> None:
     result = review([h1("old")], audit(serve("swapped")))
     step = compute_step(result, result.with_decisions(Decisions().decide([(list_unlocked(result)[0], Decision.ADD)])))
     assert propagate_step(step, result) is not None
-    assert propagate_step(step, result.with_context(ReviewContext(policy=SIGNED))) is None
+    assert propagate_step(step, result.with_context(build_context(policy=SIGNED))) is None
 
 
 def test_resolve_does_not_prefer_the_swapped_side() -> None:
@@ -170,7 +170,7 @@ def test_resolve_does_not_prefer_the_swapped_side() -> None:
 def test_resolve_merges_only_what_the_policy_allows(rules: Policy, kept: set[Hash], code: int) -> None:
     conflict = make_conflict(HEADER + conflict_markers(entry_text(h1("mac")), entry_text(h1("linux"), h1("mac"))))
     sides = [
-        side.with_context(ReviewContext(policy=rules))
+        side.with_context(build_context(policy=rules))
         for side in review_conflict_sides(conflict, [audit(serve("linux"))])
     ]
     merged = resolve_conflict(conflict, sides, MergeChoices())
@@ -193,7 +193,7 @@ def test_lock_is_recommended_only_for_unrestricted_platforms() -> None:
 
 
 def test_coverage_does_not_recommend_a_forbidden_platform() -> None:
-    result = review([h1("mac")], audit(serve("new")), standards=ReviewContext(policy=SIGNED))
+    result = review([h1("mac")], audit(serve("new")), standards=build_context(policy=SIGNED))
     provider = result.providers[0]
     matrix = build_provider_matrix(result, provider, provider.entry)
     assert matrix is not None

@@ -6,6 +6,7 @@ from datetime import date
 
 import pytest
 from builders.audits import LINUX, audit, h1, origin_with, zh
+from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file
 from hypothesis import given
 from hypothesis import strategies as st
@@ -75,8 +76,8 @@ def test_changed_inputs_miss_the_cache(evaluated: list[LockedProvider]) -> None:
     provider = make_entry(*OWN)
     contexts = [
         EMPTY_CONTEXT,
-        replace(EMPTY_CONTEXT, policy=Policy(path="p", data=b"p")),
-        replace(EMPTY_CONTEXT, approvals=Approvals(path="a", data=b"a")),
+        build_context(EMPTY_CONTEXT, policy=Policy(path="p", data=b"p")),
+        build_context(EMPTY_CONTEXT, approvals=Approvals(path="a", data=b"a")),
         replace(EMPTY_CONTEXT, today=date(2026, 1, 1)),
     ]
     for context in contexts:
@@ -94,7 +95,7 @@ def test_entries_with_different_bases_are_evaluated_separately(evaluated: list[L
     evaluator = BatchEvaluator(SETTINGS)
     for locked in ((), OWN[:1]):
         side = BaseSide(name="main", commit="1" * 40, lock_file=lock_file(entry_text(*locked)))
-        context = replace(EMPTY_CONTEXT, sides=(side,))
+        context = build_context(EMPTY_CONTEXT, sides=(side,))
         provider = make_entry(*OWN)
         assert evaluator.review(provider, AUDIT, platforms=PLATFORMS, context=context) == review_uncached(
             provider, context
@@ -106,7 +107,7 @@ def make_context(provider: LockedProvider, **overrides: object) -> ReviewContext
     """Build a context whose base has the same entry, then apply `overrides` to the base."""
     text = entry_text(*(hash_.hash for hash_ in provider.hashes), constraints=provider.constraints)
     side = BaseSide(name="main", commit="1" * 40, lock_file=lock_file(text))
-    return replace(EMPTY_CONTEXT, sides=(replace(side, **overrides),))
+    return build_context(EMPTY_CONTEXT, sides=(replace(side, **overrides),))
 
 
 @given(st.lists(st.sampled_from([*OWN, zh("planted"), zh("other")]), unique=True), st.integers(0, 3))
@@ -141,8 +142,8 @@ def test_changed_entry_is_cached_only_for_the_same_change(evaluated: list[Locked
         make_context(provider, lock_file=lock_file(entry_text(*OWN, version="0.9.0"))),
         make_context(provider, lock_file=lock_file(entry_text(*OWN, constraints="~> 1.0"))),
         make_context(provider, lock_file=lock_file(entry_text(OWN[0]))),
-        replace(make_context(provider), history={provider.address: (earlier,)}),
-        replace(make_context(provider), proposed=EMPTY_CONTEXT),
+        build_context(make_context(provider), history={provider.address: (earlier,)}),
+        build_context(make_context(provider), proposed=EMPTY_CONTEXT),
     ]
     for context in contexts:
         assert not context.is_unchanged(provider)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from builders.audits import LINUX, MIRROR, audit, computed, h1, listed, make_source_result, origin_with, zh
 from builders.policies import STRANGER, TODAY, approval, base, key, mirror, policy, requirement, signed_by
+from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
 
@@ -22,7 +23,7 @@ PINNED = policy(key())
 
 
 def make_context(*policies: Policy) -> ReviewContext:
-    return ReviewContext(policy=combine_policies(policies))
+    return build_context(policy=combine_policies(policies))
 
 
 class TestMultiplePolicies:
@@ -69,7 +70,7 @@ class TestMultiplePolicies:
         assert pending.has_failed
 
     def test_unchecked_takes_precedence_over_approved(self) -> None:
-        records = ReviewContext(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
+        records = build_context(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
         (accepted,) = review((h1("planted"),), GOOD, standards=records).providers
         assert accepted.rows[0].verdict is Verdict.UNEXPLAINED
         assert not accepted.has_failed
@@ -80,14 +81,14 @@ class TestMultiplePolicies:
     def test_changes_are_not_duplicated(self) -> None:
         sides = (base(lock_file(entry_text(*OWN, version="2.0.0"))),)
         (provider,) = review(
-            OWN, GOOD, standards=ReviewContext(policy=combine_policies([PINNED, NO_POLICY]), sides=sides)
+            OWN, GOOD, standards=build_context(policy=combine_policies([PINNED, NO_POLICY]), sides=sides)
         ).providers
         assert len({change.kind for change in provider.changes}) == len(provider.changes) > 0
 
 
 class TestProposed:
     def test_proposed_policy_does_not_affect_exit_code(self) -> None:
-        context = ReviewContext(proposed=make_context(PINNED))
+        context = build_context(proposed=make_context(PINNED))
         result = review(OWN, OTHER_SIGNER, standards=context)
         assert result.exit_code is review(OWN, OTHER_SIGNER).exit_code
         assert result.providers[0].proposed is not None
@@ -95,7 +96,7 @@ class TestProposed:
 
     def test_proposed_approval_is_noted_on_its_hash(self) -> None:
         records = Approvals(path="approvals.hcl", records=(approval(h1("planted")),))
-        context = ReviewContext(today=TODAY, proposed=ReviewContext(today=TODAY, approvals=records))
+        context = build_context(today=TODAY, proposed=build_context(today=TODAY, approvals=records))
         result = review((*OWN, h1("planted")), GOOD, standards=context)
         row = next(row for row in result.providers[0].rows if row.hash == h1("planted"))
         assert (row.verdict, row.is_blocking, row.approval) == (Verdict.UNEXPLAINED, True, None)
@@ -103,14 +104,14 @@ class TestProposed:
 
     def test_base_audits_are_shared_with_proposed_context(self) -> None:
         sides = (base(lock_file(entry_text(*OWN, version="1.2.3"))),)
-        context = ReviewContext(sides=sides, proposed=ReviewContext(sides=sides)).with_audits([GOOD])
+        context = build_context(sides=sides, proposed=build_context(sides=sides)).with_audits([GOOD])
         assert context.proposed is not None
         assert context.proposed.sides == context.sides
         assert context.sides[0].audits == (GOOD,)
 
     def test_edits_use_the_working_tree_files(self) -> None:
         records = Approvals(path="approvals.hcl")
-        context = ReviewContext(policy_on_disk=PINNED, approvals_on_disk=records)
-        assert (context.editable_policy, context.editable_approvals) == (PINNED, records)
-        plain = ReviewContext(policy=PINNED, approvals=records)
-        assert (plain.editable_policy, plain.editable_approvals) == (PINNED, records)
+        context = build_context(policy_on_disk=PINNED, approvals_on_disk=records)
+        assert (context.rules.editable_policy, context.rules.editable_approvals) == (PINNED, records)
+        plain = build_context(policy=PINNED, approvals=records)
+        assert (plain.rules.editable_policy, plain.rules.editable_approvals) == (PINNED, records)

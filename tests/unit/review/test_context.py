@@ -18,6 +18,7 @@ from builders.audits import (
     zh_list,
 )
 from builders.policies import STRANGER, TODAY, approval, base, key, mirror, policy, requirement, signed_by
+from builders.review_contexts import build_context
 from builders.review_errors import find_top_error
 from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
@@ -51,21 +52,21 @@ def review_entry(*locked: object, **options: object) -> ProviderReview:
 class TestRank:
     def test_providers_are_sorted_by_severity(self) -> None:
         key_changed = review(
-            OWN, audit(signed_by(STRANGER, downloaded=[LINUX])), standards=ReviewContext(policy=policy(key()))
+            OWN, audit(signed_by(STRANGER, downloaded=[LINUX])), standards=build_context(policy=policy(key()))
         ).providers[0]
-        swapped = review_entry(h1("x"), OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
-        lost = review_entry(OWN[1], standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN))),)))
+        swapped = review_entry(h1("x"), OWN[1], standards=build_context(sides=(base(lock_file(entry_text(*OWN))),)))
+        lost = review_entry(OWN[1], standards=build_context(sides=(base(lock_file(entry_text(*OWN))),)))
         disowned = review_entry(*OWN, zh("planted"))
         unexplained = review_entry(*OWN, h1("planted"))
-        violation = review_entry(*OWN, standards=ReviewContext(policy=policy(requirement(namespaces=[]))))
+        violation = review_entry(*OWN, standards=build_context(policy=policy(requirement(namespaces=[]))))
         warned = review_entry(
-            *OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
+            *OWN, standards=build_context(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
         )
         down = audit(make_source_result(ORIGIN, outcome=Outcome.NO_ANSWER, detail="503", platforms=None))
         unchecked = review(OWN, down).providers[0]
         new = review_entry(OWN[0])
         changed = review_entry(
-            *OWN, standards=ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="1.0.0"))),))
+            *OWN, standards=build_context(sides=(base(lock_file(entry_text(*OWN, version="1.0.0"))),))
         )
         pending = review(OWN).providers[0]
         clean = review_entry(*OWN)
@@ -78,19 +79,19 @@ class TestRank:
         assert len(set(keys)) == len(keys)
 
     def test_version_change_does_not_reorder_pending_provider(self) -> None:
-        older = ReviewContext(sides=(base(lock_file(entry_text(zh("older"), version="1.0.0"))),))
-        newer = ReviewContext(sides=(base(lock_file(entry_text(zh("older"), version="2.0.0"))),))
+        older = build_context(sides=(base(lock_file(entry_text(zh("older"), version="1.0.0"))),))
+        newer = build_context(sides=(base(lock_file(entry_text(zh("older"), version="2.0.0"))),))
         ranks = {review(OWN, standards=context).providers[0].sort_key[0] for context in (EMPTY_CONTEXT, older, newer)}
         assert len(ranks) == 1
 
     def test_swap_is_ranked_before_audit(self) -> None:
-        swapped = ReviewContext(sides=(base(lock_file(entry_text(*OWN))),))
+        swapped = build_context(sides=(base(lock_file(entry_text(*OWN))),))
         pending = review((h1("x"), OWN[1]), standards=swapped).providers[0]
         assert pending.sort_key == review_entry(h1("x"), OWN[1], standards=swapped).sort_key
         assert pending.problems[0].code == "change-hashes-swapped"
 
     def test_approved_finding_ranks_as_clean(self) -> None:
-        context = ReviewContext(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
+        context = build_context(approvals=Approvals(records=(approval(h1("planted")),)), today=TODAY)
         approved, clean = review_entry(*OWN, h1("planted"), standards=context), review_entry(*OWN)
         assert approved.sort_key == clean.sort_key
         assert (approved.approved_count, clean.approved_count) == (1, 0)
@@ -105,7 +106,7 @@ class TestTopError:
     def test_top_error_comes_from_most_severe_provider(self) -> None:
         before = lock_file(entry_text(address=OTHER), entry_text(*OWN))
         result = self.review_two_providers(
-            ReviewContext(policy=policy(requirement(namespaces=[])), sides=(base(before),))
+            build_context(policy=policy(requirement(namespaces=[])), sides=(base(before),))
         )
         top_error = find_top_error(result)
         assert top_error is not None
@@ -115,7 +116,7 @@ class TestTopError:
         assert find_top_error(review((*OWN, zh("planted")), GOOD)) is None
 
     def test_warning_is_not_a_top_error(self) -> None:
-        context = ReviewContext(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
+        context = build_context(sides=(base(lock_file(entry_text(*OWN, version="2.0.0"))),))
         assert find_top_error(review(OWN, GOOD, standards=context)) is None
 
 
@@ -144,7 +145,7 @@ class TestContextChanges:
         decided = initial.with_decisions(
             initial.decisions.decide([(HashKey.from_hash(initial.providers[0].address, OWN[0]), Decision.DROP)])
         )
-        pinned = decided.with_context(ReviewContext(policy=policy(key())))
+        pinned = decided.with_context(build_context(policy=policy(key())))
         assert (pinned.exit_code, decided.exit_code) == (ExitCode.FINDINGS, ExitCode.INCOMPLETE)
         assert pinned.providers[0].key_changed
         assert pinned.providers[1].is_pending
@@ -155,7 +156,7 @@ class TestContextChanges:
         text = (entry_text(OWN[1]), entry_text(OWN[1], address=OTHER))
         rules = policy(key(), key(STRANGER, providers=OTHER, line=5))
         initial = Review.start(
-            lock_file(*text), settings=ClientSettings(), platforms=[LINUX], context=ReviewContext(policy=rules)
+            lock_file(*text), settings=ClientSettings(), platforms=[LINUX], context=build_context(policy=rules)
         )
         audit_result = audit(signed_by(FINGERPRINT, downloaded=[LINUX]))
         other = replace(audit_result, address=initial.providers[1].address)
@@ -175,7 +176,7 @@ class TestContradictions:
         origin = signed_by(STRANGER, downloaded=[LINUX])
         lie = (h1("lie"), reported(LINUX, shape=ListShape.PACKAGES))
         audit_result = audit(replace(origin, observations=(*origin.observations, lie)))
-        result = review(OWN, audit_result, standards=ReviewContext(policy=policy(key())))
+        result = review(OWN, audit_result, standards=build_context(policy=policy(key())))
         assert "registry-h1-differs" in {problem.code for problem in result.providers[0].problems}
 
     def test_mirror_mismatch_is_a_warning_only_if_trusted(self) -> None:
@@ -183,7 +184,7 @@ class TestContradictions:
         audit_result = audit(origin_with(LINUX), make_source_result(MIRROR, (zh("other"), other), platforms=[LINUX]))
         trusting, bare = (
             review(OWN, audit_result, standards=context)
-            for context in (ReviewContext(policy=policy(mirror())), EMPTY_CONTEXT)
+            for context in (build_context(policy=policy(mirror())), EMPTY_CONTEXT)
         )
         assert [problem.severity for problem in trusting.providers[0].problems] == [Severity.WARNING]
         assert [problem.severity for problem in bare.providers[0].problems] == [Severity.ERROR]
@@ -210,7 +211,7 @@ class TestContradictions:
 class TestReasons:
     def test_offered_hash_mentions_the_pinned_key(self) -> None:
         audit_result = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        rows = review((), audit_result, standards=ReviewContext(policy=policy(key()))).providers[0].rows
+        rows = review((), audit_result, standards=build_context(policy=policy(key()))).providers[0].rows
         row = next(row for row in rows if row.hash == OWN[0])
         assert row.verdict is Verdict.OFFERED
         assert row.reasons[0].kind is ReasonKind.CLIENT_WOULD_RECORD

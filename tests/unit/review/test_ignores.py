@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from builders.audits import ADDRESS, LINUX, MIRROR, audit, h1, make_source_result, origin_with, zh
+from builders.review_contexts import build_context
 from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
@@ -108,9 +109,9 @@ def test_every_policy_must_ignore_the_finding() -> None:
 
 def test_context_without_a_path_ignores_nothing() -> None:
     now = datetime(2027, 1, 1, tzinfo=UTC)
-    assert ReviewContext(policy=parse(), now=now, real_path=TOP / "lock").ignores
-    assert not ReviewContext(policy=parse(), now=now).ignores
-    assert not ReviewContext(policy=parse('until = "2026-12-31"'), now=now, real_path=TOP / "lock").ignores.by_policy
+    assert build_context(policy=parse(), now=now, real_path=TOP / "lock").ignores
+    assert not build_context(policy=parse(), now=now).ignores
+    assert not build_context(policy=parse('until = "2026-12-31"'), now=now, real_path=TOP / "lock").ignores.by_policy
 
 
 @table(
@@ -154,7 +155,7 @@ def test_codes_and_reason_are_required() -> None:
 
 
 def make_context(*settings: str, **fields) -> ReviewContext:
-    return ReviewContext(policy=parse(*settings), real_path=TOP / "lock", **fields)
+    return build_context(policy=parse(*settings), real_path=TOP / "lock", **fields)
 
 
 def test_review_marks_the_problems_of_its_entries_and_keeps_its_exit_code() -> None:

@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 from builders.reading import parse
+from builders.review_contexts import build_context
 from fakes.lock_files import HEADER, block, signed
 from fakes.releases import DIRECT, MIRROR, absent, audit, mirror, origin, release, silent
 from msgspec.structs import replace
@@ -79,7 +80,7 @@ def test_status(at_origin: SourceResult, on_mirror: SourceResult, expected: Mirr
     ],
 )
 def test_policy_rejects_an_identical_package(policy: str) -> None:
-    context = ReviewContext(policy=read_policy(policy.encode(), path="policy", folder=Path("/")))
+    context = build_context(policy=read_policy(policy.encode(), path="policy", folder=Path("/")))
     assert compare_mirror(build_review(CHECKSUMS, FAITHFUL, context=context))[0].status is MirrorStatus.REJECTED
 
 
@@ -102,7 +103,7 @@ def test_only_the_h1_is_locked() -> None:
 def test_approval_covers_one_archive_until_it_expires(build: str, days: int, severity: Severity | None) -> None:
     review = build_review(DOWNLOADED, REBUILT)
     data = record_mismatches(review, compare_mirror(review)[:1], reason="patched", by="Ann", at=NOW, until=None)
-    context = ReviewContext(approvals=read_approvals(data, path="approvals"), today=NOW.date() + timedelta(days))
+    context = build_context(approvals=read_approvals(data, path="approvals"), today=NOW.date() + timedelta(days))
     later = build_review(DOWNLOADED, mirror(WIDGET, LINUX, build=build), context=context)
     assert find_mismatching_providers([later], MIRROR.location).get(WIDGET.address) is severity
     assert compare_mirror(later)[0].approved is (severity is Severity.WARNING)
@@ -116,7 +117,7 @@ def test_hash_listed_for_another_platform_is_unverified_with_a_hint() -> None:
 
 
 def load_context(policy: str) -> ReviewContext:
-    return ReviewContext(policy=read_policy(policy.encode(), path="policy", folder=Path("/")))
+    return build_context(policy=read_policy(policy.encode(), path="policy", folder=Path("/")))
 
 
 @pytest.mark.parametrize(
@@ -155,7 +156,7 @@ def record_rebuilt_package():
 
 
 def test_one_approved_hash_of_two_does_not_approve_a_package() -> None:
-    context = ReviewContext(approvals=read_approvals(record_rebuilt_package(), path="approvals"), today=NOW.date())
+    context = build_context(approvals=read_approvals(record_rebuilt_package(), path="approvals"), today=NOW.date())
     repacked = change_package(REBUILT, zh=WIDGET.zh(LINUX, build="repacked"))
     assert not compare_mirror(build_review(DOWNLOADED, repacked, context=context))[0].approved
 

@@ -17,6 +17,7 @@ from builders.audits import (
     zh_list,
 )
 from builders.policies import TODAY, approval
+from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file
 from msgspec.structs import replace
 
@@ -106,7 +107,7 @@ def test_manifest_hash_has_no_owner() -> None:
 
 def test_approved_hash_gets_a_note_and_stays_approved() -> None:
     unlisted = audit(origin_with(DARWIN, authenticated=False))
-    context = ReviewContext(approvals=Approvals(records=(approval(FOREIGN[0]),)), today=TODAY)
+    context = build_context(approvals=Approvals(records=(approval(FOREIGN[0]),)), today=TODAY)
     (after,) = annotate_misplaced_hashes([make_review(FOREIGN, unlisted, OTHER_AUDIT, context=context)])
     (row,) = [hash_row for hash_row in after.get_provider(ADDRESS).rows if hash_row.hash == FOREIGN[0]]
     assert row.verdict is Verdict.UNEXPLAINED

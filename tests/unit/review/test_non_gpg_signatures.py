@@ -27,6 +27,7 @@ from builders.audits import (
     zh_list,
 )
 from builders.policies import policy
+from builders.review_contexts import build_context
 from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
@@ -39,7 +40,7 @@ from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import OtherKey, Policy, Rule, TrustedKey
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.checks.requirements import is_signed_with
-from lockwarden.core.review.context import ReviewContext, build_evidence
+from lockwarden.core.review.context import build_evidence
 from lockwarden.core.review.signers.other_signatures import collect_other_signings, collect_run_signings
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind
@@ -203,7 +204,7 @@ def test_signers_of_one_document_are_merged() -> None:
 def test_key_expiry_uses_verified_timestamp_or_now(signed_at: datetime | None, now: datetime, accepted: bool) -> None:
     rules = make_policy(make_key(not_after=datetime(2027, 6, 1, tzinfo=UTC)))
     (signing,) = collect_other_signings(
-        ReviewContext(policy=rules, now=now), audit(make_mirror(seen_signature(signed_at=signed_at)))
+        build_context(policy=rules, now=now), audit(make_mirror(seen_signature(signed_at=signed_at)))
     )
     assert signing.signature.counts is accepted
     assert signing.signature.state is (EvidenceState.GOOD if accepted else EvidenceState.KEY_EXPIRED)
@@ -214,7 +215,7 @@ def test_every_policy_must_trust_the_signer() -> None:
     review_ = review(
         [zh("darwin")],
         audit(make_mirror()),
-        standards=ReviewContext(policy=make_policy(make_key(), also=(make_policy(),))),
+        standards=build_context(policy=make_policy(make_key(), also=(make_policy(),))),
     )
     (signing,) = collect_run_signings([review_])
     assert not signing.signature.counts
@@ -245,7 +246,7 @@ def test_missing_required_signature_fails() -> None:
     locked = [zh("linux"), zh("darwin"), h1("linux")]
 
     def list_messages(keys: tuple[OtherKey, ...], *results: SourceResult) -> list[str]:
-        context = ReviewContext(policy=make_policy(*keys, requirements=required), now=NOW)
+        context = build_context(policy=make_policy(*keys, requirements=required), now=NOW)
         problems = review(locked, audit(*results), standards=context).providers[0].problems
         return [problem.message for problem in problems if problem.code == "signature-required"]
 

@@ -24,6 +24,7 @@ from builders.audits import (
     zh,
 )
 from builders.policies import STRANGER, key, mirror, policy, signed_by
+from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file, review
 from builders.tables import table
 from msgspec.structs import replace
@@ -32,7 +33,6 @@ from lockwarden.core.evidence.observations import ListShape, Observation, Report
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.context import build_evidence as under
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
@@ -82,7 +82,7 @@ def explain(hash_: Hash, *sources: SourceResult, rules: Policy = TRUSTING) -> st
 
 
 def run_review(audit_result: Audit, *locked: Hash, rules: Policy = TRUSTING) -> Review:
-    return review(locked, audit_result, standards=ReviewContext(policy=rules))
+    return review(locked, audit_result, standards=build_context(policy=rules))
 
 
 class TestTrustedMirror:
@@ -208,7 +208,7 @@ class TestListedHashes:
                 lock_file(entry_text(address=str(DEFAULT_HOST_ADDRESS))),
                 settings=ClientSettings(),
                 platforms=[LINUX],
-                context=ReviewContext(policy=rules),
+                context=build_context(policy=rules),
             )
             rows = initial.with_audit(audit_result).providers[0].rows
             return next(row.verdict for row in rows if row.hash == zh("darwin_arm64"))

@@ -2,6 +2,7 @@
 
 import pytest
 from builders.reading import parse
+from builders.review_contexts import build_context
 from fakes import pull_request
 from fakes.lock_files import HEADER, MADE_UP, block, signed
 from fakes.pull_request import AMD, ANVIL, ARM, BASE, GAUGE, NULL, SIGNAL, WINDOWS
@@ -41,7 +42,7 @@ def test_view_keeps_the_working_tree_policy_and_every_exit_code() -> None:
 
 
 def test_explicit_base_and_unmodified_file_have_no_view() -> None:
-    assert not attach_head(pull_request.build_change_review(against=BASE)).context.view_only
+    assert not attach_head(pull_request.build_change_review(against=BASE)).context.change.view_only
     assert (
         not ReviewContext()
         .with_committed(pull_request.build_change_review().context, pull_request.base().data)
@@ -89,7 +90,7 @@ def test_bump_reports_only_what_is_known(audited: bool, expected: tuple[SignerCh
     old = release(str(ANVIL.address), "3.0.0", platforms=(AMD, WINDOWS), signing=ANVIL.key)
     lock_file = parse((HEADER + block(str(old.address), "3.0.0", [*signed(old), old.h1(AMD)])).encode(), path="old")
     side = BaseSide(name="HEAD", commit="0" * 40, lock_file=lock_file, audits=(audit(old, origin(old)),) * audited)
-    review = pull_request.build_change_review().with_context(ReviewContext(sides=(side,)))
+    review = pull_request.build_change_review().with_context(build_context(sides=(side,)))
     (bump,) = find_bumps(review.get_provider(ANVIL.address), review.context)
     assert (bump.signer_change, set(map(str, bump.lost_platforms))) == expected
 

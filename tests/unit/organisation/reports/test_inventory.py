@@ -18,6 +18,7 @@ from builders.organisations import (
 )
 from builders.policies import key as pinned
 from builders.policies import policy
+from builders.review_contexts import build_context
 from builders.run_results import review_entries
 from builders.tables import table
 from msgspec.structs import replace
@@ -25,7 +26,6 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.observations import Observation, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.organisation.reports.inventory import Inventory, RepositoryReview, build_inventory
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
 
@@ -107,7 +107,7 @@ def test_keys_are_sorted_by_repository_count() -> None:
 @pytest.mark.parametrize(("fingerprint", "trusted"), [(FINGERPRINT, True), ("A" * 40, False)], ids=["named", "another"])
 def test_key_trust_comes_from_policy(fingerprint: str, trusted: bool) -> None:
     rule = pinned(fingerprint)
-    context = ReviewContext(policy=policy(rule))
+    context = build_context(policy=policy(rule))
     inventory = make_inventory(in_repo("a", review("x", (ADDRESS, VERSION, [LINUX_ZH]), standards=context)))
     (usage,) = inventory.keys
     assert usage.trusted == (str(rule.rule) if trusted else False)

@@ -21,6 +21,7 @@ from builders.organisations import (
     signed_origin,
 )
 from builders.policies import TODAY, approval
+from builders.review_contexts import build_context
 from builders.run_results import KEY, locked, review_entries
 from msgspec.structs import replace
 
@@ -92,7 +93,7 @@ def test_unchecked_hashes_are_grouped_by_release() -> None:
 def test_approved_hash_is_reported_as_note() -> None:
     unlisted = zh("odd")
     evidence = Audit(address=ADDRESS, version=VERSION, source_answers=(origin_with(LINUX, authenticated=False),))
-    with_approval = ReviewContext(approvals=Approvals(records=(approval(unlisted),)), today=TODAY)
+    with_approval = build_context(approvals=Approvals(records=(approval(unlisted),)), today=TODAY)
     for context, severity, counts in ((ReviewContext(), "error", (1, 0)), (with_approval, "note", (0, 1))):
         file_review = review_entries([locked(LINUX_ZH, unlisted)], evidence, standards=context)
         report = tables(organisation(repository("a", {"x": file_review})))

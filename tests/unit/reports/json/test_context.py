@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from builders.audits import ADDRESS, FINGERPRINT, LINUX, VERSION, audit, zh
-from builders.review_contexts import COMMIT, approval, make_review_context, policy_with_keys, side
+from builders.review_contexts import COMMIT, approval, build_context, make_review_context, policy_with_keys, side
 from builders.run_results import locked, make_run_result, review_entries
 from builders.sample_reviews import (
     GADGET,
@@ -32,7 +32,7 @@ from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.context import ContextFile
+from lockwarden.core.review.applied_rules import ContextFile
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
@@ -223,7 +223,7 @@ def test_signed_approval_includes_signer_and_rule() -> None:
 )
 def test_approvals_file_includes_signature_status(verdict: DocumentVerdict, line: str) -> None:
     file = ContextFile(path=".lockwarden/approvals.hcl", digest="0" * 64, signature=verdict)
-    context = replace(make_review_context(), approval_files=(file,))
+    context = build_context(make_review_context(), approval_files=(file,))
     (entry,) = StandardsJson.from_model(context).approvals
     assert entry.signature is not None
     assert (entry.signature.counts, entry.signature.detail) == (verdict.is_accepted, verdict.detail or verdict.replayed)

@@ -18,6 +18,7 @@ from builders.audits import (
     zh,
 )
 from builders.policies import base, requirement
+from builders.review_contexts import build_context
 from builders.review_errors import find_top_error
 from builders.reviews import entry, entry_text, lock_file, review
 from builders.tables import table
@@ -30,7 +31,6 @@ from lockwarden.core.reports.model.findings import collect_provider_findings
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import EntryChange
 from lockwarden.core.review.changes.rules import classify_change
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -66,7 +66,7 @@ def review_change(before: str, after: str, result: Audit = BOTH) -> Review:
         lock_file(after),
         settings=ClientSettings(),
         platforms=[LINUX],
-        context=ReviewContext(sides=(base(lock_file(before)),)),
+        context=build_context(sides=(base(lock_file(before)),)),
     )
     return initial.with_audit(result)
 
@@ -225,7 +225,7 @@ class TestProtection:
             lock_file(after),
             settings=ClientSettings(),
             platforms=[LINUX],
-            context=ReviewContext(sides=(base(lock_file(before)),), policy=required),
+            context=build_context(sides=(base(lock_file(before)),), policy=required),
         )
         assert initial.with_audit(BOTH).exit_code is ExitCode.FINDINGS
 
@@ -365,7 +365,7 @@ class TestNewProviders:
         assert "origin/main" in change.message
 
     def test_new_lock_file_is_reported(self) -> None:
-        context = ReviewContext(sides=(base(None, name="HEAD~1"),))
+        context = build_context(sides=(base(None, name="HEAD~1"),))
         result = review((LINUX_ZH,), BOTH, standards=context)
         (change,) = result.providers[0].changes
         assert "no lock file at HEAD~1" in change.message

@@ -5,6 +5,7 @@ from __future__ import annotations
 from builders.audits import ADDRESS, LINUX, audit, h1, origin_with, zh
 from builders.policies import base
 from builders.reading import parse
+from builders.review_contexts import build_context
 from builders.reviews import HEADER, entry, entry_text, lock_file
 from builders.run_results import make_run_result
 from builders.tables import table
@@ -14,7 +15,8 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.changes.model import EntryChange, diff_entry, find_removed_entries
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.classification import classify_changes
+from lockwarden.core.review.context import EMPTY_CONTEXT
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import Moved
 from lockwarden.core.review.verdicts.reasons import ReasonKind
@@ -76,9 +78,13 @@ class TestSides:
 
     def test_no_changes_without_a_base(self) -> None:
         assert diff_entry(ADDRESS, entry(A), ()) == ()
-        assert EMPTY_CONTEXT.find_added_hashes(entry(A)) == EMPTY_CONTEXT.find_removed_hashes(entry(A)) == frozenset()
+        assert (
+            EMPTY_CONTEXT.change.find_added_hashes(entry(A))
+            == EMPTY_CONTEXT.change.find_removed_hashes(entry(A))
+            == frozenset()
+        )
         assert not EMPTY_CONTEXT.has_base
-        assert ReviewContext(sides=(self.OURS,)).has_base
+        assert build_context(sides=(self.OURS,)).has_base
 
     def test_entry_matching_either_merge_side_is_unchanged(self) -> None:
         for hash_ in (A, B):
@@ -113,27 +119,32 @@ class TestSides:
 
     def test_review_lists_removed_entries(self) -> None:
         review = Review.start(
-            lock_file(), settings=ClientSettings(), platforms=[], context=ReviewContext(sides=(self.OURS,))
+            lock_file(), settings=ClientSettings(), platforms=[], context=build_context(sides=(self.OURS,))
         )
         assert [provider.address for provider in review.removed] == [ADDRESS]
 
 
 class TestAddedAndRemovedHashes:
     def test_hash_present_on_any_side_is_not_added(self) -> None:
-        context = ReviewContext(sides=(base(lock_file(entry_text(A))), base(lock_file(entry_text(B)))))
-        assert context.find_added_hashes(entry(A, B, C)) == {C}
+        context = build_context(sides=(base(lock_file(entry_text(A))), base(lock_file(entry_text(B)))))
+        assert context.change.find_added_hashes(entry(A, B, C)) == {C}
 
     def test_hash_is_removed_only_if_all_sides_had_it_for_that_version(self) -> None:
         both = base(lock_file(entry_text(A, B)))
-        assert ReviewContext(sides=(both,)).find_removed_hashes(entry(B)) == {A}
-        assert ReviewContext(sides=(both, base(lock_file(entry_text(A, C))))).find_removed_hashes(entry(B)) == {A}
-        assert ReviewContext(sides=(both, base(lock_file(entry_text(B))))).find_removed_hashes(entry(B)) == frozenset()
-        assert ReviewContext(sides=(both, base(None))).find_removed_hashes(entry(B)) == frozenset()
-        assert ReviewContext(sides=(both,)).find_removed_hashes(entry(B, version="1.2.4")) == frozenset()
+        assert build_context(sides=(both,)).change.find_removed_hashes(entry(B)) == {A}
+        assert build_context(sides=(both, base(lock_file(entry_text(A, C))))).change.find_removed_hashes(entry(B)) == {
+            A
+        }
+        assert (
+            build_context(sides=(both, base(lock_file(entry_text(B))))).change.find_removed_hashes(entry(B))
+            == frozenset()
+        )
+        assert build_context(sides=(both, base(None))).change.find_removed_hashes(entry(B)) == frozenset()
+        assert build_context(sides=(both,)).change.find_removed_hashes(entry(B, version="1.2.4")) == frozenset()
 
     def test_rows_mark_added_and_removed_hashes(self) -> None:
         linux_zh, linux_h1 = zh("linux_amd64"), h1("linux_amd64")
-        context = ReviewContext(sides=(base(lock_file(entry_text(linux_h1)), name="origin/main"),))
+        context = build_context(sides=(base(lock_file(entry_text(linux_h1)), name="origin/main"),))
         review = Review.start(
             lock_file(entry_text(linux_zh, A)), settings=ClientSettings(), platforms=[LINUX], context=context
         )
@@ -151,7 +162,7 @@ class TestAddedAndRemovedHashes:
         assert (rows[linux_h1].locked, rows[linux_h1].verdict) == (False, Verdict.NEW)
 
     def test_removed_unknown_hash_has_a_row(self) -> None:
-        context = ReviewContext(sides=(base(lock_file(entry_text(A, zh("linux_amd64")))),))
+        context = build_context(sides=(base(lock_file(entry_text(A, zh("linux_amd64")))),))
         review = Review.start(
             lock_file(entry_text(zh("linux_amd64"))), settings=ClientSettings(), platforms=[], context=context
         )
@@ -162,7 +173,7 @@ class TestAddedAndRemovedHashes:
     def test_added_hash_reason_names_both_merge_sides(self) -> None:
         sides = (base(lock_file(entry_text(A)), name="HEAD"), base(lock_file(entry_text(B)), name="MERGE_HEAD"))
         review = Review.start(
-            lock_file(entry_text(A, B, C)), settings=ClientSettings(), platforms=[], context=ReviewContext(sides=sides)
+            lock_file(entry_text(A, B, C)), settings=ClientSettings(), platforms=[], context=build_context(sides=sides)
         )
         (row,) = (row for row in review.providers[0].rows if row.moved)
         assert "HEAD and MERGE_HEAD" in row.reasons[-1].text
@@ -172,7 +183,7 @@ class TestMergedChanges:
     def test_changes_are_deduplicated_and_ranked(self) -> None:
         ours = base(lock_file(entry_text(A, constraints="1.2.3")), name="HEAD")
         theirs = base(lock_file(entry_text(B, C, version="1.2.2", constraints="1.2.3")), name="MERGE_HEAD")
-        changes = ReviewContext(sides=(theirs, ours)).classify_changes(entry(B, C, constraints="~> 1.2"), None)
+        changes = classify_changes(entry(B, C, constraints="~> 1.2"), None, build_context(sides=(theirs, ours)))
         assert [change.kind for change in changes] == [
             ChangeKind.HASHES_SWAPPED,
             ChangeKind.UPGRADE,
@@ -182,7 +193,7 @@ class TestMergedChanges:
     def test_errors_precede_warnings_of_the_same_kind(self) -> None:
         ours = base(lock_file(entry_text(C, h1("d"), version="1.2.2")), name="HEAD")
         theirs = base(lock_file(entry_text(C, A)), name="MERGE_HEAD")
-        changes = ReviewContext(sides=(ours, theirs)).classify_changes(entry(C), None)
+        changes = classify_changes(entry(C), None, build_context(sides=(ours, theirs)))
         assert [change.severity for change in changes if change.kind is ChangeKind.PROTECTION_REMOVED] == [
             "error",
             "warning",
@@ -191,8 +202,8 @@ class TestMergedChanges:
     def test_formatting_change_is_ignored(self) -> None:
         before = parse((HEADER + entry_text(A, B)).encode(), path="x")
         after = parse((HEADER + entry_text(A, B)).replace("  ]", "    # a comment\n  ]").encode(), path="x")
-        context = ReviewContext(sides=(base(before),))
-        assert context.classify_changes(after.providers[0], None) == ()
+        context = build_context(sides=(base(before),))
+        assert classify_changes(after.providers[0], None, context) == ()
 
     def test_hash_with_unknown_scheme_is_tracked(self) -> None:
         change = EntryChange.between(entry(A), entry(A, Hash("h9:x")))
@@ -204,17 +215,17 @@ class TestUnreadableSide:
     BROKEN = replace(base(None, name="HEAD"), unreadable="it cannot be read")
 
     def test_unreadable_side_is_not_compared(self) -> None:
-        context = ReviewContext(sides=(self.BROKEN,))
+        context = build_context(sides=(self.BROKEN,))
         assert context.has_base
-        assert not context.can_compare
-        assert context.find_added_hashes(entry(A)) == context.find_removed_hashes(entry(A)) == frozenset()
-        assert context.classify_changes(entry(A), None) == ()
+        assert not context.change.can_compare
+        assert context.change.find_added_hashes(entry(A)) == context.change.find_removed_hashes(entry(A)) == frozenset()
+        assert classify_changes(entry(A), None, context) == ()
         assert list(find_removed_entries(lock_file(), context.sides)) == []
 
     def test_other_merge_side_is_still_compared(self) -> None:
         theirs = base(lock_file(entry_text(A)), name="MERGE_HEAD")
-        context = ReviewContext(sides=(self.BROKEN, theirs), problems=(build_unreadable_base_problem(self.BROKEN),))
-        assert context.find_added_hashes(entry(A, B)) == {B}
+        context = build_context(sides=(self.BROKEN, theirs), problems=(build_unreadable_base_problem(self.BROKEN),))
+        assert context.change.find_added_hashes(entry(A, B)) == {B}
         current = lock_file(entry_text(A, B))
         review = Review.start(current, settings=ClientSettings(), platforms=[], context=context)
         reasons = {row.hash: row.reasons[-1].text for row in review.providers[0].rows}

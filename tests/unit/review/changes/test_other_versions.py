@@ -8,6 +8,7 @@ import pytest
 from builders.audits import ADDRESS, DARWIN, LINUX, audit, h1, listed, origin_with, signed, zh, zh_list
 from builders.policies import base
 from builders.reading import parse
+from builders.review_contexts import build_context
 from builders.reviews import HEADER, entry, entry_text, lock_file, review
 from builders.tables import table
 from msgspec.structs import replace
@@ -42,7 +43,7 @@ def review_bump(version: str, *hashes: Hash, before: str, result: Audit | None =
         lock_file(entry_text(*hashes, version=version)),
         settings=ClientSettings(),
         platforms=[LINUX],
-        context=ReviewContext(sides=(base(lock_file(before), name="main"),)),
+        context=build_context(sides=(base(lock_file(before), name="main"),)),
     )
     return initial if result is None else initial.with_audit(result)
 
@@ -196,7 +197,7 @@ class TestOtherFilesInRun:
     def test_base_takes_precedence_over_other_files(self) -> None:
         files = [make_lock("a", OLD_ZH, OLD_H1, version="1.2.2"), make_lock("b", OLD_ZH, OLD_H1, version="1.2.3")]
         sides = (base(files[0], name="main"),)
-        context = ReviewContext(sides=sides, proposed=ReviewContext(sides=sides)).with_run(index_locked_versions(files))
+        context = build_context(sides=sides, proposed=build_context(sides=sides)).with_run(index_locked_versions(files))
         assert context.find_foreign_hashes(files[0].providers[0]) == {}
         assert context.proposed is not None
         assert context.proposed.in_run == context.in_run
@@ -258,7 +259,7 @@ class TestHistory:
     def test_swap_to_previously_locked_hash_is_a_warning(self, was_locked: bool) -> None:
         past = VersionHashes.from_entry(entry(OLD_H1 if was_locked else h1("x")), "in the history of main")
         side = base(lock_file(entry_text(h1("there"))), name="main")
-        result = review([OLD_H1], standards=ReviewContext(sides=(side,), history={ADDRESS: (past,)}))
+        result = review([OLD_H1], standards=build_context(sides=(side,), history={ADDRESS: (past,)}))
         (swap,) = [change for change in result.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert swap.severity is (Severity.WARNING if was_locked else Severity.ERROR)
         assert ("history of main" in swap.message) is was_locked
@@ -282,7 +283,7 @@ class TestHistory:
         past = VersionHashes.from_entry(entry(OLD_ZH, OLD_H1, OLD_DARWIN, version="1.2.2"), "in the history of main")
         wrong = VersionHashes.from_entry(entry(*removed), "in the history of main")
         side = base(lock_file(entry_text(*removed)), name="main")
-        context = ReviewContext(sides=(side,), history={ADDRESS: (past, wrong)})
+        context = build_context(sides=(side,), history={ADDRESS: (past, wrong)})
         result = review(OWN, *([audited] if audited else []), standards=context)
         swaps = [change for change in result.providers[0].changes if change.kind is ChangeKind.HASHES_SWAPPED]
         assert {swap.severity for swap in swaps} == {severity}

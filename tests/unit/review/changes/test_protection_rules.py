@@ -5,11 +5,11 @@ import re
 import pytest
 from builders.audits import DARWIN, LINUX, WINDOWS, audit, h1, origin_with, zh
 from builders.policies import base
+from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
 
 from lockwarden.core.review.changes.kinds import ChangeKind
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values import Hash, Platform, Version
 
 OLD_VERSION = Version.parse("1.2.2")
@@ -24,7 +24,7 @@ def suggest_after_upgrade(new_hashes: tuple[Hash, ...], *old_downloads: Platform
     """Upgrade from macOS and Windows hashes, which only the old version's audit can identify, and return the hint."""
     before = lock_file(entry_text(h1("darwin_arm64"), h1("windows_amd64"), version=str(OLD_VERSION)))
     side = base(before, audit(origin_with(*old_downloads), version=OLD_VERSION))
-    (provider,) = review(new_hashes, publish(LINUX, DARWIN, WINDOWS), standards=ReviewContext(sides=(side,))).providers
+    (provider,) = review(new_hashes, publish(LINUX, DARWIN, WINDOWS), standards=build_context(sides=(side,))).providers
     (change,) = (change for change in provider.changes if change.kind is ChangeKind.PROTECTION_REMOVED)
     return change.hint
 
@@ -48,6 +48,6 @@ def test_only_a_platform_that_is_still_published_is_lost(published: tuple[Platfo
     before = lock_file(entry_text(h1("linux_amd64"), h1("darwin_arm64"), version=str(OLD_VERSION)))
     side = base(before, audit(origin_with(LINUX, DARWIN), version=OLD_VERSION))
     current = publish(*published)
-    (provider,) = review((h1("linux_amd64"),), current, standards=ReviewContext(sides=(side,))).providers
+    (provider,) = review((h1("linux_amd64"),), current, standards=build_context(sides=(side,))).providers
     messages = [change.message for change in provider.changes if change.kind is ChangeKind.PROTECTION_REMOVED]
     assert [message.split()[-1] for message in messages] == named

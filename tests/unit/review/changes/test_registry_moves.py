@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from builders.audits import FOLDER, LINUX, MIRROR, audit, computed, h1, make_source_result, origin_with, zh
 from builders.policies import base
+from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file
 from builders.tables import table
 from msgspec.structs import replace
@@ -12,7 +13,6 @@ from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.review.changes.kinds import ChangeContext, ChangeKind
 from lockwarden.core.review.changes.move_rules import compare_across_registries
 from lockwarden.core.review.changes.registry_moves import find_registry_moves, iter_equivalent_addresses
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values.addresses import ProviderAddress
@@ -29,7 +29,7 @@ CACHE = replace(FOLDER, kind=SourceKind.INSTALLED)
 def review_change(before: str, after: str) -> Review:
     old_file, new_file = lock_file(before), lock_file(after)
     side = replace(base(old_file, name="main"), moved=find_registry_moves(old_file, new_file))
-    return Review.start(new_file, settings=ClientSettings(), platforms=[], context=ReviewContext(sides=(side,)))
+    return Review.start(new_file, settings=ClientSettings(), platforms=[], context=build_context(sides=(side,)))
 
 
 @table(("old", "new"), [(OLD, NEW), (NEW, OLD)])

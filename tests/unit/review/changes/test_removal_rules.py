@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import pytest
 from builders.audits import ADDRESS, LINUX, zh
-from builders.review_contexts import side
+from builders.review_contexts import build_context, side
 from builders.reviews import entry, entry_text, lock_file
 from builders.tables import table
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.removal_rules import check_removed_entries, check_unreadable_removal
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_REMOVAL_CODES
@@ -155,9 +154,9 @@ def test_other_default_registry_satisfies_requirement_without_host() -> None:
 @pytest.mark.parametrize("code", sorted(INCOMPLETE_REMOVAL_CODES))
 def test_uncertain_removal_is_incomplete_unless_there_are_errors(code: ProblemCode) -> None:
     problem = Problem(code=code, severity=Severity.WARNING, message="m")
-    context = ReviewContext(sides=(side(entry(zh("a"))),), problems=(problem,))
+    context = build_context(sides=(side(entry(zh("a"))),), problems=(problem,))
     review = Review.start(EMPTY, settings=ClientSettings(), platforms=[LINUX], context=context)
     assert (review.exit_code, review.status) == (ExitCode.INCOMPLETE, "Not everything was checked")
     error = Problem(code=ProblemCode.ENTRY_REMOVED, severity=Severity.ERROR, message="m")
-    worse = ReviewContext(sides=context.sides, problems=(problem, error))
+    worse = build_context(sides=context.sides, problems=(problem, error))
     assert review.with_context(worse).exit_code is ExitCode.FINDINGS

@@ -17,6 +17,7 @@ from builders.audits import (
     zh,
 )
 from builders.policies import STRANGER, base, key, policy, signed_by, two_documents
+from builders.review_contexts import build_context
 from builders.reviews import entry, entry_text, lock_file, review
 from builders.tables import table
 from msgspec.structs import replace
@@ -27,7 +28,6 @@ from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.signer_rules import compare_signers
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.severity import Severity
@@ -45,7 +45,7 @@ def audit_old_version(origin: SourceResult) -> Audit:
 
 def review_bump(before: SourceResult | None, after: SourceResult, rules: Policy = NO_POLICY) -> Review:
     side = base(BEFORE, *([] if before is None else [audit_old_version(before)]))
-    return review(OWN, audit(after), standards=ReviewContext(policy=rules, sides=(side,)))
+    return review(OWN, audit(after), standards=build_context(policy=rules, sides=(side,)))
 
 
 def list_changes(result: Review) -> list[Change]:
@@ -97,7 +97,7 @@ class TestNewSigner:
 
     def test_signers_are_not_compared_for_same_version(self) -> None:
         side = base(lock_file(entry_text(*OWN)), audit(signed_by(FINGERPRINT, listed_too=[LINUX])))
-        result = review(OWN[:1], audit(signed_by(STRANGER, downloaded=[LINUX])), standards=ReviewContext(sides=(side,)))
+        result = review(OWN[:1], audit(signed_by(STRANGER, downloaded=[LINUX])), standards=build_context(sides=(side,)))
         assert ChangeKind.NEW_SIGNER not in {change.kind for change in result.providers[0].changes}
 
 
@@ -152,7 +152,7 @@ class TestMissingEvidence:
         assert (change.kind, change.severity) == (ChangeKind.SIGNER_UNKNOWN, Severity.WARNING)
 
     def test_no_comparison_before_audit(self) -> None:
-        context = ReviewContext(sides=(base(BEFORE, audit_old_version(self.SIGNED)),))
+        context = build_context(sides=(base(BEFORE, audit_old_version(self.SIGNED)),))
         assert list_changes(review(OWN, standards=context)) == []
 
 
@@ -160,12 +160,12 @@ class TestAuditsOfEarlierVersions:
     def test_audit_is_attached_to_sides_that_locked_its_version(self) -> None:
         old_audit = audit_old_version(signed_by(FINGERPRINT, listed_too=[LINUX]))
         sides = (base(BEFORE, name="HEAD"), base(lock_file(entry_text(*OWN)), name="MERGE_HEAD"), base(None, name="x"))
-        context = ReviewContext(sides=sides).with_audits([old_audit])
+        context = build_context(sides=sides).with_audits([old_audit])
         assert [side.audits for side in context.sides] == [(old_audit,), (), ()]
-        assert ReviewContext(sides=sides).with_audits_from(context) == context
+        assert build_context(sides=sides).with_audits_from(context) == context
 
     def test_audit_is_found_by_entry(self) -> None:
         old_audit = audit_old_version(signed_by(FINGERPRINT, listed_too=[LINUX]))
-        side: BaseSide = ReviewContext(sides=(base(BEFORE),)).with_audits([old_audit]).sides[0]
+        side: BaseSide = build_context(sides=(base(BEFORE),)).with_audits([old_audit]).sides[0]
         assert side.find_audit(entry(zh("older"), version="1.2.2")) is old_audit
         assert old_audit.address == ADDRESS

@@ -22,13 +22,13 @@ from builders.audits import (
 )
 from builders.policies import key as gpg_key
 from builders.policies import mirror, policy, requirement, signed_by
+from builders.review_contexts import build_context
 from builders.reviews import entry
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind, SourceResult
 from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -55,7 +55,7 @@ def evaluate(rules: Policy, *results: SourceResult, extra: tuple[Hash, ...] = ()
         audit(*results),
         settings=ClientSettings(),
         platforms=frozenset({LINUX}),
-        context=ReviewContext(policy=rules),
+        context=build_context(policy=rules),
     )
 
 
@@ -139,7 +139,7 @@ def test_unsigned_bundle_confirms_only_what_the_live_mirror_serves(locked: str, 
     )
     bundle = RecordedEvidence(digest="", made=SIGNED_AT, age=timedelta(), tool="", live_sources=(MIRROR.id,))
     replayed = replace(audit(signed_by(FINGERPRINT, downloaded=[LINUX, DARWIN]), live), recorded=bundle)
-    context = ReviewContext(policy=policy(gpg_key()))
+    context = build_context(policy=policy(gpg_key()))
     review = review_provider(
         entry(h1(locked)), replayed, settings=ClientSettings(), platforms=frozenset({LINUX}), context=context
     )

@@ -22,6 +22,7 @@ from builders.audits import (
     zh_list,
 )
 from builders.policies import STRANGER, TODAY, approval, key, mirror, policy, requirement
+from builders.review_contexts import build_context
 from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
@@ -30,7 +31,6 @@ from lockwarden.core.approvals.model import NO_APPROVALS, Approvals
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
 from lockwarden.core.policy.model import PolicyRequirement, TrustedMirror
 from lockwarden.core.review.checks.requirements import check_allowed_address
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
@@ -49,7 +49,7 @@ def evaluate(
     approvals: Approvals = NO_APPROVALS,
 ) -> Review:
     audited = source if isinstance(source, Audit) else audit(source)
-    context = ReviewContext(policy=policy(rule, *mirrors), approvals=approvals, today=TODAY)
+    context = build_context(policy=policy(rule, *mirrors), approvals=approvals, today=TODAY)
     return review(locked, audited, platforms=[LINUX], standards=context)
 
 
@@ -103,7 +103,7 @@ class TestAllowedAddresses:
         assert self.problems("BÜCHER/x", namespaces=("bücher",)) == []
 
     def test_address_is_checked_before_audit(self) -> None:
-        context = ReviewContext(policy=policy(requirement(hosts=["registry.opentofu.org"])))
+        context = build_context(policy=policy(requirement(hosts=["registry.opentofu.org"])))
         initial = review(OWN, standards=context)
         assert initial.exit_code is ExitCode.FINDINGS
 
@@ -292,7 +292,7 @@ class TestPlatforms:
 
     def test_multiple_requirements_all_apply(self) -> None:
         rules = policy(requirement(schemes=["h1"], line=3), requirement(schemes=["zh"], line=9))
-        result = review((Hash("h9:x"),), audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
+        result = review((Hash("h9:x"),), audit(origin_with(LINUX)), standards=build_context(policy=rules))
         first, second = (
             problem.message for problem in result.providers[0].problems if problem.code == "scheme-required"
         )
@@ -326,5 +326,5 @@ def test_unchecked_platform_hint_matches_the_cause(source: SourceResult, hint: s
 
 def test_downloaded_package_of_another_signer_points_to_the_key() -> None:
     rules = policy(requirement(platforms=[LINUX]), key(STRANGER))
-    result = review((), audit(origin_with(LINUX)), standards=ReviewContext(policy=rules))
+    result = review((), audit(origin_with(LINUX)), standards=build_context(policy=rules))
     assert "signing key" in get_problem(result, "platform-unchecked").hint

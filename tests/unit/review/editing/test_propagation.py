@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import date
 
 from builders.reading import parse
+from builders.review_contexts import build_context
 from fakes.lock_files import EDGE, MADE_UP, NULL, RELAY
 from fakes.many_files import AUDITS, EDGE_ENTRY, NULL_ENTRY, RELAY_ENTRY, join_entries
 from fakes.pull_request import KILN, POLICY, build_change_review, build_change_store, record
@@ -52,7 +53,7 @@ def test_decisions_propagate_only_to_shared_entries() -> None:
 
 
 def test_no_propagation_if_approval_differs() -> None:
-    accepting = ReviewContext(
+    accepting = build_context(
         approvals=read_approvals(record(RELAY, MADE_UP), path="approvals"), today=date(2026, 6, 1)
     )
     keep = (HashKey.from_hash(RELAY.address, MADE_UP), Decision.KEEP)

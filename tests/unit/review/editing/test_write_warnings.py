@@ -17,6 +17,7 @@ from builders.audits import (
     zh,
 )
 from builders.policies import TODAY, policy, requirement
+from builders.review_contexts import build_context
 from builders.reviews import review
 from msgspec.structs import replace
 
@@ -163,7 +164,7 @@ def test_removing_listed_hash_may_break_init() -> None:
 
 def test_only_newly_broken_requirements_are_reported() -> None:
     rule = requirement(platforms=frozenset({LINUX, WINDOWS}), schemes=frozenset({"h1"}))
-    context = ReviewContext(policy=policy(rule), today=TODAY)
+    context = build_context(policy=policy(rule), today=TODAY)
     decided = decide(OWN, drop=(h1(str(LINUX)), h1(str(DARWIN))), context=context)
 
     broken = [text for consequence, text in list_warnings(decided) if consequence is Consequence.RULE_BROKEN]

@@ -7,13 +7,14 @@ from datetime import UTC, date, datetime, timedelta
 from builders.audits import ADDRESS, DARWIN, FINGERPRINT, LINUX, VERSION, audit, h1, origin_with, zh
 from builders.policies import STRANGER, TODAY, approval, key, policy, requirement, signed_by
 from builders.reading import SECOND_READER
+from builders.review_contexts import build_context
 from builders.reviews import review
 from builders.tables import table
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals, ApprovalSignature, DocumentVerdict
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.context import ContextFile, ReviewContext
+from lockwarden.core.review.applied_rules import ContextFile
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
@@ -34,7 +35,7 @@ YESTERDAY, TOMORROW = TODAY - timedelta(days=1), TODAY + timedelta(days=1)
 def evaluate(
     *locked: Hash, records: tuple[Approval, ...], rules: Policy = NO_POLICY, authenticated: bool = True
 ) -> Review:
-    context = ReviewContext(policy=rules, approvals=Approvals(records=records), today=TODAY)
+    context = build_context(policy=rules, approvals=Approvals(records=records), today=TODAY)
     return review(locked, audit(origin_with(LINUX, authenticated=authenticated)), standards=context)
 
 
@@ -146,7 +147,7 @@ class TestEffectOnReview:
         assert result.exit_code is ExitCode.FINDINGS
 
     def test_unchecked_hash_stays_incomplete(self) -> None:
-        context = ReviewContext(approvals=Approvals(records=(approval(IN_HOUSE),)), today=TODAY)
+        context = build_context(approvals=Approvals(records=(approval(IN_HOUSE),)), today=TODAY)
         assert review((IN_HOUSE,), standards=context).exit_code is ExitCode.INCOMPLETE
 
     def test_confirmed_hash_is_not_counted_as_approved(self) -> None:
@@ -167,7 +168,7 @@ class TestEffectOnReview:
 
     def test_approval_does_not_suppress_key_change(self) -> None:
         audit_result = audit(signed_by(STRANGER, downloaded=[LINUX]))
-        context = ReviewContext(
+        context = build_context(
             policy=policy(key(FINGERPRINT)), approvals=Approvals(records=(approval(*OWN),)), today=TODAY
         )
         result = review(OWN, audit_result, standards=context)
@@ -250,7 +251,9 @@ class TestRequiredSignatures:
         verdict = DocumentVerdict(state=EvidenceState.GOOD, signer=SIGNATURE.signer, serial=SIGNATURE.serial)
         file = ContextFile(path="approvals.hcl", digest="ab" * 32, signature=verdict)
         plain = ContextFile(path="approvals.hcl", digest="cd" * 32)
-        (signing,) = collect_run_signings([result.with_context(replace(result.context, approval_files=(plain, file)))])
+        (signing,) = collect_run_signings(
+            [result.with_context(build_context(result.context, approval_files=(plain, file)))]
+        )
         assert signing.hashes == {*OWN, IN_HOUSE}
         assert signing.signature.counts
         assert (signing.signature.document.kind, signing.signature.document.digest) == (

@@ -18,6 +18,7 @@ from builders.audits import (
     seen_signature,
     zh,
 )
+from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file, review
 from msgspec.structs import replace
 
@@ -26,7 +27,6 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.policy.model import OtherKey, Policy, Rule
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.policy.signature_problems import report_other_signatures
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.write_warnings import Consequence, collect_write_warnings, describe_signed_additions
 from lockwarden.core.review.signers.policy_proposal import propose_policy
@@ -43,7 +43,7 @@ RULE = OtherKey(
     owner="",
     providers=(ProviderPattern.parse("*/*/*"),),
 )
-CONTEXT = ReviewContext(policy=Policy(path="policy.hcl", other_keys=(RULE,)), now=datetime(2027, 1, 1, tzinfo=UTC))
+CONTEXT = build_context(policy=Policy(path="policy.hcl", other_keys=(RULE,)), now=datetime(2027, 1, 1, tzinfo=UTC))
 
 
 def audit_mirror(*states: EvidenceState) -> Audit:

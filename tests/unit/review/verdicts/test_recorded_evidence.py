@@ -29,6 +29,7 @@ from builders.audits import (
 from builders.policies import STRANGER
 from builders.policies import key as pinned
 from builders.policy_strategies import policies, signed_worlds
+from builders.review_contexts import build_context
 from builders.reviews import entry
 from builders.strategies import hashes
 from builders.tables import table
@@ -65,7 +66,7 @@ def evaluate(
     hash_: Hash, recorded: RecordedEvidence | None, *answers: SourceResult, policy: Policy = NO_POLICY
 ) -> Evaluation:
     release = audit(*answers)
-    restricted = ReviewContext(policy=policy, now=NOW).apply_policy_to(
+    restricted = build_context(policy=policy, now=NOW).apply_policy_to(
         release if recorded is None else mark_as_recorded(release, recorded)
     )
     return evaluate_locked_hash(hash_, build_evidence(restricted, frozenset({LINUX})))
@@ -240,10 +241,10 @@ def test_review_stores_restricted_audit() -> None:
 @given(release=signed_worlds(), hash_=hashes, rules=policies)
 def test_bundle_never_confirms_more_than_live_audit(release: Audit, hash_: Hash, rules: Policy) -> None:
     live = evaluate_locked_hash(
-        hash_, build_evidence(ReviewContext(policy=rules, now=NOW).apply_policy_to(release), frozenset())
+        hash_, build_evidence(build_context(policy=rules, now=NOW).apply_policy_to(release), frozenset())
     )
     for recorded in (TRUSTED, UNSIGNED):
-        restricted = ReviewContext(policy=rules, now=NOW).apply_policy_to(mark_as_recorded(release, recorded))
+        restricted = build_context(policy=rules, now=NOW).apply_policy_to(mark_as_recorded(release, recorded))
         replayed = evaluate_locked_hash(hash_, build_evidence(restricted, frozenset()))
         if recorded is TRUSTED:
             assert replayed.verdict is live.verdict

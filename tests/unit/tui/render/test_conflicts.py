@@ -4,11 +4,11 @@ import pytest
 from builders.audits import DARWIN, LINUX, audit, h1, zh
 from builders.conflicts import conflict_markers, make_conflict
 from builders.policies import policy, requirement, signed_by
+from builders.review_contexts import build_context
 from builders.reviews import HEADER, entry_text
 
 from lockwarden.core.conflicts.merge import MergeChoices
 from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash
 from lockwarden.core.values.clients import ClientSettings
@@ -16,7 +16,7 @@ from lockwarden.tui.conflicts.render import render_conflict_row, render_conflict
 from lockwarden.tui.state.resolving import ConflictState
 
 UNSIGNED = audit(signed_by(downloaded=[LINUX, DARWIN]))
-REQUIRE_SIGNED = ReviewContext(policy=policy(requirement(signed=True)))
+REQUIRE_SIGNED = build_context(policy=policy(requirement(signed=True)))
 
 
 def build_state(ours: Hash, theirs: Hash) -> ConflictState:

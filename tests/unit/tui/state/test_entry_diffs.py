@@ -2,6 +2,7 @@
 
 import pytest
 from builders.reading import parse
+from builders.review_contexts import build_context
 from fakes.lock_files import HEADER, MADE_UP, PLANTED
 from fakes.releases import audit, origin
 from fakes.repositories import (
@@ -19,7 +20,6 @@ from fakes.repositories import (
     lock_path,
 )
 from fakes.sessions import SETTINGS, load_files
-from msgspec.structs import replace
 
 from lockwarden.core.reports.model.diffs import Sign
 from lockwarden.core.reports.model.hash_results import HashResult
@@ -121,7 +121,7 @@ def test_merge_has_a_diff_for_each_side():
         BaseSide(name=name, commit="0" * 40, lock_file=parse((HEADER + text).encode(), path="x"), audits=AUDITS)
         for name, text in (("ours", entry(OLDEST)), ("theirs", entry(WIDGET, PLANTED, MADE_UP)))
     )
-    context = replace(files.session.review.context, sides=sides)
+    context = build_context(files.session.review.context, sides=sides)
     ours, theirs = list_diffs(load_files(files, {lock_path("a"): (files.session.review.lock_file, SETTINGS, context)}))
 
     assert (ours.base, theirs.base) == ("ours", "theirs")

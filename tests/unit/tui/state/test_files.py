@@ -8,6 +8,7 @@ from pathlib import Path
 from builders.audits import audit as make_audit
 from builders.audits import h1, origin_with, zh
 from builders.reading import SECOND_READER, parse
+from builders.review_contexts import build_context
 from builders.reviews import entry_text, lock_file
 from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import EDGE, MADE_UP, NULL, PLANTED, RELAY, TIME, block
@@ -241,7 +242,7 @@ def test_source_change_applies_to_all_files() -> None:
 
 def test_base_version_audits_are_added_to_context() -> None:
     base = parse(join_entries(EDGE_ENTRY.replace("2.0.0", "1.0.0")), path="base")
-    context = ReviewContext(sides=(BaseSide(name="main", commit="0" * 40, lock_file=base),))
+    context = build_context(sides=(BaseSide(name="main", commit="0" * 40, lock_file=base),))
     state = create_files((PROD,), START)
     state = load_files(state, {PROD: load(join_entries(EDGE_ENTRY), PROD, context=context)})
     earlier = replace(AUDITS[1], version=base.providers[0].version)
@@ -283,7 +284,7 @@ def test_decision_on_a_bad_hash_reaches_other_entries_of_the_same_version() -> N
 
 
 def test_decision_skips_file_where_hash_is_approved() -> None:
-    accepting = ReviewContext(
+    accepting = build_context(
         approvals=read_approvals(record(RELAY, MADE_UP), path="approvals"), today=date(2026, 6, 1)
     )
     state = audit_pair(join_entries(RELAY_ENTRY), join_entries(RELAY_ENTRY), other=accepting)

@@ -1,0 +1,62 @@
+"""Do not ask for a pin that the branch's likely target already has. This changes only hints."""
+
+from functools import partial
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.git.branches import list_long_lived_branches
+from lockwarden.core.git.revisions import count_commits_since
+from lockwarden.core.policy.model import combine_policies
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.branch_advice import replace_pin_advice, rewrite_hints, suggest_update
+from lockwarden.core.review.review import Review
+from lockwarden.core.values.errors import InputError
+from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.baseline.policies import BaseFileCache, find_base_policies
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.roots import resolve_path
+
+
+class PinAdvisor:
+    def __init__(self, finder: ContextFinder) -> None:
+        self._finder = finder
+        self._targets: dict[Path, list[Baseline]] = {}
+        self._policies = BaseFileCache()
+
+    def advise(self, file: FileResult) -> FileResult:
+        review = file.review
+        if review is None or not review.asks_for_pin:
+            return file
+        try:
+            for target in self._list_targets(Path(review.lock_file.path)):
+                review = self._replace_pin_advice(review, target)
+        except InputError:
+            return file
+        return replace(file, review=review)
+
+    def _replace_pin_advice(self, review: Review, target: Baseline) -> Review:
+        files = find_base_policies([target], review.lock_file).files
+        policy = combine_policies(self._policies.load_policy(file, on_disk=None) for file in files)
+        advice = suggest_update(target.base)
+        if any(provider.is_fix_refused for provider in review.providers):
+            advice += ", and run `fix` again"
+        rewrite = partial(replace_pin_advice, policy=policy, advice=advice)
+        providers = tuple(rewrite_hints(provider, rewrite) for provider in review.providers)
+        problems = tuple(replace(problem, hint=rewrite(problem.hint)) for problem in review.context.problems)
+        return replace(review, providers=providers, context=replace(review.context, problems=problems))
+
+    def _list_targets(self, lock_file: Path) -> list[Baseline]:
+        """Return the long-lived branches that this one left last, and that have moved on since. Raises GitError."""
+        repository = self._finder.find_repository(lock_file)
+        # A change controls the remote of a submodule.
+        if repository is None or not resolve_path(self._finder.directory).is_relative_to(repository.root):
+            return []
+        if repository.root not in self._targets:
+            distances = {
+                tip: count_commits_since(repository.git, tip) for tip in list_long_lived_branches(repository.git)
+            }
+            nearest = [tip for tip, distance in distances.items() if distance == min(distances.values())]
+            ahead = [tip for tip in nearest if repository.find_merge_base(tip).id != tip.id]
+            self._targets[repository.root] = [Baseline.at_commit(repository, tip) for tip in ahead]
+        return self._targets[repository.root]

@@ -1,0 +1,80 @@
+"""What a lock file is compared with: its sides, and the history of the base."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from types import MappingProxyType
+from typing import Final
+
+from msgspec import Struct, field
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sides
+from lockwarden.core.review.changes.other_versions import VersionHashes
+from lockwarden.core.values import Hash, ProviderAddress
+
+VersionIndex = Mapping[ProviderAddress, tuple[VersionHashes, ...]]
+EMPTY_VERSION_INDEX: Final[VersionIndex] = MappingProxyType({})
+
+
+class Comparison(Struct, frozen=True, kw_only=True):
+    sides: tuple[BaseSide, ...] = ()
+    """None without a base, and usually one. During a merge, HEAD is followed by the commits that are merged."""
+    history: VersionIndex = field(default_factory=lambda: EMPTY_VERSION_INDEX)
+    """Entries from the base's history, for providers that gained hashes."""
+    view_only: bool = False
+    """Whether `sides` only display uncommitted changes. The working tree's rules apply and changes cannot fail."""
+    edits_only_rules: bool = False
+    """Whether the change is known to leave the lock file and its roots alone."""
+
+    @property
+    def can_compare(self) -> bool:
+        """Whether the lock file is readable or absent on at least one side."""
+        return bool(filter_comparable_sides(self.sides))
+
+    def has_changed(self, entry: LockedProvider) -> bool:
+        """Return whether the entry is new or differs from a side. False without a base."""
+        return not all(_is_unchanged_since(side, entry) for side in self.sides)
+
+    def find_previously_locked(self, entry: LockedProvider) -> frozenset[Hash]:
+        """Return the hashes that the base's history locked for the entry's version."""
+        hash_sets = (record.hashes for record in self.history.get(entry.address, ()) if record.version == entry.version)
+        return frozenset[Hash]().union(*hash_sets)
+
+    def find_added_hashes(self, entry: LockedProvider) -> frozenset[Hash]:
+        """Return the entry's hashes that no side has."""
+        if not self.can_compare:
+            return frozenset()
+        earlier = (side.get_entry(entry.address) for side in self.sides)
+        return entry.hash_set.difference(*(old.hash_set for old in earlier if old is not None))
+
+    def find_removed_hashes(self, entry: LockedProvider) -> frozenset[Hash]:
+        """Return the hashes that every side locks for the same version and the entry lacks."""
+        earlier = [side.get_entry(entry.address) for side in filter_comparable_sides(self.sides)]
+        hash_sets = [old.hash_set for old in earlier if old is not None and old.version == entry.version]
+        if not hash_sets or len(hash_sets) < len(earlier):
+            return frozenset()
+        return frozenset.intersection(*hash_sets) - entry.hash_set
+
+    def with_audits(self, audits: Iterable[Audit]) -> Comparison:
+        """Return a copy with each audit attached to the sides that lock its version."""
+        by_release = {(audit.address, audit.version): audit for audit in audits}
+        sides = []
+        for side in self.sides:
+            releases = ((entry.address, entry.version) for entry in side.list_known_entries())
+            sides.append(replace(side, audits=tuple(by_release[key] for key in releases if key in by_release)))
+        return replace(self, sides=tuple(sides))
+
+
+NO_COMPARISON: Final = Comparison()
+
+
+def _is_unchanged_since(side: BaseSide, entry: LockedProvider) -> bool:
+    earlier = None if side.unreadable or entry.address in side.moved else side.get_entry(entry.address)
+    return (
+        earlier is not None
+        and (earlier.version, earlier.constraints) == (entry.version, entry.constraints)
+        and [hash_.hash for hash_ in earlier.hashes] == [hash_.hash for hash_ in entry.hashes]
+    )

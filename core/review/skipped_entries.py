@@ -1,0 +1,94 @@
+"""Apply the treatments of `scope.py` to the entries of a lock file."""
+
+from functools import partial
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.scope import Treatment, decide_scope
+from lockwarden.core.review.verdicts.manifests import is_manifest_hash
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+
+
+def find_skipped_providers(
+    lock_file: LockFile, context: ReviewContext, evaluator: BatchEvaluator, *, despite_new_rules: bool = False
+) -> frozenset[ProviderAddress]:
+    """Return the providers that need no audit.
+
+    If the change edits the rules, only a caller that compares the old and the new rules may skip an entry.
+    """
+    if context.proposed is not None and not despite_new_rules:
+        return frozenset()
+    skipped = set()
+    for entry in lock_file.entries:
+        scope = decide_scope(entry, context.change, partial(_fails_offline, entry, context, evaluator))
+        if scope.treatment is Treatment.SKIP:
+            skipped.add(entry.address)
+    return frozenset(skipped)
+
+
+def _fails_offline(entry: LockedProvider, context: ReviewContext, evaluator: BatchEvaluator) -> bool:
+    if _has_too_few_hashes(entry, context) or _has_lapsed_approval(entry, context):
+        return True
+    return evaluator.review(entry, None, platforms=frozenset(), context=context).has_failed
+
+
+def _has_too_few_hashes(entry: LockedProvider, context: ReviewContext) -> bool:
+    """Return whether the number of hashes is too low for the schemes and platforms that a policy requires."""
+    requirements = [rule for policy in context.policy.layers for rule in policy.requirements_for(entry.address)]
+    if not requirements:
+        return False
+    schemes = [hash_.scheme for hash_ in entry.hash_set if hash_.usable and not is_manifest_hash(hash_)]
+    return any(
+        len(schemes) < len(requirement.platforms)
+        or any(schemes.count(scheme) < max(1, len(requirement.platforms)) for scheme in requirement.schemes)
+        for requirement in requirements
+    )
+
+
+def _has_lapsed_approval(entry: LockedProvider, context: ReviewContext) -> bool:
+    if not context.approvals.records:
+        return False
+    return any(context.find_expired_approval(entry, hash_, frozenset()) for hash_ in entry.hash_set)
+
+
+def is_skipped_as_unreachable(provider: ProviderReview, context: ReviewContext) -> bool:
+    """Return whether an audited entry is skipped after all, because a source did not respond."""
+    if decide_scope(provider.entry, context.change).treatment is not Treatment.VERIFY_IF_REACHABLE:
+        return False
+    # A ban applies to a skipped entry too, and a ban on a key needs the signer.
+    may_be_denied = any(problem.code is ProblemCode.DENIED_KEY_UNCHECKED for problem in provider.problems)
+    if provider.audit is None or provider.has_failed or may_be_denied:
+        return False
+    return any(result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED} for result in provider.audit.source_answers)
+
+
+def skip_unreachable_entries(review: Review) -> Review:
+    """Replace the review of each such entry with a warning."""
+    skipped = [provider for provider in review.providers if is_skipped_as_unreachable(provider, review.context)]
+    if not skipped:
+        return review
+    addresses = {provider.address for provider in skipped}
+    return replace(
+        review,
+        providers=tuple(provider for provider in review.providers if provider.address not in addresses),
+        skipped_in_merge=tuple(provider.entry for provider in skipped),
+        context=replace(review.context, problems=(*review.context.problems, *map(_report_skip, skipped))),
+    )
+
+
+def _report_skip(provider: ProviderReview) -> Problem:
+    causes = (problem.message for problem in provider.problems if problem.cause is not None)
+    return Problem(
+        code=ProblemCode.MERGED_ENTRY_SKIPPED,
+        severity=Severity.WARNING,
+        message=f"skipped {provider.address} {provider.entry.version}, which this merge brings. Its hashes were not "
+        "verified",
+        details=tuple(causes)[:1],
+        subject=str(provider.address),
+    )
