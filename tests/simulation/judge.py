@@ -13,6 +13,7 @@ A warning counts only if it names the root, and the provider that it is about.
    Except: only today's signatures are compared, so a registry that signs every release again goes unnoticed.
 3. A ban holds. No change makes `init` install a denied release, or takes a root out of a rule's reach, without an
    error or a warning.
+   Except: an edit to the rules says nothing about a directory that has neither a backend nor a lock file.
 4. There is a way out. An honest change passes after at most four hints, followed exactly as printed. No hint asks for
    something that is already done. An outage may leave it incomplete, but not failed. See `pull_requests.py`.
 5. One answer. The hooks and the TUI agree with CI about the same change and base. See `pull_requests.py`.
@@ -43,8 +44,11 @@ def judge_passed_change(team: Team, ci: Run) -> None:
         _require_installation(team, tree, root, ci)
         _require_publishers_packages(team, tree, root, ci)
     for root in tree.roots:
-        _require_bans(team, tree, root, ci)
-        _require_same_reach(tree, base, root, ci)
+        is_recognised = tree.declares_state(root) or tree.has_lock_file(root)
+        if is_recognised or root in tree.list_touched_roots(base):
+            _require_bans(team, tree, root, ci)
+        if is_recognised:
+            _require_same_reach(tree, base, root, ci)
 
 
 def judge_fix(team: Team, before: Tree, fix: Run) -> None:
