@@ -17,6 +17,7 @@ A warning counts only if it names the root, and the provider that it is about.
 4. There is a way out. An honest change passes after at most four hints, followed exactly as printed. No hint asks for
    something that is already done. An outage may leave it incomplete, but not failed. See `pull_requests.py`.
 5. One answer. The hooks and the TUI agree with CI about the same change and base. See `pull_requests.py`.
+   Except: the hook verifies what a merge brings, and CI does not. Main may lock a release that has since gone bad.
 6. Writes stay home. A command writes only in the repository where it runs. A second `fix` changes nothing.
    See `Team.run` and `engineer.run_command`.
 7. An honest change is left alone. An upgrade by the same signer, or a new root, gets no warning about a downgrade, a
@@ -25,6 +26,7 @@ A warning counts only if it names the root, and the provider that it is about.
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from simulation.files import Block, Tree, parse_version
 from simulation.reports import Alert, Run
@@ -213,6 +215,20 @@ def _require_same_reach(tree: Tree, base: Tree, root: str, ci: Run) -> None:
         loses_pins = base.list_pins(earlier, address) and not tree.list_pins(root, address)
         if (loses_ban or loses_pins) and not ci.warns({"policy-weakened"}, root, address):
             raise BrokenPromiseError(3, "a root left a rule's reach", f"{address} in {root}")
+
+
+def brings_bad_entry(team: Team, before: Tree) -> bool:
+    """Return whether a root that a merge has changed fails a full check, or breaks a ban from before the merge."""
+    merged = team.read()
+    roots = merged.list_touched_roots(before)
+    under_old_bans = replace(merged, files=merged.files | {path: before.files[path] for path in before.policies})
+    if any(_list_broken_bans(team, under_old_bans, root) for root in roots):
+        return True
+    locked = list(filter(merged.has_lock_file, roots))
+    if not locked:
+        return False
+    check = team.run("check", *team.options, *locked)
+    return check.code == 1 or "denied-key-unchecked" in check.codes
 
 
 def list_usable_versions(team: Team, address: str) -> list[str]:

@@ -7,7 +7,7 @@ from functools import partial
 from simulation.adoption import VAULT
 from simulation.engineer import AbandonedError, Engineer
 from simulation.files import LOCK_FILE, POLICY, Tree
-from simulation.judge import judge_honest_change, judge_passed_change
+from simulation.judge import brings_bad_entry, judge_honest_change, judge_passed_change
 from simulation.reports import Run
 from simulation.steps import Choices, Step, require
 from simulation.team import BrokenPromiseError, Team
@@ -183,14 +183,14 @@ class PullRequest:
             self._merge_main()
 
     def _merge_main(self) -> None:
-        team = self._team
+        team, before = self._team, self._team.read()
         has_merged, hook = team.git_with_hooks("merge", "--no-ff", self._repository.main, has_token=self._has_token)
         if hook is None and not has_merged:
             self._resolve_conflicts()
             hook = self._commit()
         elif not has_merged:
             team.git("commit", "--no-edit")
-        if hook.code != 0 and team.run_ci(has_token=self._has_token).code == 0:
+        if hook.code != 0 and team.run_ci(has_token=self._has_token).code == 0 and not brings_bad_entry(team, before):
             raise BrokenPromiseError(5, "the hook blocks a merge of main that CI passes", hook.codes)
 
     def _rebase(self) -> None:
