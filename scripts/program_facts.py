@@ -74,10 +74,10 @@ VARIABLES: Final[Definitions] = (
     ("TG_TF_PATH, TERRAGRUNT_TFPATH", "The client that Terragrunt units run."),
     ("TG_DOWNLOAD_DIR, TERRAGRUNT_DOWNLOAD", "Terragrunt's cache, whose installed providers are checked."),
     (
-        "PRE_COMMIT_FROM_REF, PRE_COMMIT_TO_REF, PRE_COMMIT_LOCAL_BRANCH, PRE_COMMIT_REMOTE_NAME, "
-        "PRE_COMMIT_REMOTE_BRANCH",
+        "PRE_COMMIT_FROM_REF, PRE_COMMIT_TO_REF, PRE_COMMIT_LOCAL_BRANCH",
         "The commits that the hooks check at a push or with `--from-ref`. pre-commit sets them.",
     ),
+    ("PRE_COMMIT_REMOTE_NAME, PRE_COMMIT_REMOTE_BRANCH", "The branch that a push updates. pre-commit sets them."),
     ("GIT_INDEX_FILE, GITHEAD_*", "The index and the merged commits of the next commit. Git sets them for its hooks."),
     ("TG_TF_DEFAULT_REGISTRY_HOST", "The registry for Terragrunt's `tfr:///` sources."),
     ("TG_TF_REGISTRY_TOKEN", "API token for `tfr://` sources. Sent only to `TG_TF_DEFAULT_REGISTRY_HOST`."),

@@ -6,11 +6,8 @@ from pathlib import Path
 
 from lockwarden.core.approvals.model import APPROVALS_FILE
 from lockwarden.core.commands.hook_paths import filter_in_scope, is_draft, iter_tracked, list_edited_files, open_commit
-from lockwarden.core.commands.hook_range import read_hook_range
 from lockwarden.core.git.changes import ChangedPaths
-from lockwarden.core.git.listing import list_commit_files, list_tracked_files
-from lockwarden.core.git.model import ObjectKind
-from lockwarden.core.git.paths import resolve_parent
+from lockwarden.core.git.listing import list_tracked_files
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME
@@ -23,8 +20,7 @@ from lockwarden.core.workspace.files.approvals_files import read_approvals_file
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
 from lockwarden.core.workspace.files.policy_named_files import create_disk_reader
-from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file, search_tree
-from lockwarden.core.workspace.roots import resolve_path
+from lockwarden.core.workspace.files.tracked_lock_files import search_tree
 from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 
 _TOP = Path()
@@ -32,28 +28,6 @@ _TOP = Path()
 
 def open_changed_paths(names: Sequence[str], finder: ContextFinder) -> ChangedPaths:
     return _compare_with_base(finder, list_edited_files(names))
-
-
-def select_changed_names(names: Sequence[str], finder: ContextFinder) -> Sequence[str]:
-    """Correct the files that pre-commit names, where it compares with another commit than the hook does."""
-    if not finder.base:
-        return names
-    # At a push, it also names what the branch has merged from its base since the last push.
-    commits = read_hook_range(finder.environ)
-    if commits is not None and commits.is_push:
-        changed = _compare_with_base(finder, None)
-        return [name for name in names if not os.path.isfile(name) or changed.touches(resolve_parent(Path(name)))]  # noqa: PTH113
-
-    # After a conflict, it leaves out the files that the merge has taken from the other branch as they are.
-    repository = finder.require_repository(_TOP / LOCK_FILE_NAME)
-    baseline = finder.resolve_baselines(_TOP / LOCK_FILE_NAME, repository, finder.base)[-1]
-    if not baseline.merged:
-        return names
-    committed = set(list_commit_files(repository.git, baseline.tip.id, is_lock_file))
-    staged = (file for file in list_tracked_files(repository.git, is_lock_file) if file not in committed)
-    paths = (repository.root / os.fsdecode(file.path) for file in staged if file.kind is ObjectKind.FILE)
-    merged = (os.path.relpath(path, resolve_path(_TOP)) for path in paths if path.is_file())
-    return list(dict.fromkeys((*names, *filter_in_scope(merged, names))))
 
 
 def names_only_changes(names: Sequence[str], finder: ContextFinder) -> bool:

@@ -72,9 +72,9 @@ def is_checked_out(commits: HookRange, finder: ContextFinder) -> bool:
     start = None
     if commits.base:
         start = find_merge_base(repository.git, repository.resolve_commit(commits.base), target.id)
-    if not _may_affect_roots(_list_differences(repository, start, target), finder):
+    if not _may_affect_roots(list_differences(repository, start, target), finder):
         return False
-    if not _may_affect_roots(_list_differences(repository, target, head), finder):
+    if not _may_affect_roots(list_differences(repository, target, head), finder):
         return True
     raise InputError(
         f"cannot check {commits.target}, because the hook reads the working tree and another commit is checked out",
@@ -82,7 +82,7 @@ def is_checked_out(commits: HookRange, finder: ContextFinder) -> bool:
     )
 
 
-def _list_differences(repository: Repository, before: Commit | None, after: Commit) -> set[Path]:
+def list_differences(repository: Repository, before: Commit | None, after: Commit) -> set[Path]:
     files = set(list_commit_files(repository.git, after.id, bool))
     if before is not None:
         files ^= set(list_commit_files(repository.git, before.id, bool))

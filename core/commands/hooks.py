@@ -17,9 +17,9 @@ from lockwarden.core.commands.hook_checks import (
     find_missing_lock_files,
     names_only_changes,
     open_changed_paths,
-    select_changed_names,
     validate_edited_rules,
 )
+from lockwarden.core.commands.hook_names import select_changed_names
 from lockwarden.core.commands.hook_paths import (
     filter_in_scope,
     require_committed,

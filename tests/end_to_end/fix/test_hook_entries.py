@@ -380,6 +380,15 @@ def test_push_uses_the_pin_that_the_branch_has_merged(behind: Team) -> None:
     push(behind, "work", "refs/remotes/origin/work", expected=0)
 
 
+def test_push_after_a_merge_applies_its_ban_to_what_was_already_pushed(two_roots: Team) -> None:
+    two_roots.merge({POLICY: render_ban("1.1.0")})
+    start_branch(two_roots, {f"dev/{LOCK_FILE}": two_roots.project.render("new")})
+    push(two_roots, "work", "HEAD~", expected=0)
+    two_roots.git("update-ref", "refs/remotes/origin/work", "HEAD")
+    two_roots.git("merge", "--no-edit", MAIN)
+    push(two_roots, "work", "refs/remotes/origin/work", expected=1)
+
+
 @pytest.mark.parametrize(("branch", "exit_code"), [("work", 1), ("main", 0)])
 def test_pin_from_an_earlier_push_counts_only_on_a_long_lived_branch(
     two_roots: Team, branch: str, exit_code: int

@@ -1,0 +1,58 @@
+"""Correct the files that pre-commit names, where it compares with another commit than the hook does."""
+
+import os
+from collections.abc import Iterable, Sequence
+from pathlib import Path
+
+from lockwarden.core.commands.hook_paths import filter_in_scope
+from lockwarden.core.commands.hook_range import HookRange, list_differences, read_hook_range
+from lockwarden.core.git.listing import list_commit_files, list_tracked_files
+from lockwarden.core.git.paths import resolve_parent
+from lockwarden.core.git.revisions import find_merge_base
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
+
+
+def select_changed_names(names: Sequence[str], finder: ContextFinder) -> Sequence[str]:
+    """Raises GitError."""
+    if not finder.base:
+        return names
+    lock_file = Path(LOCK_FILE_NAME)
+    baseline = finder.resolve_baselines(lock_file, finder.require_repository(lock_file), finder.base)[-1]
+    commits = read_hook_range(finder.environ)
+    if commits is not None and commits.is_push:
+        return _select_for_push(names, commits, baseline)
+    if not baseline.merged:
+        return names
+
+    # After a conflict, pre-commit leaves out the files that the merge has taken from the other branch as they are.
+    repository = baseline.repository
+    committed = set(list_commit_files(repository.git, baseline.tip.id, is_lock_file))
+    staged = (file for file in list_tracked_files(repository.git, is_lock_file) if file not in committed)
+    return _add_files(names, (repository.root / os.fsdecode(file.path) for file in staged))
+
+
+def _select_for_push(names: Sequence[str], commits: HookRange, baseline: Baseline) -> Sequence[str]:
+    repository = baseline.repository
+    target = repository.resolve_commit(commits.target)
+    pushed = find_merge_base(repository.git, repository.resolve_commit(commits.base), target.id)
+    in_range = list_differences(repository, pushed, target)
+    changed = list_differences(repository, baseline.merge_base, target)
+
+    # What the branch has merged from its base since the last push is no change of its own.
+    merged = in_range - changed
+    names = [name for name in names if resolve_parent(Path(name)) not in merged]
+
+    # Such a merge also brings new rules and configurations, which the branch's earlier changes must now satisfy.
+    has_same_base = find_merge_base(repository.git, baseline.merge_base, pushed.id).id == baseline.merge_base.id
+    if has_same_base:
+        return names
+    return _add_files(names, sorted(changed - in_range))
+
+
+def _add_files(names: Sequence[str], paths: Iterable[Path]) -> list[str]:
+    """Like pre-commit, name only regular files."""
+    added = (os.path.relpath(path) for path in paths if path.is_file() and not path.is_symlink())
+    return list(dict.fromkeys((*names, *filter_in_scope(added, names))))
