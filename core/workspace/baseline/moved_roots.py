@@ -18,7 +18,7 @@ from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.root_moves import RootContent, match_moved_roots
 from lockwarden.core.system.project_files import read_project_file
 from lockwarden.core.tfconfig.names import may_define_root
-from lockwarden.core.values.errors import OwnFileError
+from lockwarden.core.values.errors import GitError, OwnFileError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.history import parse_base_lock_file
 
@@ -89,25 +89,35 @@ def _find_move(baseline: Baseline, commit: Commit, directory: Path) -> str | Non
     if git_path is None or had_configuration(directory, repository, commit.id):
         return None
     if commit.id not in baseline.moves:
-        baseline.moves[commit.id] = _match_roots(repository, commit.id)
+        baseline.moves[commit.id] = _match_roots(repository, commit)
     return baseline.moves[commit.id].get(os.fsdecode(git_path))
 
 
-def _match_roots(repository: Repository, commit: str) -> dict[str, str]:
-    listed = list_commit_files(repository.git, commit, _is_part_of_root)
-    ids = {file.path: file.id for file in listed if file.kind is ObjectKind.FILE}
-    before = _group_configurations(ids)
+def _match_roots(repository: Repository, commit: Commit) -> dict[str, str]:
+    listed = {file.path: file for file in list_commit_files(repository.git, commit.id, _is_part_of_root)}
+    before = _group_configurations(listed)
     after = _group_configurations(repository.list_current_files(_is_part_of_root))
     if before.keys() <= after.keys():
         return {}
 
-    wanted = [ids[path] for paths in before.values() for path in paths]
+    wanted = [listed[path].id for paths in before.values() for path in paths]
     blobs = read_all_small_blobs(repository.git, wanted, operation="look for moved roots")
+
+    def read_committed(git_path: bytes) -> bytes:
+        if listed[git_path].kind is ObjectKind.FILE:
+            return blobs.get(listed[git_path].id, b"")
+        with suppress(GitError):
+            _, data = repository.read_linked_file(commit, git_path) or ("", b"")
+            if len(data) <= MAX_SMALL_BLOB_BYTES:
+                return data
+        return b""
+
     old_roots = []
     for directory, paths in before.items():
-        lock_file_id = ids.get(os.fsencode(posixpath.join(directory, LOCK_FILE_NAME)), "")
-        old_roots.append(RootContent.parse(directory, [blobs.get(ids[path], b"") for path in paths], lock_file_id))
-    added = [_read_root(repository, directory, commit) for directory in after if directory not in before]
+        lock_file = listed.get(os.fsencode(posixpath.join(directory, LOCK_FILE_NAME)))
+        files = list(map(read_committed, paths))
+        old_roots.append(RootContent.parse(directory, files, "" if lock_file is None else lock_file.id))
+    added = [_read_root(repository, directory, commit.id) for directory in after if directory not in before]
     deleted = [root for root in old_roots if root.directory not in after]
     return match_moved_roots(added, deleted, kept=[root for root in old_roots if root.directory in after])
 
@@ -129,15 +139,18 @@ def _group_configurations(git_paths: Iterable[bytes]) -> dict[str, list[bytes]]:
 def _read_root(repository: Repository, directory: str, commit: str) -> RootContent:
     path = repository.root / directory
     lock_file_id = ""
-    if lock_file := _read_file(path / LOCK_FILE_NAME):
+    if lock_file := _read_file(path / LOCK_FILE_NAME, repository):
         lock_file_id = compute_object_id("blob", lock_file, like=commit)
-    return RootContent.parse(directory, list(map(_read_file, _list_configuration(path))), lock_file_id)
+    files = [_read_file(file, repository) for file in _list_configuration(path)]
+    return RootContent.parse(directory, files, lock_file_id)
 
 
-def _read_file(path: Path) -> bytes:
-    """A symlink or a large file is no evidence, as at the base."""
-    with suppress(OwnFileError):
-        return read_project_file(path, name=str(path), limit=MAX_SMALL_BLOB_BYTES, error=OwnFileError) or b""
+def _read_file(path: Path, repository: Repository) -> bytes:
+    """A large file, or one outside the repository, is no evidence, as at the base."""
+    real_path = Path(os.path.realpath(path))
+    if real_path.is_relative_to(repository.root):
+        with suppress(OwnFileError):
+            return read_project_file(real_path, name=str(path), limit=MAX_SMALL_BLOB_BYTES, error=OwnFileError) or b""
     return b""
 
 

@@ -44,6 +44,18 @@ def test_moved_and_edited_root_is_compared_with_its_old_lock_file(with_experimen
     assert list_alerts(with_experiment) == {"change-version-down"}
 
 
+def test_root_of_symlinks_is_followed_through_a_move(two_roots: Team) -> None:
+    two_roots.lock("experiment", "new")
+    main = two_roots.project.directory / "experiment/main.tf"
+    two_roots.project.write({"shared.txt": main.read_text() + render_resources("shared")})
+    main.unlink()
+    main.symlink_to("../shared.txt")
+    two_roots.merge()
+    two_roots.git("mv", "experiment", "lab")
+    two_roots.project.write({f"lab/{LOCK_FILE}": two_roots.project.render("old")})
+    assert list_alerts(two_roots) == {"change-version-down"}
+
+
 @pytest.mark.parametrize(("release", "alerts"), [("new", set()), ("new, other key", {"change-new-signer"})])
 def test_new_root_is_compared_with_the_other_roots(two_roots: Team, release: str, alerts: set[str]) -> None:
     two_roots.project.publish("old", release)
