@@ -60,6 +60,7 @@ _YIELDING_DEFAULTS: Final = (
     "review.restore",
     "keys.unpin",
     "keys.deny",
+    "review.open_roots",
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [

@@ -1,9 +1,10 @@
 """Load the files under review, and load them again when they change on disk."""
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterable
 from contextlib import suppress
 from functools import partial
+from pathlib import Path
 from time import monotonic, thread_time
 from typing import Any, Final
 
@@ -42,6 +43,7 @@ class LoadController:
         self._has_changed: Callable[[], bool] | None = None
         """None until the first load has ended."""
         self._fetches_modules = False
+        self._more_roots: frozenset[Path] = frozenset()
         self._has_asked = False
         self._next_poll_at = 0.0
 
@@ -72,6 +74,11 @@ class LoadController:
         """Download the remote modules, now and whenever the files are read again."""
         self._fetches_modules = True
         self.rerun()
+
+    def open_roots(self, directories: Iterable[Path]) -> None:
+        """Add roots of the same repository to the review."""
+        self._more_roots = self._more_roots.union(directories)
+        self.reload()
 
     def _start(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:
         run_in_worker(self._host, task, group="load", exclusive=False)
@@ -109,6 +116,7 @@ class LoadController:
             base=self._app.session.base if base is None else base,
             fetches_modules=self._fetches_modules,
             retries_downloads=retries_downloads,
+            more_roots=self._more_roots,
         )
         return await (setup or self._app.setup).load(request, self._show_progress)
 

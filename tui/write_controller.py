@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
 from textual.app import App
 
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -19,7 +20,7 @@ from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.file_changes import PendingChange
 from lockwarden.tui.state.files import Freshness
-from lockwarden.tui.state.history import Write, WrittenFile
+from lockwarden.tui.state.history import ApprovedHash, Write, WrittenFile
 
 
 class LockFileWriter:
@@ -35,10 +36,17 @@ class LockFileWriter:
     async def record(self, write: Write) -> None:
         """Reload the files that have just been written, and make the write the one that undo reverts next."""
         if write.files:
+            write = replace(write, files=tuple(map(self._add_review, write.files)))
             self._app.note_written(file.path for file in write.files)
             await self._app.loader.reload_now(partial(transitions.record_write, write=write))
 
-    async def save(self, name: str, edits: Sequence[FileEdit]) -> None:
+    def _add_review(self, file: WrittenFile) -> WrittenFile:
+        session = self._app.files.sessions.get(file.path)
+        if session is None or session.failed or session.review is None or session.review.lock_file.data != file.before:
+            return file
+        return replace(file, review=session.review)
+
+    async def save(self, name: str, edits: Sequence[FileEdit], approved: ApprovedHash | None = None) -> None:
         """Write the files in order, and record the write as `name`.
 
         Raises LockwardenError, which names the files that were already written.
@@ -54,7 +62,7 @@ class LockFileWriter:
             names = summarize_names((format_relative_path(file.path) for file in written), None) or "nothing"
             raise LockwardenError(f"{error.message} (written before this error: {names})", hint=error.hint) from error
         finally:
-            await self.record(Write(name=name, files=tuple(written)))
+            await self.record(Write(name=name, files=tuple(written), approved=approved))
 
     def revert(self, write: Write) -> None:
         """Revert a write, except in the files that have changed on disk since."""

@@ -21,6 +21,7 @@ from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import (
     LoadedState,
     Selection,
+    add_roots,
     describe_change,
     list_roots_needing_modules,
     load_state,
@@ -81,7 +82,8 @@ class StateLoader:
             self.downloads.failures.clear()
 
         # A new finder has read nothing yet, so no cache can hide an edit.
-        load = _Load(self, options, create_checking_loader(options, self.runtime, downloads=self.downloads), report)
+        finder = create_checking_loader(options, self.runtime, downloads=self.downloads)
+        load = _Load(self, options, finder, report, request.more_roots)
         try:
             if fetches_modules and self.can_fetch_modules:
                 await load.download_modules()
@@ -92,8 +94,14 @@ class StateLoader:
 
 class _Load:
     def __init__(
-        self, loader: StateLoader, options: AuditOptions, finder: ContextFinder, report: Callable[[str], None]
+        self,
+        loader: StateLoader,
+        options: AuditOptions,
+        finder: ContextFinder,
+        report: Callable[[str], None],
+        more_roots: frozenset[Path],
     ) -> None:
+        self._more_roots = more_roots
         self.watch = InputWatch()
         self._loader, self._options, self._finder, self._report = loader, options, finder, report
         self._loop = asyncio.get_running_loop()
@@ -134,7 +142,12 @@ class _Load:
         groups = plan_audit(readable, self._options, runtime)
         sources = {lock_file.path: group.sources for group in groups for lock_file, _ in group.files}
         result = LoadResult(
-            state=state, sources=sources, heads=heads, commit=commit, has_changed=self.watch.has_changed
+            state=state,
+            sources=sources,
+            heads=heads,
+            commit=commit,
+            hook_sources=runtime.resolve_sources(self._options),
+            has_changed=self.watch.has_changed,
         )
         if state.rules is not None and state.rules.has_effect and self._options.base:
             return replace(result, check_rules=partial(self._check_rules, state.rules, state.selection))
@@ -156,6 +169,8 @@ class _Load:
         recursive = self._loader.recursive or should_recurse(paths)
         selection = Selection(paths=paths, recursive=recursive, base=self._options.base)
         selection = replace(selection, is_recursion_implied=recursive and not self._loader.recursive)
+        if self._more_roots:
+            selection = add_roots(selection, self._more_roots)
         on_progress = partial(self._continue_after, is_cancelled)
         return load_state(selection, self._finder, defer_configurations=defer_configurations, on_progress=on_progress)
 

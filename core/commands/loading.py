@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -12,10 +12,13 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.git.paths import find_git_root
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
 from lockwarden.core.values.errors import GitError, LockwardenError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile, LoadProgress, load_lock_files
+from lockwarden.core.workspace.roots import format_path_from, resolve_path
 
 if TYPE_CHECKING:
     from lockwarden.core.review.rule_comparison import RuleComparison
@@ -35,7 +38,7 @@ class Selection(Struct, frozen=True, kw_only=True):
     affected_only: bool = False
     """Whether to leave out the roots that the change since `base` does not affect."""
     includes: Callable[[Path], bool] | None = None
-    """Selects roots by their directory, in a run without a base."""
+    """Selects roots by their directory. It cannot be combined with `affected_only`."""
 
     @property
     def searched_paths(self) -> tuple[str, ...]:
@@ -43,6 +46,20 @@ class Selection(Struct, frozen=True, kw_only=True):
         if not self.recursive:
             return ()
         return self.paths or (".",)
+
+
+def add_roots(selection: Selection, directories: Collection[Path]) -> Selection:
+    """Widen a selection to other roots of its repository. They may have been deleted, or have no lock file."""
+    named = [resolve_path(Path(path.removesuffix(LOCK_FILE_NAME))) for path in selection.paths or (".",)]
+    roots = {*named, *map(resolve_path, directories)}
+    tops = {find_git_root(root / LOCK_FILE_NAME) or root for root in roots}
+
+    def includes(directory: Path) -> bool:
+        real_path = resolve_path(directory)
+        return real_path in roots or (selection.recursive and any(map(real_path.is_relative_to, named)))
+
+    paths = tuple(sorted(format_path_from(Path(), top) for top in tops))
+    return replace(selection, paths=paths, recursive=True, includes=includes)
 
 
 class LoadedState(Struct, frozen=True, kw_only=True):

@@ -29,6 +29,7 @@ from lockwarden.core.fix.model import (
     FixTarget,
     Hold,
     MirrorLag,
+    SignerRefusedError,
     Upgrade,
 )
 from lockwarden.core.fix.releases import AuditRequest, Releases
@@ -177,11 +178,23 @@ async def _add_alternatives(jobs: Sequence[FixJob]) -> None:
 
 def _report_refusal(job: FixJob, entry: LockedProvider, error: FixRefusedError) -> Problem:
     problem = error.to_problem(entry.address)
+    locked = job.target.lock_file.entry(entry.address)
+    way_out = ""
+    if search := _open_search(job, entry):
+        way_out = search.describe(locked)
+    # A denied version must be left, but not necessarily for the newest one.
+    if not way_out and isinstance(error, SignerRefusedError) and locked is not None:
+        search = _open_search(job, locked)
+        if search is not None and search.is_denied:
+            way_out = search.suggest_version_without_new_key()
+    return replace(problem, hint=append_way_out(problem.hint, way_out))
+
+
+def _open_search(job: FixJob, entry: LockedProvider) -> ReleaseSearch | None:
     audit, context = job.releases.audits.get((entry.address, entry.version)), job.target.context
     if audit is None or audit.alternatives is None or not needs_other_release(entry, audit, context):
-        return problem
-    way_out = ReleaseSearch(entry, audit, context).describe(job.target.lock_file.entry(entry.address))
-    return replace(problem, hint=append_way_out(problem.hint, way_out))
+        return None
+    return ReleaseSearch(entry, audit, context)
 
 
 async def _select_versions(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]) -> None:

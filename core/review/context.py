@@ -200,13 +200,6 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     def with_audits_from(self, other: ReviewContext) -> ReviewContext:
         return self.with_audits(audit for side in other.sides for audit in side.audits)
 
-    def with_committed(self, committed: ReviewContext, data: bytes) -> ReviewContext:
-        """Attach the context of HEAD. Without a base, also show how the lock file's `data` differs from HEAD."""
-        modified = all(side.lock_file is not None and side.lock_file.data != data for side in committed.sides)
-        if self.has_base or not modified:
-            return replace(self, committed=committed)
-        return replace(self, committed=committed, change=replace(committed.change, view_only=True))
-
     def without_view(self) -> ReviewContext:
         """Return the context without the view of uncommitted changes."""
         if not self.change.view_only:

@@ -75,7 +75,7 @@ class ReleaseSearch:
         for version in self._list_candidates():
             if version not in audited:
                 return version
-            if self._is_usable(audited[version]):
+            if self._is_usable(audited[version]) and not self._needs_pin(audited[version]):
                 return None
         return None
 
@@ -114,6 +114,14 @@ class ReleaseSearch:
         audited = {other.version: other for other in self._audit.alternatives or ()}
         candidates = (audited[version] for version in self._list_candidates() if version in audited)
         return next(filter(self._is_usable, candidates), None)
+
+    def suggest_version_without_new_key(self) -> str:
+        """Name the best allowed version whose signer needs no confirmation. Return an empty string if there is none."""
+        for other in self._audit.alternatives or ():
+            if other.version in self.allowed and self._is_intact(other) and not self._needs_pin(other):
+                lock = suggest_version(self._entry.address, other.version)
+                return f"Version {other.version} needs no new key. To lock it instead, " + lock
+        return ""
 
     def describe(self, locked: LockedProvider | None = None) -> str:
         """Return a sentence that names a version and its command, or says that there is none. It may be empty.

@@ -28,6 +28,7 @@ from lockwarden.core.values import Client
 
 IgnoreTest: TypeAlias = Callable[[Path], bool | None]
 """See `ConfigurationFiles.is_ignored`."""
+OpenFiles: TypeAlias = Callable[[Path, ConfigurationLimits, IgnoreTest], ConfigurationFiles]
 
 
 def assume_no_git(_path: Path) -> None:
@@ -45,6 +46,7 @@ def read_requirements_from_disk(
     downloads: DownloadedModules | None = None,
     is_ignored: IgnoreTest = assume_no_git,
     placement: Placement | None = None,
+    open_files: OpenFiles | None = None,
 ) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Blocks, and never raises.
 
@@ -61,7 +63,7 @@ def read_requirements_from_disk(
 
     return read_requirements(
         root,
-        DirectoryFiles(within, limits, is_ignored),
+        (open_files or DirectoryFiles)(within, limits, is_ignored),
         client=client,
         limits=limits,
         load_installed=load_installed,

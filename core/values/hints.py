@@ -163,8 +163,8 @@ def suggest_fill_mirror(directory: str = "DIR", platform: Platform | None = None
 
 def suggest_version(address: ProviderAddress, version: Version) -> Hint:
     """Recommend locking one version, which may be older than the locked one."""
-    name = f"{address.namespace}/{address.type}={version}"
-    return Hint(f"run `lockwarden fix --upgrade {name}`", Action.UPGRADE, name=f"{address.namespace}/{address.type}")
+    name = f"{address.namespace}/{address.type}"
+    return Hint(f"run `lockwarden fix --upgrade {name}={version}`", Action.UPGRADE, name=name, version=version)
 
 
 def suggest_pin(fingerprint: str, address: ProviderAddress, policy_path: str = "") -> Hint:

@@ -233,7 +233,7 @@ class ConfigurationChecker:
     def has_root_changed(self, root: Path, client: Client, repository: "Repository", commit: str) -> bool:
         """Return whether a root may require other providers than at the commit."""
         before = self._committed.read(root, client, repository, commit)
-        if _summarize(before) != _summarize(self.model.read(root, client)):
+        if summarize_requirements(before) != summarize_requirements(self.model.read(root, client)):
             return True
         unread = self._compare_unread(root, client, repository, (commit,))
         return bool(unread.parts) or unread.possible_input is not None
@@ -279,7 +279,7 @@ class ConfigurationChecker:
         return CommittedRoots(self.model, self._environ)
 
 
-def _summarize(required: ConfigurationRequirements) -> set[object]:
+def summarize_requirements(required: ConfigurationRequirements) -> set[object]:
     providers = {(requirement.addresses, requirement.constraints) for requirement in required.requirements}
     calls = {unread.origin for unread in required.unread_calls}
     return {*providers, *calls, required.client, ("backend", required.backend_host)}

@@ -13,7 +13,7 @@ from lockwarden.core.approvals.model import APPROVALS_FILE
 from lockwarden.core.git.listing import list_commit_files
 from lockwarden.core.git.paths import to_git_path
 from lockwarden.core.modules.model.names import MODULE_LOCK
-from lockwarden.core.policy.model import POLICY_FILE_NAME, TrustedKey
+from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, DenyRule, Policy, TrustedKey
 from lockwarden.core.system.project_files import read_project_file, walk_up
 from lockwarden.core.values.errors import GitError, OwnFileError, PolicyError
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
@@ -47,6 +47,7 @@ class EditedFile(Struct, frozen=True, kw_only=True):
     """None if the change deletes the file."""
     new_pins: tuple[TrustedKey, ...] = ()
     """For a policy, the keys that it now pins for more providers."""
+    new_bans: tuple[DenyRule, ...] = ()
 
 
 def find_edited_files(lock_files: Iterable[Path], finder: ContextFinder) -> tuple[EditedFile, ...]:
@@ -96,25 +97,27 @@ def _compare(candidates: dict[Path, FileKind], baseline: Baseline, directory: Pa
         if normalize_line_ends(before) != normalize_line_ends(after):
             shown = os.path.relpath(path, os.path.realpath(directory))
             edit = EditedFile(kind=candidates[path], path=shown, base=name, before=before, after=after)
-            yield _add_new_pins(edit, path.parent)
+            yield _add_new_rules(edit, path.parent)
 
 
-def _add_new_pins(edit: EditedFile, directory: Path) -> EditedFile:
+def _add_new_rules(edit: EditedFile, directory: Path) -> EditedFile:
     if edit.kind is not FileKind.POLICY:
         return edit
-    old = {(key.fingerprint, pattern) for key in _read_pins(edit.before, directory) for pattern in key.providers}
-    pins = _read_pins(edit.after, directory)
-    new_pins = (key for key in pins if any((key.fingerprint, pattern) not in old for pattern in key.providers))
-    return replace(edit, new_pins=tuple(new_pins))
+    before, after = _read_policy(edit.before, directory), _read_policy(edit.after, directory)
+    old_pins = {(key.fingerprint, pattern) for key in before.keys for pattern in key.providers}
+    pins = (key for key in after.keys if any((key.fingerprint, pattern) not in old_pins for pattern in key.providers))
+    old_bans = {ban.without_location() for ban in before.denials}
+    bans = (ban for ban in after.denials if ban.without_location() not in old_bans)
+    return replace(edit, new_pins=tuple(pins), new_bans=tuple(bans))
 
 
-def _read_pins(data: bytes | None, directory: Path) -> tuple[TrustedKey, ...]:
+def _read_policy(data: bytes | None, directory: Path) -> Policy:
     if data is None:
-        return ()
+        return NO_POLICY
     try:
-        return build_policy(data, path=POLICY_FILE_NAME, directory=directory, files=None).keys
+        return build_policy(data, path=POLICY_FILE_NAME, directory=directory, files=None)
     except PolicyError:
-        return ()  # The diff still shows the edit.
+        return NO_POLICY  # The diff still shows the edit.
 
 
 def read_from_disk(path: Path) -> bytes | None:

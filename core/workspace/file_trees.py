@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from lockwarden.core.lockfile.read import client_named_in
-from lockwarden.core.system.configuration_files import IgnoreTest, assume_no_git, read_requirements_from_disk
+from lockwarden.core.system.configuration_files import IgnoreTest, OpenFiles, assume_no_git, read_requirements_from_disk
 from lockwarden.core.system.lock_file_search import is_nested_worktree
 from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.system.watching import note_directory, note_file
@@ -64,7 +64,15 @@ class FileTree(Protocol):
 class WorkingTree:
     """Implements `FileTree` for files on disk."""
 
-    def __init__(self, environ: Mapping[str, str], downloads: DownloadedModules, base: str = "") -> None:
+    def __init__(
+        self,
+        environ: Mapping[str, str],
+        downloads: DownloadedModules,
+        base: str = "",
+        *,
+        open_files: OpenFiles | None = None,
+    ) -> None:
+        self._open_files = open_files
         self._environ = environ
         self._downloads = downloads
         self._real_paths: dict[str, Path] = {}
@@ -145,6 +153,7 @@ class WorkingTree:
             downloads=self._downloads,
             is_ignored=self.get_ignore_test(directory),
             placement=placement,
+            open_files=self._open_files,
         )
 
     def get_ignore_test(self, directory: Path) -> IgnoreTest:

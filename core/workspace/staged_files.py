@@ -1,13 +1,13 @@
 """Find the lock files and rules whose staged copy differs from both HEAD and the working tree."""
 
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, SIGNATURE_FILES
-from lockwarden.core.git.listing import ListedFile, list_commit_files, list_tracked_files
+from lockwarden.core.git.listing import list_commit_files, list_tracked_files
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.objects import read_object
 from lockwarden.core.git.repository import Repository
@@ -26,18 +26,13 @@ from lockwarden.core.workspace.edited_files import (
 _RULE_FILES: Final = frozenset({APPROVALS_FILE, MODULE_LOCK, *SIGNATURE_FILES})
 
 
-def list_index(repository: Repository) -> list[ListedFile]:
-    """Return the lock files and rules in the index. Raises GitError."""
-    return [file for file in list_tracked_files(repository.git, _is_reviewed) if _is_reviewed(file.path)]
-
-
-def find_staged_copies(repository: Repository, index: Iterable[ListedFile], directory: Path) -> Iterator[EditedFile]:
+def find_staged_copies(repository: Repository, directory: Path) -> Iterator[EditedFile]:
     """Yield each file whose staged copy differs from both HEAD and the working tree. Raises GitError."""
     committed: dict[bytes, str] = {}
     with suppress(UnknownRevisionError):  # There may be no commit yet.
         at_head = list_commit_files(repository.git, repository.resolve_commit("HEAD").id, _is_reviewed)
         committed = {file.path: file.id for file in at_head if _is_reviewed(file.path)}
-    staged = {file.path: file for file in index}
+    staged = {file.path: file for file in list_tracked_files(repository.git, _is_reviewed) if _is_reviewed(file.path)}
 
     for git_path in sorted(committed.keys() | staged.keys()):
         entry = staged.get(git_path)

@@ -1,6 +1,7 @@
 """Compare loaded lock files with HEAD for display, without changing which policy and approvals apply."""
 
 from collections.abc import Mapping, Sequence
+from itertools import chain
 from pathlib import Path
 from typing import Final
 
@@ -9,12 +10,16 @@ from msgspec.structs import replace
 
 from lockwarden.core.git.history import find_default_branch
 from lockwarden.core.git.revisions import count_commits_since
+from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.changes.comparison import Comparison
+from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.edited_files import EditedFile
 from lockwarden.core.workspace.lock_files import LoadedLockFile, load_removed_lock_files, search_lock_files
+from lockwarden.core.workspace.unlocked_roots import find_ignored
 
 HEAD: Final = "HEAD"
 
@@ -27,33 +32,64 @@ class BranchAhead(Struct, frozen=True, kw_only=True):
 
 
 class PendingCommit(Struct, frozen=True, kw_only=True):
-    """The inputs of the commit hook, if all changes in the working tree were staged."""
+    """The inputs of the commit hook. If nothing is staged, they describe a commit of the whole working tree."""
 
     has_changes: bool = False
     """Whether an uncommitted change affects an open root or its rules."""
     contexts: Mapping[Path, ReviewContext] = {}
-    """The lock files that the hook would check, each with HEAD as its base."""
+    """The lock files that the hook would check as they are on disk, each with HEAD as its base."""
     unlocked_roots: tuple[FileResult, ...] = ()
     """The roots without a lock file that the hook would reject."""
     staged: tuple[EditedFile, ...] = ()
     """The files whose staged copy differs from both HEAD and the working tree."""
-    unopened: int = 0
-    """The number of changed lock files outside the review."""
+    partly_staged: Mapping[Path, tuple[str, ...]] = {}
+    """The lock files of the roots that the hook would see in another state, each with the files to add."""
+    unstaged_roots: int = 0
+    """The number of changed roots that the commit leaves out."""
+    unmerged: tuple[str, ...] = ()
+    unopened: tuple[Path, ...] = ()
+    """The directories outside the review in which the hook would check something."""
+
+    @property
+    def files_to_add(self) -> tuple[str, ...]:
+        paths = (*chain.from_iterable(self.partly_staged.values()), *(copy.path for copy in self.staged))
+        return tuple(dict.fromkeys(paths))
 
 
 NO_COMMIT: Final = PendingCommit()
 
 
 def attach_head(file: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:
-    """Add the context that the commit hook would use."""
+    """Add the context that the commit hook would use. Without a base, also show how the file differs from HEAD."""
     if file.lock_file is None:
         return file
     try:
-        # The configuration has been compared already, and HEAD does not change that result.
-        committed = replace(finder, base=HEAD, configurations=None, judges_commit=True).load_context(file.lock_file)
+        committed, change = _compare_with_head(file.lock_file, file.context, finder)
     except LockwardenError:
-        return file  # There is no repository or no commit. The user did not ask for this comparison.
-    return replace(file, context=file.context.with_committed(committed, file.lock_file.data))
+        return file  # There is no repository. The user did not ask for this comparison.
+    context = replace(file.context, committed=committed)
+    if not context.has_base and _is_changed(file.lock_file, change, finder):
+        context = replace(context, change=replace(change, view_only=True))
+    return replace(file, context=context)
+
+
+def _compare_with_head(
+    lock_file: LockFile, context: ReviewContext, finder: ContextFinder
+) -> tuple[ReviewContext, Comparison]:
+    try:
+        # The configuration has been compared already, and HEAD does not change that result.
+        committed = replace(finder, base=HEAD, configurations=None, judges_commit=True).load_context(lock_file)
+    except UnknownRevisionError:
+        # Before the first commit, every lock file is new, and the hook applies the working tree's rules.
+        return context, Comparison(sides=(BaseSide(name=HEAD, commit="", lock_file=None),))
+    return committed, committed.change
+
+
+def _is_changed(lock_file: LockFile, change: Comparison, finder: ContextFinder) -> bool:
+    if all(side.lock_file is None and not side.unreadable for side in change.sides):
+        # No commit will add a file that Git ignores.
+        return not find_ignored([Path(lock_file.path)], finder)
+    return all(side.lock_file is not None and side.lock_file.data != lock_file.data for side in change.sides)
 
 
 def load_uncommitted_deletions(

@@ -64,6 +64,7 @@ def make_releases(key_maker: KeyMaker) -> dict[str, Release]:
         "linux replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[LINUX]),
         "old, other key": make_release(key_maker, other, ADDRESS, "1.0.0"),
         "new, other key": make_release(key_maker, other, ADDRESS, "1.1.0"),
+        "newest, other key": make_release(key_maker, other, ADDRESS, "2.0.0"),
         "all replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=PLATFORMS),
         "darwin replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[DARWIN]),
         "windows replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[WINDOWS]),

@@ -17,9 +17,9 @@ from lockwarden.tui.state.reloading import apply_load, create_files
 from lockwarden.tui.state.rule_review import with_rule_outcomes
 
 
-def audit_in_tui_state(setup) -> transitions.Files:
+def audit_in_tui_state(setup, **request) -> transitions.Files:
     """Load and audit the files through the TUI's ports and state transitions, without drawing anything."""
-    loaded = asyncio.run(setup.load(LoadRequest(base=setup.base), lambda _: None))
+    loaded = asyncio.run(setup.load(LoadRequest(base=setup.base, **request), lambda _: None))
     files = transitions.restart_audit(apply_load(create_files(setup), loaded, setup.settings_for))
 
     def report(settings, event) -> None:
@@ -39,7 +39,7 @@ def tui_without_screen() -> Iterator[None]:
 
     def run_app(options) -> int:
         files = audit_in_tui_state(build_app(options).setup)
-        sys.stdout.write(f"Header: {state_commit_verdict(files)}\n")
+        sys.stdout.write(f"Header: {state_commit_verdict(files)[0]}\n")
         return int(files.exit_code)
 
     with patch.multiple("lockwarden.cli.interactive.review", is_interactive=lambda: True, run_app=run_app):

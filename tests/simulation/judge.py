@@ -16,7 +16,7 @@ A warning counts only if it names the root, and the provider that it is about.
    Except: an edit to the rules says nothing about a directory that has neither a backend nor a lock file.
 4. There is a way out. An honest change passes after at most four hints, followed exactly as printed. No hint asks for
    something that is already done. An outage may leave it incomplete, but not failed. See `pull_requests.py`.
-5. One answer. The hooks and the TUI agree with CI about the same change and base. See `pull_requests.py`.
+5. One answer. The hooks agree with CI about the same change and base, and the TUI with Git. See `pull_requests.py`.
    Except: the hook verifies what a merge brings, and CI does not. Main may lock a release that has since gone bad.
 6. Writes stay home. A command writes only in the repository where it runs. A second `fix` changes nothing.
    See `Team.run` and `engineer.run_command`.

@@ -6,15 +6,15 @@ from functools import partial
 
 from simulation.adoption import VAULT
 from simulation.engineer import AbandonedError, Engineer
-from simulation.files import LOCK_FILE, POLICY, Tree
+from simulation.files import LOCK_FILE, Tree, join
 from simulation.judge import brings_bad_entry, judge_honest_change, judge_passed_change
 from simulation.reports import Run
 from simulation.steps import Choices, Step, require
 from simulation.team import BrokenPromiseError, Team
+from simulation.tui_header import PLACES, Header
 
 MAX_HINTS = 4
 _INCOMPLETE = 3
-_READY = "Ready to commit"
 HABITS = {
     "branch": ("is up to date", "falls behind", "merges main", "merges main first", "is rebased"),
     "commit": ("everything", "git commit PATH", "a staged part"),
@@ -87,9 +87,14 @@ class PullRequest:
     def _commit_change(self) -> Run:
         """Commit the change, even if the hook objects, and return CI's result."""
         team = self._team
-        verdict = None
-        if self._choices.pick("opens_tui", (False, True), (0, 1)):  # A story saves time by not always opening it.
-            verdict = self._ask_tui()
+        place = self._choices.pick("opens_tui", PLACES, (0, 2, 1, 1))  # A story saves time by not always opening it.
+        header = None
+        if place == "before git add":
+            header = Header.read(team, has_token=self._has_token)
+            # What is already staged is a commit of its own, for which the header must be right.
+            if team.git("diff", "--staged", "--name-only"):
+                self._compare_with_ci(self._commit(header=header), "the commit of a staged part", base="HEAD~")
+                header = None
         team.git("add", "--all")
         paths = team.git("diff", "--staged", "--name-only", "--no-renames").splitlines()
         team.transcript.append("Changed: " + " ".join(paths))
@@ -103,24 +108,25 @@ class PullRequest:
             self._compare_with_ci(self._commit("--", *configuration), "`git commit PATH`", base="HEAD~")
         elif habit == "a staged part":
             team.git("reset", "--", *set(paths).difference(configuration))
-            self._compare_with_ci(self._commit(), "the commit of a staged part", base="HEAD~")
+            hook = self._commit(header=self._read_header(place))
+            self._compare_with_ci(hook, "the commit of a staged part", base="HEAD~")
         if habit != "everything":
             self._repository.commit()
             return self._push()
 
-        hook = self._commit()
+        hook = self._commit(header=header or self._read_header(place))
         ci = self._push()
         peer = ci
         if team.git("rev-parse", "HEAD~") != team.git("rev-parse", self._repository.main):
             peer = team.run_ci(base="HEAD~")
         self._compare_with_ci(hook, "a commit", base="HEAD~", ci=peer)
-        if verdict is not None:
-            _compare_tui_with_ci(verdict, peer)
         return ci
 
-    def _commit(self, *arguments: str) -> Run:
+    def _commit(self, *arguments: str, header: Header | None = None) -> Run:
         command = ("commit", "--allow-empty", "--message=Change")
         has_committed, hook = self._team.git_with_hooks(*command, *arguments, has_token=self._has_token)
+        if header is not None:
+            header.compare(is_accepted=has_committed)
         if not has_committed:
             self._team.git(*command, *arguments)
         return hook
@@ -135,18 +141,16 @@ class PullRequest:
         if hook.code != 0 and ci.code == 0:
             raise BrokenPromiseError(5, f"the hook blocks {action} that CI passes", hook.codes)
 
-    def _ask_tui(self) -> str:
-        """Return the verdict once the index no longer has a third version of a file."""
+    def _read_header(self, place: str) -> Header | None:
         team = self._team
-        verdict = team.ask_tui()
-        status = team.git("status", "--porcelain", "--branch").splitlines()
-        is_partly_staged = any(line.startswith(("MM", "RM")) and line.endswith((LOCK_FILE, POLICY)) for line in status)
-        if not is_partly_staged:
-            return verdict
-        if not verdict or verdict.startswith(_READY):
-            raise BrokenPromiseError(5, "the TUI ignores the index", verdict)
-        team.git("add", "--all")
-        return team.ask_tui()
+        if place == "at the top":
+            return Header.read(team, has_token=self._has_token)
+        tree = team.read()
+        locked = [root for root in tree.roots if join(root, LOCK_FILE) in tree.files]
+        if place != "in one root" or not locked:
+            return None
+        touched = set(tree.list_touched_roots(team.main))
+        return Header.read(team, root=max(locked, key=touched.__contains__), has_token=self._has_token)
 
     def _push(self) -> Run:
         """Push the branch, even if the hook objects, and return CI's result."""
@@ -269,12 +273,6 @@ def _merge_separately(team: Team, edit: Callable[[], None]) -> None:
     team.transcript.append("In a pull request of its own:")
     if not PullRequest(team, Choices(Step("edit of the rules"))).submit(edit):
         raise AbandonedError("the other pull request was closed")
-
-
-def _compare_tui_with_ci(verdict: str, ci: Run) -> None:
-    sees_no_change = not verdict and ci.code == 0
-    if verdict.startswith(_READY) != (ci.code == 0) and not sees_no_change:
-        raise BrokenPromiseError(5, f"the TUI disagrees with CI, which exits {ci.code}", verdict)
 
 
 def _list_lock_files_with_markers(tree: Tree, paths: Sequence[str]) -> list[str]:

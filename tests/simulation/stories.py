@@ -133,9 +133,9 @@ _STORIES = (
         setup=SetUp(registries="private registry", policy="starter policy"),
         steps=[
             Step("bump from the origin", root="prod/web"),
-            Step("planted hash", opens_tui=True, is_merged=False),
-            Step("partly staged lock file", opens_tui=True),
-            Step("partly staged policy", opens_tui=True),
+            Step("planted hash", opens_tui="in one root", is_merged=False),
+            Step("partly staged lock file", opens_tui="before git add"),
+            Step("partly staged policy", opens_tui="before git add"),
         ],
     ),
     Story(

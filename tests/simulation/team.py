@@ -108,10 +108,14 @@ class Team:
             return run
         return replace(run, alerts=tuple(read_alerts(json.loads(report.read_text()))))
 
-    def ask_tui(self) -> str:
+    def ask_tui(self, root: str | None, *, has_token: bool) -> str:
         """Return the TUI's verdict on the commit, which is empty if it sees no change."""
+        arguments, folder = self.all_roots, self.top
+        if root is not None:
+            arguments, folder = [], self.top / root
         with tui_without_screen():
-            return self.run(*self.all_roots, *self.options).text.partition("Header: ")[2].strip()
+            run = self.run(*arguments, *self.options, folder=folder, **_select_token(has_token))
+        return run.text.partition("Header: ")[2].strip()
 
     @property
     def is_compromised(self) -> bool:

@@ -83,8 +83,10 @@ def test_preview_shows_the_evidence_and_every_edited_file(
         await driver.fill("patched build")
         await driver.press("enter", "enter")
         await driver.until_shown("Write (y)")
-        assert ferry.release.offered[0].fingerprint[-16:] in driver.prose
-        assert "9 of 10 confirmed" in driver.prose
+        # The publisher's key did not sign the package that is approved.
+        assert ferry.release.offered[0].fingerprint[-16:] not in driver.prose
+        assert driver.prose.startswith("Approve 1 package")
+        assert re.search(r"linux_amd64 Signer none.* Differs 1 of \d+ files.* Reason patched build", driver.prose)
         assert f'✗ + "{ferry.mirrored.packages["linux_amd64"].h1}"' in driver.prose
         for _ in ("evidence", "raw diff"):
             assert driver.prose.count('reason = "patched build"') == 1
@@ -137,6 +139,7 @@ def test_mismatch_needs_a_reason(demo_world: DemoWorld, ferry: DemoScenario, tmp
         assert driver.review.exit_code == 0
         await driver.until_shown("Passed", "approved")
         assert not driver.review.context.policy.mirrors
+        assert driver.app.screen.state.hash.hash == ferry.mirrored.packages["linux_amd64"].h1
 
     drive(open_app(demo_world, tmp_path), scenario, size=(80, 24))
     assert ferry.mirrored is not None

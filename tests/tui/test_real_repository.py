@@ -191,7 +191,7 @@ def test_hashes_of_another_version_are_reported_with_and_without_base(tmp_path: 
             ("", ambiguous),
             ("HEAD", f"this hash belongs to version {GAUGE.version}, as locked in the Git history of HEAD"),
         ):
-            assert d.review.context.has_base is bool(revision)
+            assert d.review.context.without_view().has_base is bool(revision)
             provider = d.review.get_provider(GAUGE.address)
             assert "hashes-of-another-version" in {problem.code for problem in provider.problems}
             assert expected in {str(row.reasons[0]) for row in provider.rows}

@@ -38,6 +38,7 @@ def test_conflict_shows_both_sides_and_writes_after_confirmation() -> None:
         await d.press("escape", "k")
         await d.press("w")
         await d.reach(FileDiffScreen)
+        await d.press("d")
         assert "-<<<<<<< HEAD" in d.text.replace("- <", "-<")
         await d.press("escape")
         assert disk.saved == []
@@ -88,6 +89,8 @@ def test_preview_shows_the_evidence_for_an_entry_from_their_side() -> None:
         await d.reach(FileDiffScreen)
         assert "acme/kiln 2.2.0 → 2.3.0" in d.prose
         assert "✓ 4 of 4 confirmed" in d.prose
+        assert "<<<<<<< HEAD" not in d.prose
+        await d.press("d")
         assert "<<<<<<< HEAD" in d.prose
 
     drive(app, scenario, size=(80, 24))

@@ -151,9 +151,9 @@ class ConflictController:
         lines = await self._run_in_thread(partial(compute_diff, resolved.resolution.conflict.data, resolved.after))
         title, notes = self._app.lock_file_title, tuple(_build_diff_notes(resolved))
         screen: FileDiffScreen
-        if writing and resolved.review is not None:
+        if resolved.review is not None:
             preview = await self._run_in_thread(partial(self._build_preview, resolved.resolution, resolved.review))
-            screen = LockPreviewScreen(preview, lines, title=title, notes=notes)
+            screen = LockPreviewScreen(preview, lines, title=title, notes=notes, writing=writing)
         else:
             screen = FileDiffScreen(lines, title=title, notes=notes, writing=writing)
 
@@ -169,9 +169,7 @@ class ConflictController:
         ours = resolution.reviews[0]
         audits = [provider.audit for provider in ours.providers if provider.audit is not None]
         proposed = ProposedFile(ours.lock_file, resolved.lock_file.data, resolved, audits)
-        preview = build_preview([proposed], self._app.files, self._app.setup.second_reader)
-        # Only the raw diff shows the conflict markers, and what is dropped from their side.
-        return preview._replace(diffs=())
+        return build_preview([proposed], self._app.files, self._app.setup.second_reader)
 
     async def _write(self, resolved: ResolvedFile) -> None:
         try:

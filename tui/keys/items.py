@@ -18,7 +18,7 @@ from lockwarden.core.review.signers.key_use import (
     find_unknown_issuers,
 )
 from lockwarden.core.review.signers.other_signatures import OtherSigning, collect_run_signings
-from lockwarden.core.review.signers.trusted_keys import is_distrusted
+from lockwarden.core.review.signers.trusted_keys import KeyKind, get_key_standing, is_distrusted
 from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.tui.keys.other_signatures import is_severe_signature
 from lockwarden.tui.keys.render import KeylessRelease, PolicyScope
@@ -39,6 +39,17 @@ class ListedKey(Struct, frozen=True, kw_only=True):
         """Whether the key is denied wherever it is used."""
         uses = ((scope.policy, signing.address) for scope in self.scopes for signing in scope.use.signings)
         return all(policy.find_key_denial(address, self.use.key.fingerprint) for policy, address in uses)
+
+    @property
+    def is_pinned(self) -> bool:
+        """Whether the key is pinned, or will be once the change is merged, for every release that offers it."""
+        fingerprint = self.use.key.fingerprint
+        kinds = {
+            get_key_standing(scope.policy, signing.address, fingerprint, scope.proposed).kind
+            for scope in self.scopes
+            for signing in scope.use.signings
+        }
+        return kinds <= {KeyKind.PINNED, KeyKind.PROPOSED}
 
     @property
     def is_distrusted(self) -> bool:

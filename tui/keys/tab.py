@@ -122,7 +122,8 @@ class KeyTab(Vertical):
         release = provider and (provider.address, provider.entry.version)
         if release != self._release:
             self._release, self._chosen = release, None
-            self.query_one(VerticalScroll).scroll_home(animate=False)
+            self.refresh_bindings()
+        self.query_one(VerticalScroll).scroll_home(animate=False)
         self._review, self._provider = review, provider
         self._items = dict(sorted(self._collected.items(), key=lambda pair: rank_for_release(pair[1], provider)))
         if review is not None and provider is not None and has_new_key(review, provider):
@@ -172,7 +173,13 @@ class KeyTab(Vertical):
     def _select(self, event: KeyList.KeyChosen) -> None:
         self._chosen = event.item_id
         self._draw()
+        self.refresh_bindings()
         self.query_one(VerticalScroll).scroll_home(animate=False)
+
+    def can_pin(self) -> bool:
+        """Return whether a pin of the selected key would change a result."""
+        item = self._items.get(self._list.cursor or "")
+        return isinstance(item, ListedKey) and not item.is_pinned and not item.is_denied
 
     def _require_key(self) -> KeyUse | None:
         """Return the key at the cursor, or tell the user that there is none."""

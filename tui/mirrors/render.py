@@ -125,12 +125,13 @@ def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[Mi
         if not package.approved and not is_selected:
             step = expand_keys("Move to it and press ⟨select package⟩, then ⟨approve mirror⟩ to approve")
             return f"{format_release(package)} ({format_platforms(package)}) would still fail. {step}"
-    counts = Counter(package.status for package in selected)
-    amounts = ", ".join(f"{count} {status}" for status, count in counts.items())
+    exceptions = sum(package.status.needs_reason and not package.approved for package in selected)
     unlocked = sum(not package.locked for package in selected)
-    return expand_keys(
-        f"press ⟨approve mirror⟩ to approve the selected packages: {amounts} ({unlocked} not locked yet)"
-    )
+    if exceptions or unlocked:
+        return expand_keys(f"press ⟨approve mirror⟩ to approve {format_count(exceptions or unlocked, 'package')}")
+    if left := sum(package.status.needs_reason and not package.approved for package in packages):
+        return expand_keys(f"{format_count(left, 'package')} left to review. Press ⟨select package⟩ to select one")
+    return expand_keys("every package is locked already. Press ⟨approve mirror⟩ to save the mirror in the policy")
 
 
 def render_next_step(

@@ -23,6 +23,7 @@ from lockwarden.core.review.mirrors.comparison import (
     MirrorStatus,
     compare_mirror_for_roots,
 )
+from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.amounts import format_count
@@ -276,7 +277,13 @@ class MirrorScreen(BaseScreen):
             self._start(partial(self._approve, self._mirror), group="write")
 
     async def _approve(self, mirror: SourceSpec) -> None:
-        message = await approve_mirror(self, mirror, self._packages, self._selection, save_source=self._save_source)
+        async def compare_files(package: MirrorPackage) -> PackageDiff:
+            self._show("#mirror-status", partial(render_message, WAITING, "comparing the files with the origin's"))
+            return await self._access.diff(package.uses[0][0], mirror, package, self._record_event)
+
+        message = await approve_mirror(
+            self, mirror, self._packages, self._selection, save_source=self._save_source, compare_files=compare_files
+        )
         if message:
             app = self.lockwarden
             self.dismiss(None)

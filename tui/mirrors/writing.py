@@ -1,7 +1,8 @@
 """Preview and write the lock file, approvals and policy for an approved mirror."""
 
 import asyncio
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
@@ -14,8 +15,10 @@ from lockwarden.core.reports.model.diffs import Sign
 from lockwarden.core.reports.model.hash_results import HashResult
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
+from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 from lockwarden.tui.file_edits import (
@@ -27,11 +30,12 @@ from lockwarden.tui.file_edits import (
     group_by_path,
     name_edits,
 )
+from lockwarden.tui.mirrors.preview import MAX_DESCRIBED, MirrorApproval, MirrorPreviewScreen, Mismatch
 from lockwarden.tui.mirrors.render import render_mismatches
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
-from lockwarden.tui.screens.lock_preview import LockPreviewScreen
 from lockwarden.tui.state.entry_diffs import EntryDiff
+from lockwarden.tui.state.history import ApprovedHash
 from lockwarden.tui.state.ports import ContextStore, ReviewSetup
 from lockwarden.tui.state.previews import ProposedFile, build_preview
 
@@ -53,6 +57,7 @@ async def approve_mirror(
     selected: Sequence[MirrorPackage],
     *,
     save_source: bool,
+    compare_files: Callable[[MirrorPackage], Awaitable[PackageDiff]],
 ) -> str:
     """Ask for a reason if one is needed, preview the edits to every affected root and write them.
 
@@ -62,6 +67,7 @@ async def approve_mirror(
     by_file = _group_by_lock_file(selected)
     reviews = [lock_packages(review, own) for review, own in by_file.values()]
     edits = await asyncio.to_thread(lambda: [_edit_lock_file(setup, review) for review in reviews])
+    reason = ""
     if mismatches := [package for package in selected if _needs_record(package)]:
         get_identity = partial(setup.store.get_identity, reviews[0].lock_file)
         draft: ApprovalDraft | None = await screen.app.push_screen_wait(
@@ -71,6 +77,7 @@ async def approve_mirror(
         )
         if draft is None:
             return ""
+        reason = draft.reason
         # Written first, so that a failure cannot leave a mismatch locked without its reason.
         edits = [*await asyncio.to_thread(_edit_approvals, setup, mismatches, draft), *edits]
     if save_source:
@@ -78,18 +85,49 @@ async def approve_mirror(
     edits = [edit for edit in edits if (edit.before or b"") != edit.after]
     if not edits:
         return "nothing to write: these packages are already approved"
-    notes = (
-        f"Approve {format_count(len(selected), 'package')} from {name_sources((mirror,))[0].id}",
-        *_list_consequences(reviews, packages, selected, save_source=save_source),
-    )
-    if not await _confirm_edits(screen, reviews, edits, notes):
+
+    # An identical package needs no approval, so it is counted only if there is nothing else.
+    exceptions = [package for package in selected if package.status.needs_reason and not _is_settled(package)]
+    heading = f"Approve {format_count(len(exceptions or selected), 'package')} from {name_sources((mirror,))[0].id}"
+    approval = MirrorApproval(heading, await _describe_mismatches(exceptions, compare_files), reason, name_edits(edits))
+    notes = tuple(_list_consequences(reviews, packages, selected, save_source=save_source))
+    if not await _confirm_edits(screen, approval, reviews, edits, notes):
         return ""
-    await screen.lockwarden.writer.save("the approval of the mirror's packages", edits)
+    await screen.lockwarden.writer.save("the approval of the mirror's packages", edits, _find_first_hash(exceptions))
     return f"wrote {name_edits(edits)}"
 
 
+def _is_settled(package: MirrorPackage) -> bool:
+    return package.approved and package.locked
+
+
+async def _describe_mismatches(
+    packages: Sequence[MirrorPackage], compare_files: Callable[[MirrorPackage], Awaitable[PackageDiff]]
+) -> list[Mismatch]:
+    mismatches = []
+    for index, package in enumerate(packages):
+        diff = None
+        # Each comparison unpacks two packages. Without one, the preview still says that the files differ.
+        if package.status is MirrorStatus.DIFFERENT and index < MAX_DESCRIBED:
+            with suppress(LockwardenError):
+                diff = await compare_files(package)
+        mismatches.append(Mismatch(package, diff))
+    return mismatches
+
+
+def _find_first_hash(packages: Sequence[MirrorPackage]) -> ApprovedHash | None:
+    if not packages:
+        return None
+    review, package = packages[0].uses[0]
+    return ApprovedHash(Path(review.lock_file.path), package.provider.address, min(package.required_hashes))
+
+
 async def _confirm_edits(
-    screen: BaseScreen, reviews: Sequence[Review], edits: Sequence[FileEdit], notes: tuple[str, ...]
+    screen: BaseScreen,
+    approval: MirrorApproval,
+    reviews: Sequence[Review],
+    edits: Sequence[FileEdit],
+    notes: tuple[str, ...],
 ) -> bool:
     """The preview does not apply the new approvals, so a package that differs from the origin is shown as such."""
     app = screen.lockwarden
@@ -103,7 +141,7 @@ async def _confirm_edits(
     preview = await asyncio.to_thread(build_preview, proposed, app.files, app.setup.second_reader)
     preview = preview._replace(diffs=list(map(_mark_unconfirmed_additions, preview.diffs)))
     rule_edits = diff_with_names(edit for edit in edits if not edit.is_lock_file)
-    dialog = LockPreviewScreen(preview, diff_edits(edits), title=name_edits(edits), notes=notes, rule_edits=rule_edits)
+    dialog = MirrorPreviewScreen(approval, preview, diff_edits(edits), notes=notes, rule_edits=rule_edits)
     return await screen.app.push_screen_wait(dialog)
 
 
@@ -183,10 +221,6 @@ def _list_consequences(
     else:
         yield "· The hashes of these packages are already locked"
     recorded = sum(map(_needs_record, selected))
-    if recorded:
-        yield (
-            f"· Records why you approve {format_count(recorded, 'package')} that the origin registry does not confirm"
-        )
     if save_source:
         yield "· Saves the mirror in the policy, so that `check` compares it with the origin"
     mismatching = {MirrorStatus.DIFFERENT, MirrorStatus.REPACKAGED, MirrorStatus.REJECTED}

@@ -41,7 +41,8 @@ def render_concerns(concerns: Sequence[Concern], steps: Sequence[str], width: in
     """Render the first problem in full, and the others for as long as they fit."""
     lines: list[Content] = []
     for index, (concern, step) in enumerate(zip(concerns, steps, strict=True)):
-        block = list(render_concern(concern, step, width))
+        # Problems with the same remedy name it once.
+        block = list(render_concern(concern, "" if step in steps[:index] else step, width))
         is_last = index == len(concerns) - 1
         if index and len(lines) + len(block) + (0 if is_last else 1) > max_lines:
             return [*lines, *_render_omitted(concerns[index:], width)]
@@ -90,6 +91,8 @@ def choose_step(concern: Concern, situation: Situation, *, is_dropped: bool = Fa
         return expand_keys(f"press ⟨fix⟩ to remove {pronoun}") if is_bad_hash else render_hint_text(concern.hint)
     if concern.hint and not suggests_fix:
         return render_hint_text(concern.hint)
+    if concern.code is ProblemCode.UNCHECKED and not concern.hint:
+        return expand_keys("press ⟨rerun⟩ to retry")
 
     steps = [situation.refusal] if situation.refusal else []
     if is_bad_hash:

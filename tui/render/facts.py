@@ -1,6 +1,7 @@
 """The labelled rows that describe the selected root's entry, above its hashes."""
 
 import sys
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
@@ -9,6 +10,8 @@ from textual.content import Content
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import EntrySummary
+from lockwarden.core.reports.model.hash_concerns import name_only_mirrors
+from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.reports.model.platform_concerns import list_platforms
 from lockwarden.core.reports.model.release_groups import Edit, RootEntry, group_entries, summarize_roots
 from lockwarden.core.reports.model.upgrades import MAJOR, Upgrade, index_locked_versions, summarize_upgrade
@@ -42,6 +45,11 @@ _SIGNER_CHANGES: Final = {
     SignerChange.ADDITIONAL: "one of them is new since {old}",
     SignerChange.OLD_UNKNOWN: "the signer of {old} is unknown",
 }
+_COUNTED_RESULTS: Final = {
+    HashResult.NO_PACKAGE: "without a package",
+    HashResult.UNTRUSTED_PACKAGE: "of an unverified package",
+}
+"""For the results whose own text does not fit after a number."""
 _SHOWN_AS_FACTS: Final = frozenset(
     {
         ChangeKind.UPGRADE.code,
@@ -143,13 +151,11 @@ def list_notes(review: Review, entry: RootEntry) -> Iterator[Fact]:
 
 def _describe_hashes(provider: ProviderReview, summary: EntrySummary) -> Content:
     counts = summary.counts
-    text = f"{counts.confirmed:,} of {counts.total:,} confirmed"
-    if sources := _name_sources(provider, counts.total):
-        # A source that responded has not necessarily confirmed anything.
-        verb = " by" if counts.confirmed == counts.total and len(sources) == 1 else ", checked against"
-        text += f"{verb} {' and '.join(sources)}"
-    text = ", ".join((text, *counts.caveats))
-
+    if counts.confirmed == counts.total:
+        parts = [f"{counts.confirmed:,} of {counts.total:,} confirmed{_name_confirming_sources(provider)}"]
+    else:
+        parts = [f"{counts.confirmed:,} confirmed", *_count_unconfirmed(provider)]
+    text = ", ".join((*parts, *counts.caveats))
     # Beside a problem, a tick would read as a pass.
     if summary.attention is not Attention.PASSED:
         return render_plain(text)
@@ -157,18 +163,33 @@ def _describe_hashes(provider: ProviderReview, summary: EntrySummary) -> Content
     return Content.styled(f"{tick.glyph} ", tick.style) + render_plain(text)
 
 
-def _name_sources(provider: ProviderReview, total: int) -> list[str]:
+def _count_unconfirmed(provider: ProviderReview) -> Iterator[str]:
+    """The caveats count the approved hashes."""
+    by_result: defaultdict[HashResult, list[HashRow]] = defaultdict(list)
+    for row in provider.rows:
+        by_result[get_hash_result(provider, row)].append(row)
+    for result, rows in by_result.items():
+        if result.attention in {None, Attention.PASSED}:
+            continue
+        if mirrors := name_only_mirrors(provider, result, rows):
+            yield f"{len(rows):,} only on {mirrors}"
+        else:
+            yield f"{len(rows):,} {_COUNTED_RESULTS.get(result, result.text)}"
+
+
+def _name_confirming_sources(provider: ProviderReview) -> str:
+    """A mirror often has only a few platforms, and must not seem to confirm the rest."""
     results = () if provider.audit is None else provider.audit.source_answers
+    locked = [row for row in provider.rows if row.locked]
     answered = [result for result in results if result.outcome is Outcome.ANSWERED]
-    names = []
-    for result in answered:
-        name = result.describe_source(provider.address)
-        # A mirror often has only a few platforms, and must not seem to confirm the rest.
-        known = sum(_is_known_to(row, result.source.id) for row in provider.rows if row.locked)
-        if len(answered) > 1 and known < total:
-            name += f" (has {known} of them)"
-        names.append(name)
-    return list(dict.fromkeys(names))
+    with_all = [result for result in answered if all(_is_known_to(row, result.source.id) for row in locked)]
+    with_some = [result for result in answered if any(_is_known_to(row, result.source.id) for row in locked)]
+    names = list(dict.fromkeys(result.describe_source(provider.address) for result in with_all or with_some))
+    if not names:
+        return ""
+    if with_all or len(names) == 1:
+        return f" by {' and '.join(names)}"
+    return f" by {' and '.join(names)} together"
 
 
 def _is_known_to(row: HashRow, source: str) -> bool:

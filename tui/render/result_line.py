@@ -1,8 +1,9 @@
 """The result in the header, which is also printed on quitting."""
 
-from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.commands.commit_verdict import Answer, CommitVerdict
+from lockwarden.core.reports.model.concerns import Attention, list_phrases
 from lockwarden.core.reports.model.summary import Summary
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.tui.state.overview import Overview
 
 
@@ -20,15 +21,14 @@ def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
     counts = _list_counts(summary)
 
     if verdict is not None and not verdict.is_ready:
-        answer = _state_result(verdict.label, verdict.reason)
-        if summary.tally:
-            return f"{answer} ({summary.tally})", answer, _state_result(verdict.label, counts[-1])
-        return answer, verdict.label
-    if verdict is not None and not has_passed:
-        # The hook does not check what the commit leaves alone, and does not apply new rules yet.
-        return tuple(f"{verdict.label}, but check {_state_result(label.lower(), text)}" for text in counts)
+        return _state_objection(verdict)
     if verdict is not None:
-        label = verdict.label
+        label = "Ready to commit"
+        if overview.unstaged_roots:
+            label = "Ready to commit what is staged"
+        # The hook does not check what the commit leaves alone, and does not apply new rules yet.
+        if not has_passed:
+            return tuple(f"{label}. {sentence}" for sentence in _describe_other_problems(summary))
     elif summary.attention is Attention.PASSED and not overview.groups:
         return f"{label}: no providers", label
 
@@ -47,6 +47,42 @@ def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
     if len(limits) > 1:
         first_limit += f", {len(limits) - 1} more"
     return f"{results[0]} ({_join(*limits)})", *(f"{result} ({first_limit})" for result in results)
+
+
+def _state_objection(verdict: CommitVerdict) -> tuple[str, ...]:
+    """Say what stops the commit. The list has the counts and the other problems."""
+    subject = summarize_names(verdict.subjects, 1)
+    count = len(verdict.subjects)
+    match verdict.answer:
+        case Answer.RULES_FIRST:
+            return (f"Commit the {subject} first",)
+        case Answer.OTHER_SOURCES:
+            return "Cannot tell: the hook does not use the sources that you chose", "Cannot tell: sources changed"
+        case Answer.UNMERGED:
+            return f"Finish the merge: git add {subject}", "Finish the merge with git add"
+        case Answer.PARTLY_STAGED:
+            return f"Partly staged: git add {subject}", f"Partly staged: {format_count(count, 'file')} to add"
+        case Answer.PARTLY_REVIEWED:
+            roots = format_count(count, "other root")
+            return (
+                f"Not reviewed: the commit also affects {subject}",
+                f"Not reviewed: {subject}",
+                f"Not reviewed: {roots}",
+            )
+        case _:
+            return f"Cannot commit: {subject}", "Cannot commit"
+
+
+def _describe_other_problems(summary: Summary) -> tuple[str, ...]:
+    """Describe the most urgent problems, which do not stop the commit."""
+    worst = [problem for problem in summary.problems if problem.concern.attention is summary.attention]
+    if not worst:
+        return ("Not everything was checked",)
+    roots = format_count(len({path for problem in worst for path in problem.paths}), "root")
+    phrase = summarize_names(list_phrases(problem.concern for problem in worst), 1)
+    if summary.attention is Attention.FAILED:
+        return f"To fix next in {roots}: {phrase}", f"{roots} to fix next"
+    return f"Not checked in {roots}: {phrase}", f"{roots} not checked"
 
 
 def _list_counts(summary: Summary) -> tuple[str, ...]:

@@ -64,11 +64,11 @@ def conclude_session(files: Files, setup: ReviewSetup) -> Conclusion:
     return build_conclusion(result, summarize_run(result), files.exit_code)
 
 
-def state_commit_verdict(files: Files) -> str:
-    """Return the header's answer about the uncommitted changes, or an empty string if it has none."""
-    if files.freshness is not Freshness.CURRENT or not (files.commit.has_changes or files.commit.staged):
-        return ""
+def state_commit_verdict(files: Files) -> tuple[str, bool]:
+    """Return the header's answer about the uncommitted changes, which may be empty, and whether it objects to them."""
+    if files.freshness is not Freshness.CURRENT or not (files.commit.has_changes or files.commit.files_to_add):
+        return "", False
     overview = OverviewBuilder().build(files)
     if overview.verdict is None:
-        return ""
-    return list_results(overview)[0]
+        return "", False
+    return list_results(overview)[0], not overview.verdict.is_ready

@@ -63,6 +63,8 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
             return _explain_builds_disabled(view, setup)
         case "compare_branch":
             return "" if view.unreviewed_branch else "press ⟨base⟩ to choose a revision to compare with"
+        case "open_roots" if not view.files.commit.unopened:
+            return "every root that the commit changes is open"
         case "versions" if setup.fixes is None:
             return "an evidence bundle has no other versions"
         case "versions" if view.overview.unsaved:
@@ -109,6 +111,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
 
     offered = {
         "resolve": is_enabled("resolve"),
+        "open_roots": is_enabled("open_roots"),
         "write": is_enabled("write"),
         "undo": bool(view.files.history) and is_enabled("undo"),
         "restore": is_enabled("restore"),

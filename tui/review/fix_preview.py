@@ -100,9 +100,8 @@ class FixScreen(LockPreviewScreen):
             yield from render_message(_BULLET, text, width)
 
     def _build_title(self) -> str:
-        fixes = [fix for file in self.files for fix in file.fixes]
         verb = "Fix"
-        if fixes and all(fix.before is not None and fix.before.version < fix.after.version for fix in fixes):
+        if only_upgrades(self.files):
             verb = "Upgrade"
         roots = self._name_roots([file.result.path for file in self.files], ": ")
         return f"{verb} {format_count(len(self.files), 'lock file')}{roots}"
@@ -153,6 +152,11 @@ class FixScreen(LockPreviewScreen):
             for message, hint in self._plan.refusals:
                 yield from render_message(SEVERITIES[Severity.ERROR], message, width)
                 yield from render_hint(hint, width)
+
+
+def only_upgrades(files: Sequence[FixedFile]) -> bool:
+    fixes = [fix for file in files for fix in file.fixes]
+    return bool(fixes) and all(fix.before is not None and fix.before.version < fix.after.version for fix in fixes)
 
 
 def _list_warnings(file: FixedFile) -> list[str]:

@@ -29,8 +29,8 @@ from lockwarden.tui.file_edits import FileEdit
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import format_sentence
-from lockwarden.tui.review.fix_preview import FixPlan, FixScreen
-from lockwarden.tui.review.key_change import KeyChange, KeyChangeScreen, find_key_change
+from lockwarden.tui.review.fix_preview import FixPlan, FixScreen, only_upgrades
+from lockwarden.tui.review.key_change import KeyChange, KeyChangeScreen, KeyChoice, find_key_change
 from lockwarden.tui.review.restoring import list_restorable
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
@@ -108,19 +108,30 @@ class Fixer:
 
     def preview(self, view: View) -> None:
         """Compute the fixes in the background, then show them for confirmation."""
-        run_in_worker(self._screen.app, partial(self._preview, view, view.files.selection), group="fix")
+        selection = view.files.selection
+        # `fix` takes only paths, so name the roots that are open.
+        if selection.includes is not None:
+            roots = (path for path, session in view.files.sessions.items() if session.is_root and path.parent.is_dir())
+            selection = Selection(paths=tuple(map(str, roots)))
+        run_in_worker(self._screen.app, partial(self._preview, view, selection), group="fix")
 
     def choose_version(self, view: View) -> None:
         """List the versions of the selected provider, and preview `fix --upgrade` for the roots of its release."""
         if view.provider is not None:
-            run_in_worker(self._screen.app, partial(self._choose_version, view, view.provider.entry), group="fix")
+            locked = view.provider.entry
+            choose = partial(self._choose_version, view, locked, _list_lock_files(view, locked))
+            run_in_worker(self._screen.app, choose, group="fix")
 
-    async def _choose_version(self, view: View, locked: LockedProvider) -> None:
+    def _preview_upgrade(self, view: View, paths: tuple[str, ...], argument: str) -> None:
+        selection = replace(view.files.selection, paths=paths, recursive=False, includes=None)
+        run_in_worker(self._screen.app, partial(self._preview, view, selection, (argument,)), group="fix")
+
+    async def _choose_version(self, view: View, locked: LockedProvider, paths: tuple[str, ...]) -> None:
         from lockwarden.tui.screens.version_picker import VersionPickerScreen
 
         screen, fixes = self._screen, self._screen.lockwarden.setup.fixes
         assert fixes is not None  # noqa: S101 - the action is disabled otherwise
-        name, paths = view.overview.name_provider(locked.address), _list_lock_files(view, locked)
+        name = view.overview.name_provider(locked.address)
         try:
             with self._showing(f"Listing the versions of {name}"):
                 choices = await fixes.list_versions(paths, locked.address, view.session.sources)
@@ -134,8 +145,7 @@ class Fixer:
             argument = str(locked.address)
             if upgrade.version is not None:
                 argument += f"={upgrade.version}"
-            selection = replace(view.files.selection, paths=paths, recursive=False)
-            run_in_worker(screen.app, partial(self._preview, view, selection, (argument,)), group="fix")
+            self._preview_upgrade(view, paths, argument)
 
         if not choices:
             screen.show_message(f"no source has a version of {name}")
@@ -181,7 +191,7 @@ class Fixer:
             screen.app.push_screen(preview, on_dismiss)
         elif change := find_key_change(result):
             screen.hide_message()
-            self._offer_pin(change, partial(self._preview, view, selection, upgrade))
+            self._offer_pin(view, change, partial(self._preview, view, selection, upgrade))
         elif plan.refusals:
             screen.hide_message()
             dialog = Confirmation(title="Cannot fix the lock file", rows=plan.refusals, safe="Back")
@@ -191,14 +201,22 @@ class Fixer:
         else:
             app.show_message("nothing to fix automatically")
 
-    def _offer_pin(self, change: KeyChange, resume: Callable[[], Coroutine[Any, Any, None]]) -> None:
+    def _offer_pin(self, view: View, change: KeyChange, resume: Callable[[], Coroutine[Any, Any, None]]) -> None:
         app = self._screen.app
 
-        def on_dismiss(confirmed: bool | None) -> None:
-            if confirmed:
+        address = change.provider.address
+        paths = tuple(review.lock_file.path for review in change.reviews)
+
+        def on_dismiss(choice: KeyChoice | None) -> None:
+            if choice is KeyChoice.OTHER_VERSION and change.other_version:
+                self._preview_upgrade(view, paths, f"{address}={change.other_version}")
+            elif choice is KeyChoice.OTHER_VERSION:
+                locked = change.reviews[0].lock_file.entry(address) or change.provider.entry
+                run_in_worker(app, partial(self._choose_version, view, locked, paths), group="fix")
+            elif choice is KeyChoice.PIN:
                 self._screen.lockwarden.policy_controller.pin_key(
                     change.key,
-                    [ProviderPattern.parse(str(change.provider.address))],
+                    [ProviderPattern.parse(str(address))],
                     change.reviews,
                     warning=change.warning,
                     on_written=lambda: run_in_worker(app, resume, group="fix"),
@@ -289,7 +307,8 @@ class Fixer:
         except LockwardenError as error:
             self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", error))
         else:
-            app.show_message(f"fixed {format_count(len(files), 'lock file')}")
+            verb = "upgraded" if only_upgrades(files) else "fixed"
+            app.show_message(f"{verb} {format_count(len(files), 'lock file')}")
 
 
 def _list_lock_files(view: View, locked: LockedProvider) -> tuple[str, ...]:

@@ -29,6 +29,8 @@ _SHORT_COMMIT_LENGTH: Final = 12
 class Headline(Struct, frozen=True, kw_only=True):
     scope: str = ""
     """The lock file, or the number of roots."""
+    short_scope: str = ""
+    """Replaces `scope` and `comparison` if there is room for only one of them."""
     comparison: str = ""
     """Text such as " changed since HEAD", which follows `scope`."""
     short_comparison: str = ""
@@ -61,9 +63,15 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
     if files.freshness is Freshness.RELOADING:
         return replace(unknown, results=(f"Checking ({files.loading or 'reading files'})", "Checking"))
 
+    # On its own, "2 of 4 roots" would read as progress.
+    short_scope = scope
+    if files.has_multiple and overview.changed:
+        short_scope = f"{format_count(overview.changed, 'root')} changed"
+
     progress = files.progress
     return Headline(
         scope=scope,
+        short_scope=short_scope,
         comparison=comparison + note,
         short_comparison=short_comparison + note,
         results=list_results(overview, progress.summary if progress.running else ""),
@@ -107,7 +115,8 @@ class Header(Widget):
         wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH)
         if not headline.is_verdict:
             wanted += measure_width(comparison)
-        text = next((text for text in headline.results if len(text) + wanted <= available), headline.results[-1])
+        fitting = (text for text in headline.results if measure_width(text) + wanted <= available)
+        text = next(fitting, headline.results[-1])
         result = render_plain(text, f"bold {ATTENTION[headline.attention].style}")
         if result.cell_length > available:
             available += brand.cell_length
@@ -129,7 +138,10 @@ class Header(Widget):
         if measure_width(comparison) > room:
             comparison = self.headline.short_comparison
         if measure_width(comparison) > room and self.headline.is_verdict:
-            comparison = ""
+            scope, comparison = self.headline.short_scope, ""
+            # A count that is cut off says nothing.
+            if scope != self.headline.scope and measure_width(scope) > available:
+                scope = ""
         comparison = shorten(comparison, room)
         available = max(0, available - measure_width(comparison))
         if measure_width(scope) > available:

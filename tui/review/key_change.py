@@ -1,7 +1,8 @@
 """When `fix` stops at a new signing key, show that key beside the old one, and offer to pin it."""
 
 from collections.abc import Iterator, Sequence
-from typing import ClassVar, Final, NamedTuple
+from enum import Enum, auto
+from typing import ClassVar, NamedTuple
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -12,7 +13,6 @@ from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.findings import format_release
-from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.evaluation import review_provider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -34,8 +34,6 @@ from lockwarden.tui.state.previews import compare_with_file
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.prose_view import ProseView
 
-_MAX_NAMED_ROOTS: Final = 3
-
 
 class KeyChange(NamedTuple):
     key: KeySeen
@@ -45,6 +43,13 @@ class KeyChange(NamedTuple):
     """The lock files that wait for the pin, each with its current content as the base."""
     warning: str
     """Why the key needs extra care, for the preview of the pin."""
+    other_version: str
+    """A version that needs no new key, if the refusal names one."""
+
+
+class KeyChoice(Enum):
+    PIN = auto()
+    OTHER_VERSION = auto()
 
 
 def find_key_change(result: FixResult) -> KeyChange | None:
@@ -73,19 +78,20 @@ def _iter_key_changes(file: FixedFile) -> Iterator[KeyChange]:
         for use in collect_key_uses([audit]):
             if use.key.fingerprint == pin["fingerprint"]:
                 provider = review_provider(entry, audit, settings=review.settings, platforms=frozenset())
-                yield KeyChange(use.key, provider, [compared], build_trust_warning(review.context.policy, use))
+                warning = build_trust_warning(review.context.policy, use)
+                other_version = find_arguments(problem.hint, Action.UPGRADE).get("version", "")
+                yield KeyChange(use.key, provider, [compared], warning, other_version)
 
 
-class KeyChangeScreen(GuardedScreen[bool]):
-    """Returns True if the user wants to pin the new key."""
+class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
+    """Returns None if the user goes back."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding(
-            "t", "answer(True)", "Pin key and continue", id="keys.trust", tooltip="Pin the key, and resume the fix"
-        ),
+        Binding("t", "pin", "Pin key and continue", id="keys.trust", tooltip="Pin the key, and resume the fix"),
+        Binding("u", "other_version", "Other version", id="review.versions", tooltip="Lock another version instead"),
         Binding("y", "copy", "Copy fingerprint", id="keys.copy", tooltip="Copy the new key's fingerprint"),
         bind_help("key_change"),
-        Binding("escape,q", "answer(False)", "Back", id="key_change.close", tooltip="Go back without pinning"),
+        Binding("escape,q", "close", "Back", id="key_change.close", tooltip="Go back without pinning"),
     ]
     DEFAULT_CSS = "KeyChangeScreen > VerticalScroll { border: round $primary; padding: 0 1; }"
 
@@ -99,17 +105,22 @@ class KeyChangeScreen(GuardedScreen[bool]):
         yield KeyFooter()
 
     def on_mount(self) -> None:
-        self.query_one(VerticalScroll).border_title = Content("The fix needs a new signing key")
+        self.query_one(VerticalScroll).border_title = Content("New signing key")
         self.query_one(ProseView).show(lambda width: tuple(self._render_body(width)))
 
     def _render_body(self, width: int) -> Iterator[Content]:
-        key, provider, reviews, _ = self._change
-        roots = summarize_roots([review.lock_file.path for review in reviews], _MAX_NAMED_ROOTS)
-        text = f"{format_release(provider)} is signed by a new key, so it was not locked"
-        if roots != ".":
-            text += f" in {roots}"
-        text += ". Either the publisher rotated its key, or someone else published this release."
-        step = expand_keys("confirm the fingerprint with the publisher, then press ⟨trust key⟩ to pin it and continue")
+        key, provider, reviews, _, other_version = self._change
+        text = (
+            f"{format_release(provider)} has a new signing key. Either the publisher rotated its key, or someone else "
+            "published this release."
+        )
+        alternative = "choose another version"
+        if other_version:
+            alternative = f"lock {other_version}, which needs no new key"
+        step = expand_keys(
+            "if the publisher confirms the fingerprint, press ⟨trust key⟩ to pin it. Or press ⟨versions⟩"
+        )
+        step += f" to {alternative}"
         yield from render_status(ATTENTION[Attention.WARNING], text, step, width)
         yield Content("")
         table = list(render_rotation(reviews[0], provider, key, width))
@@ -118,5 +129,11 @@ class KeyChangeScreen(GuardedScreen[bool]):
     def action_copy(self) -> None:
         get_review_app(self).launcher.copy(self._change.key.fingerprint)
 
-    def action_answer(self, pins: bool) -> None:
-        self.dismiss(pins)
+    def action_pin(self) -> None:
+        self.dismiss(KeyChoice.PIN)
+
+    def action_other_version(self) -> None:
+        self.dismiss(KeyChoice.OTHER_VERSION)
+
+    def action_close(self) -> None:
+        self.dismiss(None)

@@ -50,8 +50,6 @@ from lockwarden.tui.widgets.notice import Notice
 _SIDE_BY_SIDE_WIDTH: Final = 116
 """The narrowest terminal on which the hash table keeps all its columns beside the list."""
 _DETAIL_WIDTH: Final = 75
-_MIN_DETAIL_WIDTH: Final = 64
-_WIDE_TERMINAL: Final = 132
 
 
 class ReviewScreen(BaseScreen):
@@ -123,6 +121,8 @@ class ReviewScreen(BaseScreen):
         elif files.reload_count != before.files.reload_count:
             self._known = news.list_known(before, files)
         self._update(state, follows_news=before.files.sessions is not files.sessions)
+        if approved := news.select_approved(before.files, self.view):
+            self._update(approved)
         if before.files.sessions is not files.sessions:
             self._note_new_results()
         has_new_conflict = self.session.has_conflict and not self._had_conflict
@@ -183,11 +183,8 @@ class ReviewScreen(BaseScreen):
         if width < _SIDE_BY_SIDE_WIDTH:
             self._list.limit_width(None)
             return
-        # On a wide terminal, a long row may take the room that the hash table can give up without losing a column.
-        reserved = _DETAIL_WIDTH
-        if width >= _WIDE_TERMINAL:
-            reserved = _MIN_DETAIL_WIDTH
-        self._list.limit_width((_SIDE_BY_SIDE_WIDTH - _DETAIL_WIDTH, width - reserved))
+        # The evidence gets its width first. A long row may take the rest.
+        self._list.limit_width((_SIDE_BY_SIDE_WIDTH - _DETAIL_WIDTH, width - _DETAIL_WIDTH))
 
     @on(ReviewList.Scrolled)
     def _count_hidden_problems(self) -> None:
@@ -218,7 +215,10 @@ class ReviewScreen(BaseScreen):
         return reasons[name]
 
     def order_footer(self, shown: Sequence[str]) -> list[str]:
-        return order_footer(self.view, self.lockwarden.setup, shown, can_fix=self.fixer.has_repairs(self.view))
+        actions = order_footer(self.view, self.lockwarden.setup, shown, can_fix=self.fixer.has_repairs(self.view))
+        if "trust" in actions and not any(tab.can_pin() for tab in self.query(KeyTab)):
+            actions.remove("trust")
+        return actions
 
     # Selection
 
@@ -472,6 +472,9 @@ class ReviewScreen(BaseScreen):
 
     def action_fetch_modules(self) -> None:
         self.lockwarden.loader.fetch_modules()
+
+    def action_open_roots(self) -> None:
+        self.lockwarden.loader.open_roots(self.view.files.commit.unopened)
 
     def action_with_origin(self) -> None:
         navigation.audit_with_origin(self)

@@ -1,8 +1,9 @@
 """Preview and confirm writes to the lock files."""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
+from pathlib import Path
 
 from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
 from lockwarden.core.review.editing.write_warnings import WriteWarning, collect_revert_warnings
@@ -16,7 +17,8 @@ from lockwarden.tui.screens.diff import DiffScreen, RevertScreen
 from lockwarden.tui.screens.file_diff import RESULTS_CHANGED
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.file_changes import PendingChange, build_pending_changes, get_preview_key
-from lockwarden.tui.state.history import Write
+from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.history import Write, WrittenFile
 from lockwarden.tui.state.previews import ProposedFile, build_preview
 
 
@@ -54,8 +56,15 @@ async def _preview_or_write(screen: BaseScreen, confirmed: Sequence[PendingChang
 
 def open_revert_preview(screen: BaseScreen) -> None:
     """Preview reverting the last write in all its files, and revert it after a single confirmation."""
+    run_in_worker(screen.app, partial(_preview_revert, screen, screen.lockwarden.files.history[-1]), group="look")
+
+
+async def _preview_revert(screen: BaseScreen, write: Write) -> None:
     app = screen.lockwarden
-    write = app.files.history[-1]
+    proposed = dict(_propose_reverts(write, app.files))
+    preview = await asyncio.to_thread(build_preview, proposed.values(), app.files, app.setup.second_reader)
+    if not screen.is_on_top:
+        return
 
     def on_dismiss(confirmed: bool | None) -> None:
         if confirmed:
@@ -70,20 +79,33 @@ def open_revert_preview(screen: BaseScreen) -> None:
         session = app.files.sessions.get(path)
         if session is not None and session.review is not None:
             warnings += collect_revert_warnings(session.review, before.lock_file.entries)
-    preview = RevertScreen(
-        _diff_revert(write),
+    dialog = RevertScreen(
+        preview,
+        _diff_revert(write.files, names_files=len(write.files) > 1),
+        rule_edits=_diff_revert([file for file in write.files if file.path not in proposed], names_files=True),
         title=name_files([file.path for file in write.files]),
         notes=tuple(notes),
         warnings=tuple(dict.fromkeys(warnings)),
     )
-    screen.app.push_screen(preview, on_dismiss)
+    screen.app.push_screen(dialog, on_dismiss)
 
 
-def _diff_revert(write: Write) -> tuple[DiffLine, ...]:
-    files = []
+def _propose_reverts(write: Write, files: Files) -> Iterator[tuple[Path, ProposedFile]]:
+    """Yield the lock files that were reviewed both before and after the write. The others have only a raw diff."""
     for file in write.files:
+        session = files.sessions.get(file.path)
+        if file.review is None or session is None or session.review is None:
+            continue
+        if session.review.lock_file.data == file.after:
+            audits = [provider.audit for provider in session.review.providers if provider.audit is not None]
+            yield file.path, ProposedFile(session.review.lock_file, file.review.lock_file.data, file.review, audits)
+
+
+def _diff_revert(written: Sequence[WrittenFile], *, names_files: bool) -> tuple[DiffLine, ...]:
+    files = []
+    for file in written:
         before, after = file.redacted or (file.before or b"", file.after)
         files.append((format_relative_path(file.path), after, before))
-    if len(files) == 1:
+    if not names_files:
         return compute_diff(*files[0][1:])
     return compute_file_diffs(files)

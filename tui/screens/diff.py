@@ -25,7 +25,6 @@ from lockwarden.tui.render.warnings import (
     render_overflow_warnings,
     render_write_warnings,
 )
-from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.lock_preview import LockPreviewScreen
 from lockwarden.tui.state.file_changes import PendingChange
 from lockwarden.tui.state.previews import Preview
@@ -93,25 +92,28 @@ class DiffScreen(LockPreviewScreen):
         return render_message(SEVERITIES[Severity.WARNING], f"You add {subject}, which was not suggested", width)
 
 
-class RevertScreen(FileDiffScreen):
+class RevertScreen(LockPreviewScreen):
     """Returns True if the user confirms reverting the last write."""
 
     CONFIRM_LABEL = "Revert"
 
     def __init__(
         self,
-        difference: tuple[DiffLine, ...],
+        preview: Preview,
+        raw: tuple[DiffLine, ...],
         *,
         title: str,
         notes: tuple[str, ...],
+        rule_edits: tuple[DiffLine, ...],
         warnings: tuple[WriteWarning, ...],
     ) -> None:
-        super().__init__(difference, title=title, notes=notes)
+        super().__init__(preview, raw, title=title, notes=notes, rule_edits=rule_edits)
         self._warnings = warnings
 
-    def render_header(self, width: int) -> Iterator[Content]:
-        yield from super().render_header(width)
+    def render_summary(self, width: int) -> Iterator[Content]:
+        yield from super().render_summary(width)
         yield from render_write_warnings(self._warnings, width, hint=REVERT_HINT)
 
     def render_footer(self, width: int) -> Iterator[Content]:
         yield from render_overflow_warnings(self._warnings, width)
+        yield from super().render_footer(width)

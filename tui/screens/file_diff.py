@@ -93,12 +93,15 @@ class FileDiffScreen(GuardedScreen[bool]):
         )
 
     def render_header(self, width: int) -> Iterator[Content]:
+        return self.render_notes(width, first_style="bold")
+
+    def render_notes(self, width: int, first_style: str = "") -> Iterator[Content]:
+        warning = SEVERITIES[Severity.WARNING]
         for number, note in enumerate(self._notes):
-            warning = SEVERITIES[Severity.WARNING]
             if note.startswith(f"{warning.glyph} "):
                 yield from render_message(warning, note.removeprefix(f"{warning.glyph} "), width, warning.style)
             else:
-                text = render_plain(render_hint_text(note), "bold" if number == 0 else "")
+                text = render_plain(render_hint_text(note), first_style if number == 0 else "")
                 yield from wrap_hanging(Content(""), text, width)
 
     def render_footer(self, width: int) -> Iterator[Content]:  # noqa: ARG002 - used by subclasses

@@ -37,9 +37,10 @@ class LockPreviewScreen(FileDiffScreen):
         title: str = "Diff",
         notes: tuple[str, ...] = (),
         rule_edits: tuple[DiffLine, ...] = (),
+        writing: bool = True,
     ) -> None:
         """`rule_edits` is the part of `raw` that edits the policy or the approvals."""
-        super().__init__(raw, title=title, notes=notes)
+        super().__init__(raw, title=title, notes=notes, writing=writing)
         self._rule_edits = rule_edits
         self.preview = preview
         self._is_raw = False

@@ -23,7 +23,7 @@ from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.file_edits import FileEdit, Proposal
 from lockwarden.tui.state.file_changes import PendingChange
 from lockwarden.tui.state.files import Files
-from lockwarden.tui.state.history import Write
+from lockwarden.tui.state.history import ApprovedHash, Write
 from lockwarden.tui.state.modules import ModulesState
 from lockwarden.tui.state.ports import ReviewSetup
 from lockwarden.tui.state.resolving import ConflictState
@@ -47,6 +47,9 @@ class LoadActions(Protocol):
 
     def compare_with(self, base: str) -> None:
         """Like `rerun`, with another base revision. An empty `base` disables the comparison."""
+
+    def open_roots(self, directories: Iterable[Path]) -> None:
+        """Add roots of the same repository to the review."""
 
     def fetch_modules(self) -> None:
         """Download the remote modules, and check their provider requirements."""
@@ -74,7 +77,7 @@ class WriteActions(Protocol):
     def write_all(self, changed: Sequence[PendingChange]) -> None:
         """Write each file independently, continuing after failures."""
 
-    async def save(self, name: str, edits: Sequence[FileEdit]) -> None:
+    async def save(self, name: str, edits: Sequence[FileEdit], approved: ApprovedHash | None = None) -> None:
         """Write the files in order, and record the write as `name`. Raises LockwardenError."""
 
     async def record(self, write: Write) -> None:

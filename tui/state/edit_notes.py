@@ -1,12 +1,12 @@
 """Describe a deleted lock file, and an edit to the policy, the approvals or the module lock."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from typing import Final
 
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.policy.model import TrustedKey
+from lockwarden.core.policy.model import DenyRule, TrustedKey
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.problems import ProblemKey
 from lockwarden.core.values import ProblemCode, Severity
@@ -42,10 +42,16 @@ def describe_edit(edit: EditedFile, *, has_base: bool, own_pins: Collection[str]
     attention, hint, details = Attention.PASSED, "", None
 
     pins = edit.new_pins
+    phrases, clauses = [], []
+    if edit.new_bans:
+        bans = list(dict.fromkeys(map(_describe_ban, edit.new_bans)))
+        phrases.append(f"denies {summarize_names(bans, 1)}")
+        clauses.append(f"denies {summarize_names(bans, _MAX_NAMES)}")
     if pins:
-        phrase = f"pins key {summarize_names(dict.fromkeys(map(_get_key_id, pins)), 1)}"
-        sentence = f"this change pins {summarize_names(map(_describe_pin, pins), _MAX_NAMES)}"
-        details = edit.path
+        phrases.append(f"pins key {summarize_names(dict.fromkeys(map(_get_key_id, pins)), 1)}")
+        clauses.append(f"pins {summarize_names(map(_describe_pin, pins), _MAX_NAMES)}")
+    if phrases:
+        phrase, sentence, details = ", ".join(phrases), f"this change {', and '.join(clauses)}", edit.path
     # A pin makes a new signer pass. If it came with the change, the reviewer has not confirmed it yet.
     if any(pin.fingerprint not in own_pins for pin in pins):
         attention, hint = Attention.WARNING, "confirm the fingerprint with the publisher"
@@ -74,6 +80,15 @@ def report_staged_copy(copy: EditedFile) -> Problem:
     )
 
 
+def report_unstaged_files(paths: Sequence[str]) -> Problem:
+    return Problem(
+        code=ProblemCode.STAGED_COPY_DIFFERS,
+        severity=Severity.WARNING,
+        message="only a part of this root's change is staged, so `git commit` would not commit what is shown here",
+        hint=f"run `git add {' '.join(map(quote_word, paths))}`",
+    )
+
+
 def describe_rule_problem(problem: Problem) -> Concern:
     concern = convert_problem(problem)
     if problem.code is ProblemCode.POLICY_WEAKENED:
@@ -83,6 +98,17 @@ def describe_rule_problem(problem: Problem) -> Concern:
 
 def _get_key_id(pin: TrustedKey) -> str:
     return pin.fingerprint[-_KEY_ID_DIGITS:]
+
+
+def _describe_ban(ban: DenyRule) -> str:
+    if ban.signing_key:
+        return f"key {ban.signing_key[-_KEY_ID_DIGITS:]}"
+    # A pattern without a host appears once for each default registry.
+    names = dict.fromkeys("/".join(str(pattern).split("/")[-2:]) for pattern in ban.providers)
+    providers = summarize_names(names, 1) or "providers"
+    if ban.versions is None:
+        return providers
+    return f"{providers} {ban.versions}"
 
 
 def _describe_pin(pin: TrustedKey) -> str:

@@ -66,6 +66,8 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     loading: str = ""
     """The progress of a running load, such as "40 of 900 lock files read"."""
     commit: PendingCommit = NO_COMMIT
+    hook_sources: tuple[SourceSpec, ...] | None = None
+    """See `LoadResult.hook_sources`."""
     branch_ahead: BranchAhead | None = None
     rules: RuleComparison | None = None
     history: tuple[Write, ...] = ()

@@ -2,10 +2,12 @@
 
 from collections.abc import Mapping
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec import Struct
 
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import Hash, ProviderAddress
 
 
 class WrittenFile(Struct, frozen=True, kw_only=True):
@@ -16,6 +18,14 @@ class WrittenFile(Struct, frozen=True, kw_only=True):
     is_lock_file: bool = False
     redacted: tuple[bytes, bytes] | None = None
     """Replaces `before` and `after` in the preview, if they may contain secrets."""
+    review: Review | None = None
+    """The review of `before`, which has the evidence for reverting to it."""
+
+
+class ApprovedHash(NamedTuple):
+    lock_file: Path
+    address: ProviderAddress
+    hash: Hash
 
 
 class Write(Struct, frozen=True, kw_only=True, eq=False):
@@ -26,3 +36,5 @@ class Write(Struct, frozen=True, kw_only=True, eq=False):
     files: tuple[WrittenFile, ...]
     reviews: Mapping[Path, Review] = {}
     """For a write of decisions, the reviews that had them. They become unsaved again if the write is reverted."""
+    approved: ApprovedHash | None = None
+    """The hash to select afterwards."""

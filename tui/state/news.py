@@ -7,6 +7,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.reports.model.release_groups import Edit, RootEntry
+from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.review_state import Pane, ReviewState, Tab, without_marks
@@ -53,6 +54,25 @@ def select_news(view: View, known: Known) -> ReviewState | None:
             for path, entry in _iter_members(view, row):
                 if not known.items.issuperset(iter_items(view, path, entry)):
                     return _select(view.state, row, path, entry)
+    return None
+
+
+def select_approved(before: Files, view: View) -> ReviewState | None:
+    """Select the hash that a new write has approved. Return None if there is none."""
+    writes = view.files.history[len(before.history) :]
+    if not writes or writes[-1].approved is None:
+        return None
+    path, address, hash_ = writes[-1].approved
+    entries = view.overview.roots[path].entries if path in view.overview.roots else ()
+    for provider in (entry.provider for entry in entries if entry.key.address == address):
+        if provider is None:
+            continue
+        keys = build_hash_keys(provider, [row for row in provider.rows if row.hash == hash_])
+        # An approval of a hash that was locked already leaves its release among the unchanged ones.
+        is_listed = any(row.entries and row.find(path, address) is not None for row in view.listing.selectable)
+        options = replace(view.state.options, show_unchanged=view.state.options.show_unchanged or not is_listed)
+        state = replace(without_marks(view.state), options=options, root=path, provider=address, touched=True)
+        return replace(state, hash=next(iter(keys), None), pane=Pane.DETAIL, tab=Tab.HASHES)
     return None
 
 

@@ -9,6 +9,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.commands.commit_verdict import CommitJudge, CommitVerdict, ReviewedFile
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.reports.model.commit_concerns import CommitChecker, describe_commit_problems
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem, sort_concerns
@@ -30,7 +31,6 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hints import Action, suggests
 from lockwarden.core.workspace.edited_files import FileKind
-from lockwarden.tui.state.commit_verdict import CommitJudge, CommitVerdict
 from lockwarden.tui.state.edit_notes import describe_edit, describe_rule_problem
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
@@ -93,6 +93,8 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     """The keys of `roots`, in an order that does not depend on the results."""
     verdict: CommitVerdict | None = None
     """None if nothing is uncommitted, or the audit has not finished."""
+    unstaged_roots: int = 0
+    """The number of changed roots that the verdict does not cover, because the commit leaves them out."""
     _locked: dict[ProviderAddress, LockedVersions] = msgspec.field(default_factory=dict)
 
     def get_upgrade(self, entry: RootEntry) -> Upgrade | None:
@@ -156,7 +158,9 @@ class OverviewBuilder:
         elif is_stopped and summary.is_pending:
             summary = replace(summary, attention=min(summary.attention, Attention.INCOMPLETE))
 
-        entries = {path: root.entries for path, root in roots.items()}
+        verdict = None
+        if not summary.is_pending and all(session.is_loaded for session in files.sessions.values()):
+            verdict = self._decide_commit(files, roots)
         edits = (session.edit for session in files.sessions.values() if session.edit is not None)
         return Overview(
             roots=roots,
@@ -172,8 +176,14 @@ class OverviewBuilder:
             unsaved=sum(root.unsaved for root in roots.values()),
             has_several_roots=files.has_multiple,
             edited_kinds=tuple(dict.fromkeys(edit.kind for edit in edits if edit.kind in _RULE_KINDS)),
-            verdict=self._judge.decide(files, entries, is_pending=summary.is_pending),
+            verdict=verdict,
+            unstaged_roots=files.commit.unstaged_roots,
         )
+
+    def _decide_commit(self, files: Files, roots: Mapping[Path, RootResult]) -> CommitVerdict | None:
+        reviewed = {path: _describe_file(files.sessions[path], roots[path]) for path in files.commit.contexts}
+        has_hook_sources = files.hook_sources is None or files.hook_sources == files.session.sources
+        return self._judge.decide(files.commit, reviewed, has_hook_sources=has_hook_sources)
 
     def _get_root(self, files: Files, path: Path, summarizer: EntrySummarizer) -> RootResult:
         cached, session = self._roots.get(path), files.sessions[path]
@@ -210,6 +220,14 @@ class OverviewBuilder:
         key = self._keys.setdefault(entry.key, entry.key)
         summary = self._summaries.setdefault(summary, summary)
         return replace(entry, key=key, summary=summary)
+
+
+def _describe_file(session: Session, root: RootResult) -> ReviewedFile:
+    if session.edit is not None:
+        return ReviewedFile(None, is_deleted=True)
+    if session.failed:
+        return ReviewedFile(None, load_problems=session.load_problems)
+    return ReviewedFile(session.review, root.entries, session.load_problems)
 
 
 def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> RootResult:

@@ -61,6 +61,8 @@ class LoadRequest(Struct, frozen=True, kw_only=True):
     fetches_modules: bool = False
     """Whether the user has asked for the remote modules since the start."""
     retries_downloads: bool = False
+    more_roots: frozenset[Path] = frozenset()
+    """The directories that the user has opened since the start."""
 
 
 class CheckRules(Protocol):
@@ -78,6 +80,8 @@ class LoadResult(Struct, frozen=True, kw_only=True):
     sources: Mapping[str, Hashable] = {}
     """The sources that the configuration and the policy select, by lock file path."""
     commit: PendingCommit = NO_COMMIT
+    hook_sources: tuple[SourceSpec, ...] | None = None
+    """The sources before the user has edited them in the TUI. The hook knows nothing of such edits."""
     heads: Mapping[Path, Hashable] = {}
     """Identifies HEAD, by the top directory of each repository."""
     check_rules: CheckRules | None = None

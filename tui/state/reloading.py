@@ -21,7 +21,7 @@ from lockwarden.core.values import ClientSettings, ProblemCode
 from lockwarden.core.workspace.edited_files import EditedFile, FileKind
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 from lockwarden.core.workspace.uncommitted import PendingCommit
-from lockwarden.tui.state.edit_notes import report_staged_copy
+from lockwarden.tui.state.edit_notes import report_staged_copy, report_unstaged_files
 from lockwarden.tui.state.file_comparison import compare_files
 from lockwarden.tui.state.files import Files, Freshness, attribute_foreign_hashes, with_sessions
 from lockwarden.tui.state.placeholders import (
@@ -60,7 +60,7 @@ def apply_load(files: Files, loaded: LoadResult, settings_for: SettingsFor) -> F
     files = replace(
         files, selection=loaded.state.selection, branch_ahead=loaded.state.branch_ahead, rules=loaded.state.rules
     )
-    files = _follow_heads(replace(files, commit=loaded.commit), loaded.heads)
+    files = _follow_heads(replace(files, commit=loaded.commit, hook_sources=loaded.hook_sources), loaded.heads)
     is_same = sessions.keys() == files.sessions.keys() and all(
         session is files.sessions[path] for path, session in sessions.items()
     )
@@ -167,6 +167,10 @@ class _SessionBuilder:
             for path, context in commit.contexts.items():
                 unread = (item for item in context.problems if item.code is ProblemCode.MODULE_CHANGE_UNCHECKED)
                 add(path, unread, self._blank)
+        third_versions = {copy.path for copy in commit.staged}
+        for path, names in commit.partly_staged.items():
+            if path in sessions and not third_versions.issuperset(names):
+                add(path, [report_unstaged_files(names)], self._blank)
         if commit.staged:
             keys = {path.absolute(): path for path in sessions}
             for copy in commit.staged:

@@ -258,9 +258,9 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     # The lock file on disk
     ProblemCode.STAGED_COPY_DIFFERS: ProblemDescription(
-        "another version is staged",
-        "Git's index has a version of this file that is neither the one in HEAD nor the one on disk. `git commit` "
-        "would commit that version, which was not checked. Only the TUI reports this.",
+        "not fully staged",
+        "Git's index has another version of a lock file, a policy or a root's requirements than the one on disk. "
+        "`git commit` would commit that version, which was not checked. Only the TUI reports this.",
         "Run `git add` on the file.",
     ),
     ProblemCode.LOCK_FILE_NAME_ALIKE: ProblemDescription(

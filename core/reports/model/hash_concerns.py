@@ -12,7 +12,7 @@ from lockwarden.core.reports.model.problems import KeyedFinding, ProblemKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
-from lockwarden.core.review.verdicts.reasons import Reason, Tone
+from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode
 from lockwarden.core.values.hints import suggests
@@ -41,7 +41,7 @@ def describe_bad_hashes(provider: ProviderReview, findings: Sequence[KeyedFindin
             attention=Attention.FAILED,
             code=ProblemCode(rows[0].verdict.value),
             keys=_select_keys(findings, rows),
-            phrase=_name_bad_hashes(result, len(rows)),
+            phrase=_name_bad_hashes(provider, result, rows),
             sentence=_explain_bad_hashes(provider, result, rows),
             consequence=_describe_consequence(result, len(rows)),
             hint=_choose_hint(provider, result, rows[0]),
@@ -54,11 +54,24 @@ def _select_keys(findings: Sequence[KeyedFinding], rows: Sequence[HashRow]) -> f
     return frozenset(key for key, finding in findings if finding.subject in hashes)
 
 
-def _name_bad_hashes(result: HashResult, count: int) -> str:
+def _name_bad_hashes(provider: ProviderReview, result: HashResult, rows: Sequence[HashRow]) -> str:
     singular, plural = _PHRASES[result]
-    if count == 1:
+    if mirrors := name_only_mirrors(provider, result, rows):
+        singular, plural = f"a hash is only on {mirrors}", f"hashes are only on {mirrors}"
+    if len(rows) == 1:
         return singular
-    return f"{count} {plural}"
+    return f"{len(rows)} {plural}"
+
+
+def name_only_mirrors(provider: ProviderReview, result: HashResult, rows: Sequence[HashRow]) -> str:
+    """Name the mirrors that have these bad hashes. Return an empty string if another kind of source has one."""
+    if provider.audit is None or result not in {HashResult.MIRROR_ONLY, HashResult.UNTRUSTED_PACKAGE}:
+        return ""
+    mirrors = {item.source.id for item in provider.audit.source_answers if item.source.kind.traits.is_mirror}
+    sources = {observation.source for row in rows for observation in row.observations}
+    if not sources <= mirrors:
+        return ""
+    return " and ".join(sorted(sources))
 
 
 def _count_hashes(count: int) -> str:
@@ -86,9 +99,13 @@ def _explain_bad_hashes(provider: ProviderReview, result: HashResult, rows: Sequ
 
     if result is HashResult.NOT_SIGNED:
         return f"{start} that {is_or_are} not in the publisher's signed checksums"
-    if result is HashResult.MIRROR_ONLY:
-        mirrors = {observation.source for row in rows for observation in row.observations}
-        return f"{start} from the mirror {' and '.join(sorted(mirrors))} that no trusted source confirms"
+    if mirrors := name_only_mirrors(provider, result, rows):
+        # Only a comparison with the registry's package shows that the mirror has a build of its own.
+        platforms = {platform for row in rows for platform in row.platforms}
+        differs = any(problem.code is ProblemCode.OTHER_BYTES for problem in provider.problems)
+        if differs and len(platforms) == 1 and _get_responding_origin(provider) is not None:
+            return f"{start} of {mirrors}'s own {platforms.pop()} package, which is not the publisher's"
+        return f"{start} from the mirror {mirrors} that no trusted source confirms"
     published = _count_published_packages(provider)
     if result is HashResult.NO_PACKAGE and published > 1:
         return f"{start} that {matches} none of the {published} published packages"
@@ -170,20 +187,26 @@ def describe_unchecked(provider: ProviderReview, findings: Sequence[KeyedFinding
 def _describe_unchecked_hashes(
     provider: ProviderReview, rows: Sequence[HashRow], findings: Sequence[KeyedFinding]
 ) -> Concern:
-    problem = f"{_count_hashes(len(rows))} could not be checked"
-    reason = next((reason.text for reason in _select_reasons(rows[0], Tone.OPEN)), "no source responded")
-    phrase, hashes = problem, frozenset(row.hash for row in rows)
+    phrase, hashes = f"{_count_hashes(len(rows))} could not be checked", frozenset(row.hash for row in rows)
+    reason = next(iter(_select_reasons(rows[0], Tone.OPEN)), None)
+    sentence = f"{phrase}: {reason or 'no source responded'}"
+    has_failed_source = reason is not None and reason.kind is ReasonKind.SOURCE_FAILED
+    # The error of a server names that server.
+    if reason is not None and has_failed_source and reason.failure and reason.cause and reason.cause.host:
+        sentence = f"{reason.failure}, so {phrase}"
 
     # An outage is one row for all roots. Otherwise each unchecked hash matters, because it may be a planted one.
     is_outage = not any(row.locked and row.observations for row in provider.rows)
     if is_outage:
-        phrase, hashes = "could not be checked", frozenset()
+        phrase, hashes = "hashes could not be checked", frozenset()
+    if is_outage and reason is not None and has_failed_source:
+        phrase = f"{reason.source} is unavailable"
     return Concern(
         attention=Attention.INCOMPLETE,
         code=ProblemCode.UNCHECKED,
         keys=_select_keys(findings, rows),
         phrase=phrase,
-        sentence=f"{problem}: {reason}",
+        sentence=sentence,
         hint=next((reason.text for reason in _select_reasons(rows[0], Tone.ADVICE)), ""),
         hashes=hashes,
         is_about_release=is_outage,

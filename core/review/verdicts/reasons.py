@@ -94,6 +94,8 @@ class Reason(Struct, frozen=True, kw_only=True):
     platform: Platform | None = None
     """The platform whose package is unchecked, if that is the reason."""
     cause: Cause | None = None
+    failure: str = ""
+    """The source's own error, if it gave no result. `text` has it too."""
 
     def __str__(self) -> str:
         return self.text

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult, format_source
-from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
+from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone, make_open_reason
 from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import by_popularity
@@ -22,7 +22,7 @@ def explain_unavailable_source(name: str, result: SourceResult) -> Reason:
     state = "was not queried" if result.outcome is Outcome.NOT_ASKED else "could not be checked"
     kind = ReasonKind.SOURCE_NOT_QUERIED if result.outcome is Outcome.NOT_ASKED else ReasonKind.SOURCE_FAILED
     text = f"{name} {state}: {result.detail}" if result.detail else f"{name} {state}"
-    return make_open_reason(kind, text, source=name, cause=result.cause)
+    return Reason(kind=kind, tone=Tone.OPEN, text=text, source=name, cause=result.cause, failure=result.detail)
 
 
 def explain_unchecked_packages(result: SourceResult, excluded: frozenset[Platform] = frozenset()) -> Iterator[Reason]:

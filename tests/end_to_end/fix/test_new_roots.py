@@ -119,3 +119,10 @@ def test_ban_does_not_reach_a_module_that_is_called(two_roots: Team) -> None:
     call = 'module "network" {\n  source = "../modules/network"\n}\n'
     two_roots.project.write({"modules/network/main.tf": require_widget(), "dev/network.tf": call})
     assert not list_alerts(two_roots)
+
+
+def test_refusal_of_one_release_leaves_another_release_alone(two_roots: Team) -> None:
+    two_roots.project.publish("old", "new, other key")
+    two_roots.project.write({"stage/main.tf": require_widget("1.0.0") + BACKEND})
+    two_roots.run("fix", "--upgrade", "widget", expected=1)
+    assert (two_roots.project.directory / "stage" / LOCK_FILE).exists()

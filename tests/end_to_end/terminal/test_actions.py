@@ -337,3 +337,58 @@ def test_leaked_key_is_replaced_without_leaving(repository: LiveRepository, clie
     if client:
         command = [client, "init", "-lockfile=readonly"]
         subprocess.run(command, cwd=project.directory / "billing", env=project.lockwarden.environment, check=True)
+
+
+def test_denied_version_can_be_left_without_a_new_key(project: Project) -> None:
+    repository = LiveRepository.create(project, "old", "new", "newest, other key")
+    repository.pin("old")
+    project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.press("K")
+        await d.until_shown("Unpin")
+        assert "Pin key" not in d.lines[-1]
+        await d.press("escape", "X")
+        await d.fill("broken")
+        await open_preview(d, "enter")
+        await confirm(d)
+        await d.until_shown("denies acme/widget 1.0.0")
+        await d.press("f")
+        await d.reach(KeyChangeScreen)
+        await open_preview(d, "u")
+        await confirm(d)
+        await open_preview(d, "z")
+        await d.until_shown("1.1.0 → 1.0.0", "Signer")
+
+    repository.open(scenario)
+    assert project.read_lock("billing") == project.read_lock("network") == project.render("new")
+
+
+def test_other_roots_of_the_commit_are_opened_on_request(repository: LiveRepository) -> None:
+    repository.add_root("storage")
+    repository.project.commit()
+    repository.lock("network", "newest")
+    repository.require("billing", "2.0.0")
+
+    async def scenario(d: Driver) -> None:
+        await d.until_shown("Not reviewed", "../billing")
+        await d.press("W")
+        await d.until_shown("Cannot commit")
+        assert {path.parent.name for path in d.app.files.sessions} == {"network", "billing"}
+        await open_preview(d, "f")
+        await confirm(d)
+        await d.until_shown("Ready to commit")
+
+    repository.open(scenario, directory="network")
+
+
+@pytest.mark.parametrize("width", [120, 140])
+def test_long_row_does_not_narrow_the_evidence(repository: LiveRepository, width: int) -> None:
+    repository.add_root("a_root_with_a_name_that_is_long_enough_to_fill_half_of_a_wide_terminal")
+
+    async def scenario(d: Driver) -> None:
+        await d.settle()
+        key_id = repository.fingerprint("old")[-16:]
+        assert any("zh:" in line and "windows_amd64" in line and key_id in line for line in d.lines)
+
+    repository.open(scenario, size=(width, 40))

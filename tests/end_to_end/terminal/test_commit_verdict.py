@@ -1,6 +1,7 @@
 """The header's answer to "can I commit this?". The hook is the reference."""
 
 import re
+import subprocess
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
@@ -10,10 +11,12 @@ from end_to_end.fix_project import (
     drop_zh,
     require_widget,
 )
-from end_to_end.rule_changes import MAIN, POLICY, Team, render_ban
+from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from end_to_end.tui_state import audit_in_tui_state, tui_without_screen
+from msgspec.structs import replace
 
-from lockwarden.tui.state.commit_verdict import CommitJudge
+from lockwarden.core.commands.commit_verdict import Answer
+from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.overview import OverviewBuilder
 
 
@@ -141,7 +144,7 @@ def test_change_outside_the_review_is_not_called_ready(two_roots: Team) -> None:
     upgrade(two_roots)
     assert ask(two_roots, "dev") == "Ready to commit"
     two_roots.lock("prod/app", "old", PLANTED_ZH)
-    assert ask(two_roots, "dev") == "Partly reviewed"
+    assert ask(two_roots, "dev") == "Not reviewed"
 
 
 @pytest.mark.parametrize("name", [f"dev/{LOCK_FILE}", POLICY])
@@ -156,7 +159,7 @@ def test_third_version_in_the_index_must_be_replaced(two_roots: Team, name: str,
         file.write_text("# Staged\n")
         two_roots.git("add", name)
     file.write_text(committed + "\n")
-    assert ask(two_roots) == "Stage the fix"
+    assert ask(two_roots) == "Partly staged"
     two_roots.git("add", name)
     assert ask(two_roots) == "Ready to commit"
 
@@ -184,10 +187,149 @@ def test_commit_that_would_be_incomplete_is_marked(two_roots: Team) -> None:
     two_roots.run_hook(f"--source={MIRROR_URL}", expected=3)
 
 
+def open_tui(team: Team, *paths: str, **options):
+    return audit_in_tui_state(team.project.build_setup(team.project.publish("old", "new"), *paths, **options))
+
+
 def test_no_verdict_while_the_audit_runs(two_roots: Team) -> None:
     upgrade(two_roots)
-    project = two_roots.project
-    files = audit_in_tui_state(project.build_setup(project.publish("old", "new"), "dev"))
-    entries = {path: root.entries for path, root in OverviewBuilder().build(files).roots.items()}
-    assert CommitJudge().decide(files, entries, is_pending=False).is_ready
-    assert CommitJudge().decide(files, entries, is_pending=True) is None
+    files = open_tui(two_roots, "dev")
+    assert OverviewBuilder().build(files).verdict.is_ready
+    assert OverviewBuilder().build(transitions.restart_audit(files)).verdict is None
+
+
+def read_header(team: Team, *arguments: str) -> str:
+    with tui_without_screen():
+        return team.run(*arguments, expected=None).out.removeprefix("Header: ").strip()
+
+
+def edit_resource(team: Team, root: str = "dev") -> None:
+    file = team.project.directory / root / "main.tf"
+    file.write_text(file.read_text() + 'resource "terraform_data" "more" {}\n')
+
+
+def upgrade_with_constraint(team: Team) -> None:
+    team.merge({"dev/main.tf": require_widget("1.0.0") + BACKEND})
+    upgrade(team)
+    team.project.write({"dev/main.tf": require_widget("1.1.0") + BACKEND})
+
+
+@pytest.mark.parametrize(("staged", "missing"), [("main.tf", LOCK_FILE), (LOCK_FILE, "main.tf")])
+def test_half_of_an_upgrade_names_the_other_half(two_roots: Team, staged: str, missing: str) -> None:
+    upgrade_with_constraint(two_roots)
+    two_roots.git("add", f"dev/{staged}")
+    assert read_header(two_roots) == f"Partly staged: git add dev/{missing}"
+    two_roots.git("add", f"dev/{missing}")
+    assert ask(two_roots) == "Ready to commit"
+
+
+def test_unstaged_deletion_of_a_requirement_is_named(two_roots: Team) -> None:
+    two_roots.merge({"dev/main.tf": BACKEND, "dev/versions.tf": require_widget("1.0.0")})
+    (two_roots.project.directory / "dev/versions.tf").unlink()
+    two_roots.project.write({f"dev/{LOCK_FILE}": two_roots.project.render("new")})
+    two_roots.git("add", f"dev/{LOCK_FILE}")
+    assert read_header(two_roots) == "Partly staged: git add dev/versions.tf"
+
+
+def test_untracked_lock_file_of_a_staged_root_is_named(two_roots: Team) -> None:
+    two_roots.lock("stage", "old")
+    two_roots.git("add", "stage/main.tf")
+    assert read_header(two_roots) == f"Partly staged: git add stage/{LOCK_FILE}"
+
+
+def test_unstaged_edit_of_a_resource_does_not_matter(two_roots: Team) -> None:
+    upgrade_with_constraint(two_roots)
+    two_roots.git("add", "--all")
+    edit_resource(two_roots)
+    assert ask(two_roots) == "Ready to commit"
+
+
+@pytest.mark.parametrize("staged_root", ["dev", "prod/app"])
+def test_unstaged_error_does_not_block_what_is_staged(two_roots: Team, staged_root: str) -> None:
+    edit_resource(two_roots, staged_root)
+    two_roots.git("add", "--all")
+    two_roots.project.write({f"dev/{LOCK_FILE}": two_roots.project.render("old", PLANTED_ZH)})
+    assert ask(two_roots) == "Ready to commit what is staged"
+    two_roots.git("checkout", "--", ".")  # As pre-commit does.
+    two_roots.run_hook(expected=0)
+
+
+def test_hook_sees_untracked_files(two_roots: Team) -> None:
+    edit_resource(two_roots)
+    two_roots.git("add", "--all")
+    two_roots.project.write({"dev/versions_override.tf": require_widget("> 1.0.0")})
+    assert ask(two_roots) == "Cannot commit"
+    two_roots.run_hook(expected=1)
+
+
+def test_unmerged_index_is_not_ready(two_roots: Team) -> None:
+    two_roots.git("checkout", "-b", "other")
+    two_roots.merge({"NOTES.md": "theirs\n"})
+    two_roots.git("checkout", "-")
+    two_roots.merge({"NOTES.md": "ours\n"})
+    with pytest.raises(subprocess.CalledProcessError):
+        two_roots.git("merge", "other")
+    upgrade(two_roots)
+    assert read_header(two_roots) == "Finish the merge: git add NOTES.md"
+
+
+def test_root_that_shares_a_changed_module_is_named_and_can_be_opened(two_roots: Team) -> None:
+    calls = {
+        "dev/app.tf": 'module "app" { source = "../modules/app" }\n',
+        "prod/app/app.tf": 'module "app" { source = "../../modules/app" }\n',
+    }
+    two_roots.lock("other", "old")
+    two_roots.merge({**calls, "modules/app/main.tf": require_widget("1.0.0")})
+    two_roots.project.write({"modules/app/main.tf": require_widget("1.1.0")})
+    upgrade(two_roots)
+    assert read_header(two_roots, "dev").endswith(" prod/app")
+
+    setup = two_roots.project.build_setup(two_roots.project.publish("old", "new"), "dev")
+    files = audit_in_tui_state(setup, more_roots=frozenset(audit_in_tui_state(setup).commit.unopened))
+    assert {path.parent.name for path in files.sessions} == {"dev", "app"}
+    assert OverviewBuilder().build(files).verdict.answer is Answer.REJECTED
+
+
+def test_unopened_root_with_an_edited_resource_is_not_named(two_roots: Team) -> None:
+    upgrade(two_roots)
+    edit_resource(two_roots, "prod/app")
+    assert ask(two_roots, "dev") == "Ready to commit"
+
+
+def test_root_that_moved_without_git_is_ready(two_roots: Team) -> None:
+    (two_roots.project.directory / "dev").rename(two_roots.project.directory / "stage")
+    assert ask(two_roots) == "Ready to commit"
+
+
+def test_sources_of_the_session_do_not_predict_the_hook(two_roots: Team) -> None:
+    upgrade(two_roots)
+    files = open_tui(two_roots, "dev")
+    assert OverviewBuilder().build(replace(files, hook_sources=())).verdict.answer is Answer.OTHER_SOURCES
+
+
+def list_changed_roots(team: Team, *paths: str) -> set[str]:
+    files = open_tui(team, *paths)
+    return {path.parent.name for path, session in files.sessions.items() if session.changed}
+
+
+def test_new_lock_file_is_a_change(two_roots: Team) -> None:
+    two_roots.lock("stage", "old")
+    assert list_changed_roots(two_roots, "dev", "stage") == {"stage"}
+    two_roots.git("add", "--all")
+    assert list_changed_roots(two_roots, "dev", "stage") == {"stage"}
+
+
+def test_ignored_lock_file_is_no_change(two_roots: Team) -> None:
+    two_roots.merge({".gitignore": "/stage/\n"})
+    two_roots.lock("stage", "old")
+    assert list_changed_roots(two_roots, "dev", "stage") == set()
+
+
+def test_every_lock_file_of_the_first_commit_is_a_change(two_roots: Team) -> None:
+    two_roots.git("checkout", "--orphan", "first")
+    assert list_changed_roots(two_roots, "dev", "prod/app") == {"dev", "app"}
+    assert ask(two_roots) == "Ready to commit"
+    plant(two_roots)
+    two_roots.git("add", "--all")
+    assert ask(two_roots) == "Cannot commit"
+    two_roots.run_hook(expected=1)

@@ -144,7 +144,7 @@ def test_revert_warns_about_removing_protection() -> None:
         await d.settle()
         await d.press("z")
         warning = "acme/null: no h1 or zh hash would remain, so `init` would accept any package"
-        assert d.prose.index("Reverts the last write") < d.prose.index(warning) < d.prose.index("@@")
+        assert d.prose.index("Reverts the last write") < d.prose.index(warning) < d.prose.index('provider "')
         assert "cancel to leave the file unchanged" in d.prose
         assert "to undo" not in d.prose
         assert "Revert" in d.prose.split()

@@ -23,9 +23,11 @@ from lockwarden.core.values.severity import Severity
 
 
 def attach_head(review: Review) -> Review:
-    return review.with_context(
-        review.context.with_committed(pull_request.build_change_review().context, review.lock_file.data)
-    )
+    head = pull_request.build_change_review().context
+    context = replace(review.context, committed=head)
+    if not context.has_base:
+        context = replace(context, change=replace(head.change, view_only=True))
+    return review.with_context(context)
 
 
 def test_view_keeps_the_working_tree_policy_and_every_exit_code() -> None:
@@ -39,15 +41,6 @@ def test_view_keeps_the_working_tree_policy_and_every_exit_code() -> None:
     concerns = summarize_entry(view, view.get_provider(GAUGE.address)).concerns
     assert any(item.code is swap.kind.code and "--base HEAD" in item.consequence for item in concerns)
     assert not view.context.without_view().has_base
-
-
-def test_explicit_base_and_unmodified_file_have_no_view() -> None:
-    assert not attach_head(pull_request.build_change_review(against=BASE)).context.change.view_only
-    assert (
-        not ReviewContext()
-        .with_committed(pull_request.build_change_review().context, pull_request.base().data)
-        .has_base
-    )
 
 
 @pytest.mark.parametrize(

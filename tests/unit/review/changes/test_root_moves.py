@@ -76,3 +76,8 @@ def test_each_deleted_root_has_one_successor() -> None:
     added = [root("copy", *"abcd"), root("live/a", *"abce"), root("live/b", *"abce")]
     deleted = [root("envs/b", *"abce"), root("envs/a", *"abce")]
     assert match_moved_roots(added, deleted, []) == {"live/a": "envs/a", "live/b": "envs/b"}
+
+
+def test_new_root_succeeds_only_the_closest_of_two_deleted_ones() -> None:
+    deleted = [root("twin", *"abcd"), root("cousin", *"abce")]
+    assert match_moved_roots([root("new", *"abcd")], deleted, []) == {"new": "twin"}

@@ -1,0 +1,37 @@
+"""Compare the TUI's header with what `git commit` then does."""
+
+from dataclasses import dataclass
+
+from simulation.team import BrokenPromiseError, Team
+
+PLACES = ("nowhere", "at the top", "in one root", "before git add")
+"""Where an engineer opens the TUI. The first three are after staging."""
+
+
+@dataclass(frozen=True)
+class Header:
+    text: str
+    is_in_one_root: bool
+    unstaged: list[str]
+
+    @classmethod
+    def read(cls, team: Team, *, root: str | None = None, has_token: bool) -> "Header":
+        unstaged = team.git("ls-files", "--modified", "--others", "--exclude-standard").splitlines()
+        return cls(team.ask_tui(root, has_token=has_token), root is not None, unstaged)
+
+    def compare(self, *, is_accepted: bool) -> None:
+        if not self._is_right(is_accepted=is_accepted):
+            outcome = "accepts" if is_accepted else "refuses"
+            raise BrokenPromiseError(5, f"the TUI disagrees with Git, which {outcome} the commit", self.text)
+
+    def _is_right(self, *, is_accepted: bool) -> bool:
+        # These two headers make no claim about the hook. They must have their reason.
+        if self.text.startswith("Partly staged: git add "):
+            named = self.text.split()[4]
+            return any(path.endswith(named.rpartition("../")[2]) for path in self.unstaged)
+        if self.text.startswith("Not reviewed"):
+            return self.is_in_one_root
+        # A root that the change leaves alone has no verdict.
+        if not self.text:
+            return is_accepted or self.is_in_one_root
+        return self.text.startswith("Ready to commit") == is_accepted
