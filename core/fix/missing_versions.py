@@ -120,7 +120,7 @@ def build_forbidden_error(
 def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedError:
     """Explain why the version that the user named is not locked."""
     name = f"{address.namespace}/{address.type}"
-    upgrade = Hint(f"run `lockwarden fix --upgrade {name}`", Action.UPGRADE, name=name)
+    upgrade = Hint(f"run `lockwarden fix --upgrade {name}`", Action.UPGRADE, name=name, version="another version")
     return FixRefusedError(denial.message, hint=upgrade + " to lock the newest allowed version that is not denied")
 
 

@@ -118,8 +118,9 @@ async def _describe_mismatches(
 def _find_first_hash(packages: Sequence[MirrorPackage]) -> ApprovedHash | None:
     if not packages:
         return None
-    review, package = packages[0].uses[0]
-    return ApprovedHash(Path(review.lock_file.path), package.provider.address, min(package.required_hashes))
+    package = packages[0]
+    lock_files = tuple(Path(review.lock_file.path) for review, _ in package.uses)
+    return ApprovedHash(lock_files, package.provider.address, min(package.required_hashes))
 
 
 async def _confirm_edits(

@@ -108,6 +108,6 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "Alternatively, pin the providers' keys in the policy"
     ),
     Action.UNSET_VARIABLE: "restart with {name} unset, or press ⟨base⟩ to choose another base revision",
-    Action.UPGRADE: "select {name} and press ⟨versions⟩ to lock another version",
+    Action.UPGRADE: "select {name} and press ⟨versions⟩ to lock {version}",
     Action.USE_NEW_RULES: "to review the roots under the new rules, press ⟨base⟩ and choose “no base”",
 }

@@ -23,7 +23,7 @@ class WrittenFile(Struct, frozen=True, kw_only=True):
 
 
 class ApprovedHash(NamedTuple):
-    lock_file: Path
+    lock_files: tuple[Path, ...]
     address: ProviderAddress
     hash: Hash
 

@@ -62,7 +62,8 @@ def select_approved(before: Files, view: View) -> ReviewState | None:
     writes = view.files.history[len(before.history) :]
     if not writes or writes[-1].approved is None:
         return None
-    path, address, hash_ = writes[-1].approved
+    paths, address, hash_ = writes[-1].approved
+    path = next((path for path in paths if path == view.state.root), paths[0])
     entries = view.overview.roots[path].entries if path in view.overview.roots else ()
     for provider in (entry.provider for entry in entries if entry.key.address == address):
         if provider is None:

@@ -305,7 +305,12 @@ def _report_missing_version(
         hint += ". If it was withdrawn and you accept a downgrade, " + suggest_version(address, latest)
     elif latest is not None:
         name = f"{address.namespace}/{address.type}"
-        upgrade = Hint(f"run `lockwarden fix --upgrade {name}` to lock an available version", Action.UPGRADE, name=name)
+        upgrade = Hint(
+            f"run `lockwarden fix --upgrade {name}` to lock an available version",
+            Action.UPGRADE,
+            name=name,
+            version="another version",
+        )
         hint += ". If it was withdrawn, " + upgrade
     return Problem(
         code=ProblemCode.VERSION_WITHDRAWN,

@@ -56,7 +56,7 @@ MENTIONED: Final = sorted(
 def _parse_command(args: list[str]) -> click.Context:
     """Parse a command line without running it. Raise click.UsageError if it is invalid."""
     command: click.Command = program
-    ctx = click.Context(program, info_name="lockwarden")
+    ctx = click.Context(program, info_name="lockwarden", **program.context_settings)
     while isinstance(command, click.Group) and args and args[0] in command.commands:
         command = command.commands[args[0]]
         ctx, args = click.Context(command, info_name=args[0], parent=ctx, **command.context_settings), args[1:]

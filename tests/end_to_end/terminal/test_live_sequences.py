@@ -186,8 +186,12 @@ class Sequence:
         if verdict is None:
             assert (label or "Failed") in header, context
         else:
-            assert (verdict.label in header, driver.view.overview.summary.label) == (True, label), context
-        assert not label or find_counts(header) == counts, context
+            assert ("Ready to commit" in header, driver.view.overview.summary.label) == (verdict.is_ready, label), (
+                context
+            )
+        # A header that is about the commit may have no counts.
+        assert not label or find_counts(driver.view.overview.summary.tally) == counts, context
+        assert verdict is not None or not label or find_counts(header) == counts, context
 
     async def compare_with_head(self) -> None:
         """Every lock file that `check --base HEAD` rejects has a mark, and none is said to fail that passes."""
