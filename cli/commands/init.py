@@ -1,7 +1,7 @@
 """`lockwarden init`: generate a starter policy from the current lock files."""
 
 import os
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -14,9 +14,10 @@ from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.batch import collect_audits
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.policy.edit import parse_generated_policy
+from lockwarden.core.policy.edit import parse_generated_policy, with_sources
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode
@@ -26,6 +27,7 @@ from lockwarden.core.review.signers.signers_proposal import propose_approval_sig
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.policy_files import FoundPolicy, find_policy
 from lockwarden.core.workspace.lock_files import (
@@ -56,6 +58,8 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
     audits = collect_audits(*result.reviews)
     proposed = propose_policy(audits.values(), lock_files, today=runtime.now().astimezone(UTC).date())
     content = b"\n".join(filter(None, (proposed, _propose_signers(lock_files, finder))))
+    if options.with_origin or _installs_from_mirrors(runtime):
+        content = _save_origin_check(content, audits.values())
     _warn_about_unofficial_keys(audits.values())
     if target is None:
         write_stdout(join_escaped(content.decode().splitlines()))
@@ -65,6 +69,22 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
     scope = format_count(len(lock_files), "lock file")
     write_stdout(join_escaped([f"{target}: written for {scope}. Review the policy before you commit it."]))
     return int(result.exit_code)
+
+
+def _installs_from_mirrors(runtime: Runtime) -> bool:
+    configured = runtime.configured
+    return configured is not None and all(source.kind is not SourceKind.DIRECT for source in configured.sources)
+
+
+def _save_origin_check(content: bytes, audits: Collection[Audit]) -> bytes:
+    """The pins need the origin registry's signatures, so later checks must query it as this run did."""
+    answered = [audit for audit in audits if audit.origin is not None and audit.origin.outcome is Outcome.ANSWERED]
+    if not answered:
+        return content
+    names = ["*/*/*"]
+    if len(answered) < len(audits):  # The others have no registry that a check could query.
+        names = sorted({str(audit.address) for audit in answered})
+    return with_sources(parse_generated_policy(content), [], map(ProviderPattern.parse, names), with_origin=True)
 
 
 def _warn_about_unofficial_keys(audits: Iterable[Audit]) -> None:

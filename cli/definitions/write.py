@@ -52,7 +52,8 @@ from lockwarden.cli.shared.options import (
     multiple=True,
     metavar="OS_ARCH",
     shell_complete=complete_platforms,
-    help="Allow a new version to be locked without this platform, and do not restore its h1. Repeatable.",
+    help="Allow a new version to be locked without this platform, and do not restore its h1. Repeatable. `unknown` "
+    "removes the h1 hashes that match no build in a local plugin directory.",
 )
 @click.option(
     "--fetch-modules/--no-fetch-modules",

@@ -177,7 +177,8 @@ def print_load_errors(loaded: Iterable[LoadedLockFile], options: RepeatedOptions
 
 def print_file_problems(by_path: Mapping[str, Iterable[Problem]], options: RepeatedOptions | None = None) -> None:
     """Print each problem to stderr with its location, code and source line. Files share a hint's command."""
-    from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, complete_commands, has_command
+    from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, complete_commands
+    from lockwarden.core.values.hints import Command, find_remedy
 
     located = [(path, problem) for path, problems in by_path.items() for problem in problems]
     paths_by_hint: defaultdict[str, list[str]] = defaultdict(list)
@@ -187,7 +188,7 @@ def print_file_problems(by_path: Mapping[str, Iterable[Problem]], options: Repea
     for path, problem in located:
         paths = paths_by_hint[problem.hint]
         hint = ""
-        if path == paths[-1] or not has_command(problem.hint):
+        if path == paths[-1] or not find_remedy(problem.hint, Command):
             hint = complete_commands(problem.hint, paths, options or NO_OPTIONS)
         location = "lockwarden" if problem.line is None else f"{path}:{problem.line}"
         print_diagnostic(

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from functools import cached_property
+from pathlib import Path
 from threading import Lock
 from typing import TYPE_CHECKING, Final, Self, assert_never
 
@@ -13,21 +14,21 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.configured_sources import list_configured_sources
+from lockwarden.core.audit.configured_sources import VENDORED_MIRROR, list_configured_sources
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.cli_config.base_guards import check_helper_path, remove_untrusted_mirrors
 from lockwarden.core.cli_config.credentials.netrc import Netrc, load_netrc
 from lockwarden.core.cli_config.credentials.stores import create_oci_credential_store, create_token_store, find_helper
 from lockwarden.core.cli_config.credentials.tokens import TokenStore
 from lockwarden.core.cli_config.loading import load_cli_config
-from lockwarden.core.cli_config.method_selection import contains_provider, resolve_installation
+from lockwarden.core.cli_config.method_selection import resolve_installation
 from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment, list_implied_mirrors
 from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfig, ProviderInstallation, TokenCredential
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.reports.model.result import UsedConfiguration
-from lockwarden.core.values import Client, ProviderAddress
+from lockwarden.core.values import Client
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
 if TYPE_CHECKING:
@@ -92,16 +93,13 @@ class ClientConfiguration(Struct, frozen=True, kw_only=True, dict=True):
         """The default sources, in the order that `init` uses them."""
         return list_configured_sources(self.installation, self.client_env)
 
-    def find_hidden_mirrors(self, address: ProviderAddress) -> tuple[str, ...]:
-        """Return the plugin directories that have the provider, but that `provider_installation` turns off. Blocks."""
-        return tuple(directory for directory in self._hidden_directories if contains_provider(directory, address))
-
-    @cached_property
-    def _hidden_directories(self) -> list[str]:
+    def list_hidden_directories(self, roots: Iterable[Path]) -> list[str]:
+        """Return the plugin directories that `provider_installation` turns off, also those of `roots`. Blocks."""
         if self.installation.implied:
             return []
         configured = {*(spec.location for spec in self.sources), *self.skipped_mirrors}
-        directories = map(str, list_implied_mirrors(self.client_env))
+        vendored = (os.path.abspath(root / VENDORED_MIRROR) for root in roots)  # noqa: PTH100 - keeps symlinks
+        directories = dict.fromkeys((*map(str, list_implied_mirrors(self.client_env)), *vendored))
         return [directory for directory in directories if directory not in configured and os.path.lexists(directory)]
 
     @property

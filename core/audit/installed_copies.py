@@ -10,7 +10,6 @@ from contextlib import suppress
 from pathlib import Path
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from lockwarden.core.cache.unpacked_packages import inspect_directory, list_executables, measure_directory
 from lockwarden.core.evidence.source_answers import Audit, InstalledCopy, PackageFacts, Problem, SourceKind
@@ -67,11 +66,12 @@ def find_unstartable_copies(audit: Audit, installations: Iterable[Installation])
             continue
         with suppress(ArchiveError):
             names, without_bit = list_executables(path)
-            if problem := find_start_problem(names, without_bit, audit.address.type, platform=platform, directory=path):
-                hint = f"delete {path}, and run `init` again. Pipeline artifacts often lose the execute bit"
-                if path.is_symlink():  # `init` would link to the same copy again.
-                    hint = problem.hint
-                found.append((installation.providers_directory, replace(problem, hint=hint)))
+            # `init` would link to the same copy again.
+            is_own_copy = not path.is_symlink()
+            if problem := find_start_problem(
+                names, without_bit, audit.address.type, platform=platform, directory=path, is_own_copy=is_own_copy
+            ):
+                found.append((installation.providers_directory, problem))
     return tuple(found)
 
 

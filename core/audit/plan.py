@@ -86,6 +86,7 @@ async def open_runners(
             if id(group.runtime) not in runners:
                 runner = await stack.enter_async_context(open_audit_runner(options, group.runtime, report))
                 runners[id(group.runtime)] = runner
+            runners[id(group.runtime)].roots += (Path(lock_file.path).parent for lock_file, _ in group.files)
         yield [(group, runners[id(group.runtime)]) for group in groups]
 
 

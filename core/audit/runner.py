@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, nullcontext, suppress
+from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, assert_never
 
@@ -38,6 +39,7 @@ from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.size_limit import read_cache_size
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
+from lockwarden.core.cli_config.method_selection import contains_provider
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.evidence.source_answers import Audit, RegistryDate, SourceKind, SourceRef
 from lockwarden.core.sources.interface import VersionedSource
@@ -71,6 +73,8 @@ class AuditRunner:
 
         `live` creates the sources for the mirrors that are checked against an evidence bundle.
         """
+        self.roots: list[Path] = []
+        """The directories of the lock files, if the caller names them before the first audit."""
         self._live = live
         self._history = history
         self._history_lock = asyncio.Lock()
@@ -254,9 +258,14 @@ class AuditRunner:
         return bool(kinds) and SourceKind.DIRECT not in kinds
 
     def find_hidden_mirrors(self, address: ProviderAddress) -> tuple[str, ...]:
+        """Return the plugin directories that have the provider, but that `provider_installation` turns off. Blocks."""
+        return tuple(directory for directory in self._hidden_directories if contains_provider(directory, address))
+
+    @cached_property
+    def _hidden_directories(self) -> list[str]:
         if self._runtime.configured is None or self._options.sources:
-            return ()
-        return self._runtime.configured.find_hidden_mirrors(address)
+            return []
+        return self._runtime.configured.list_hidden_directories(self.roots)
 
     def _is_under_review(self, spec: SourceSpec) -> bool:
         """Return whether a saved mirror is a directory that the change under review can modify."""

@@ -24,7 +24,6 @@ from lockwarden.core.commands.unchanged_roots import UnchangedRoots
 from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.editing import write_entries
-from lockwarden.core.fix.hints import remove_fix_hints
 from lockwarden.core.fix.model import (
     EntryFix,
     FixedFile,
@@ -39,7 +38,9 @@ from lockwarden.core.fix.targets import load_targets
 from lockwarden.core.fix.upgrades import match_upgrades
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.context import FixRun
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.rows import UNKNOWN_PLATFORM
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
@@ -49,7 +50,7 @@ from lockwarden.core.workspace.affected_roots import AffectedRoots
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.installed_providers import locate_installed_providers
-from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots, find_ignored, report_ignored_lock_file
 
 
 async def fix_lock_files(
@@ -74,7 +75,8 @@ async def fix_lock_files(
     Raises InputError for an unusable policy, base or `upgrade`, and ToolError if gpg is missing.
     """
     # 1. Find the lock files, and read the configurations of their roots.
-    dropped = frozenset(map(Platform.parse, split_lists(drop_platforms)))
+    names = set(split_lists(drop_platforms))
+    dropped = frozenset(map(Platform.parse, sorted(names - {UNKNOWN_PLATFORM})))
     options = replace(options, read_configuration=True)
     finder = create_checking_loader(options, runtime, fetches_by_default=not requires_modules)
     finder = finder.for_writing(is_recursion_implied=options.is_recursion_implied)
@@ -101,7 +103,9 @@ async def fix_lock_files(
     # 3. Apply the user's requests.
     upgrades = match_upgrades(upgrade, targets, upgrade_all=upgrade_all) if targets else {}
     targets = [
-        replace(target, dropped_platforms=dropped, prunes=prune) for target in targets if _is_in_scope(target, upgrades)
+        replace(target, dropped_platforms=dropped, drops_leftovers=UNKNOWN_PLATFORM in names, prunes=prune)
+        for target in targets
+        if _is_in_scope(target, upgrades)
     ]
 
     # 4. Repair the entries in memory, and check the result.
@@ -124,14 +128,14 @@ async def fix_lock_files(
         files += [await _finish_file(job, finder, upgrades) for job in jobs]
 
     advisor = PinAdvisor(finder)
-    files = [replace(file, result=advisor.advise(file.result)) for file in files]
+    files = [replace(file, result=advisor.advise(file.result)) for file in _warn_about_ignored(files, finder)]
     run = build_run_result(groups, (file.result for file in files), options, runtime)
     if recursive:
-        # `fix` creates no lock file that Git ignores. If the policy requires one, `check` would still fail.
+        # `fix` creates no lock file that Git ignores, or for a possible module. It must not pass over them in silence.
         handled = [*(file.result.path for file in files), *map(str, (*affected.skipped, *unchanged.skipped))]
         unlocked = check_unlocked_roots(paths, handled, finder)
-        failing = (root for root in unlocked if root.exit_code is ExitCode.FINDINGS)
-        selected = (root for root in failing if is_selected(Path(root.path).with_name(LOCK_FILE_NAME)))
+        reported = (root for root in unlocked if not upgrades or root.exit_code is ExitCode.FINDINGS)
+        selected = (root for root in reported if is_selected(Path(root.path).with_name(LOCK_FILE_NAME)))
         run = replace(run, unlocked_roots=tuple(selected))
     run = run.with_left_out((*skipped, *affected.describe_skipped(), *unchanged.describe_skipped()))
     run = replace(run, is_partial=bool(affected.skipped or unchanged.skipped))
@@ -139,6 +143,15 @@ async def fix_lock_files(
     # 5. Write.
     result = FixResult(run=run, files=tuple(files))
     return result if dry_run else save_fixes(result)
+
+
+def _warn_about_ignored(files: Sequence[FixedFile], finder: ContextFinder) -> Iterator[FixedFile]:
+    rules = find_ignored((Path(file.result.path) for file in files if file.after is not None), finder)
+    for file in files:
+        if rule := rules.get(Path(file.result.path)):
+            yield replace(file, result=replace(file.result, problems=(report_ignored_lock_file(rule),)))
+        else:
+            yield file
 
 
 def _is_in_scope(target: FixTarget, upgrades: Collection[ProviderAddress]) -> bool:
@@ -172,9 +185,8 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
         is_changed = bool(lock_file.providers) and not stays_missing
     else:
         is_changed = lock_file.data != target.original
-    if job.problems:
-        outgoing = [entry.address for entry in target.lock_file.entries if not job.keeps_version(entry)]
-        review = remove_fix_hints(review, upgrades, outgoing)
+    outgoing = (entry.address for entry in target.lock_file.entries if not job.keeps_version(entry))
+    review = review.with_hint_facts(fix_run=FixRun(frozenset(upgrades), frozenset(outgoing)))
     return FixedFile(
         result=FileResult(path=lock_file.path, review=review),
         before=target.original,

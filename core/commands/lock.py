@@ -151,6 +151,7 @@ async def _complete_audits(
             choice = add_policy_platforms(options.platforms, (review.context for review in members))
             choice = replace(choice, all_platforms=True)
             async with open_audit_runner(options, group.runtime, report) as runner:
+                runner.roots += (Path(lock_file.path).parent for lock_file, _ in group.files)
                 audits |= index_by_release(
                     await runner.audit(releases, specs=group.sources, platforms=choice, settings=group.settings)
                 )

@@ -1,6 +1,6 @@
-"""Do not ask for a pin that the branch's likely target already has. This changes only hints."""
+"""Load the policies of the branch's likely targets, so that no hint asks for a pin that they have."""
 
-from functools import partial
+from contextlib import suppress
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -9,8 +9,6 @@ from lockwarden.core.git.branches import list_long_lived_branches
 from lockwarden.core.git.revisions import count_commits_since
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.branch_advice import replace_pin_advice, rewrite_hints, suggest_update
-from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.policies import BaseFileCache, find_base_policies
@@ -28,23 +26,13 @@ class PinAdvisor:
         review = file.review
         if review is None or not review.asks_for_pin:
             return file
-        try:
+        policies = []
+        with suppress(InputError):
             for target in self._list_targets(Path(review.lock_file.path)):
-                review = self._replace_pin_advice(review, target)
-        except InputError:
-            return file
-        return replace(file, review=review)
-
-    def _replace_pin_advice(self, review: Review, target: Baseline) -> Review:
-        files = find_base_policies([target], review.lock_file).files
-        policy = combine_policies(self._policies.load_policy(file, on_disk=None) for file in files)
-        advice = suggest_update(target.base)
-        if any(provider.is_fix_refused for provider in review.providers):
-            advice += ", and run `fix` again"
-        rewrite = partial(replace_pin_advice, policy=policy, advice=advice)
-        providers = tuple(rewrite_hints(provider, rewrite) for provider in review.providers)
-        problems = tuple(replace(problem, hint=rewrite(problem.hint)) for problem in review.context.problems)
-        return replace(review, providers=providers, context=replace(review.context, problems=problems))
+                files = find_base_policies([target], review.lock_file).files
+                policy = combine_policies(self._policies.load_policy(item, on_disk=None) for item in files)
+                policies.append((target.base, policy))
+        return replace(file, review=review.with_hint_facts(target_policies=tuple(policies)))
 
     def _list_targets(self, lock_file: Path) -> list[Baseline]:
         """Return the long-lived branches that this one left last, and that have moved on since. Raises GitError."""

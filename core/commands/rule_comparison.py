@@ -133,8 +133,15 @@ def _report_missed_bans(edit: RuleEdit, results: Mapping[str, FileResult]) -> It
             if problem.subject in edit.new_bans and problem.ignored_by is None:
                 paths[problem].append(path)
     for problem, lock_files in paths.items():
-        hint = complete_commands(problem.hint, lock_files)
-        yield replace(problem, path=edit.path, details=(f"in {summarize_roots(lock_files, None)}",), hint=hint)
+        yield Problem(
+            code=problem.code,
+            severity=problem.severity,
+            message=problem.message,
+            hint=complete_commands(problem.hint, lock_files),
+            subject=problem.subject,
+            path=edit.path,
+            details=(f"in {summarize_roots(lock_files, None)}",),
+        )
 
 
 class _Checker:

@@ -21,8 +21,8 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceRef, S
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, ProviderAddress
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, Stage
-from lockwarden.core.values.hints import ADD_TO_MIRROR_HINT, suggest_unhiding
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, suggest_unhiding
 
 
 class ChainVerdict(Struct, frozen=True, kw_only=True):
@@ -126,7 +126,9 @@ class _Chain(Struct, frozen=True, kw_only=True):
         if not verdict.can_be_bypassed:
             return verdict
         blocking = next(method.source for method in self.methods if method.source.id == verdict.source)
-        hint = verdict.hint
+        hint = f"make the provider available from {format_source(verdict.source)}"
+        if verdict.installability is Installability.OPEN:
+            hint = f"add version {self.version} to {format_source(verdict.source)}"
         if verdict.is_mirror_behind:
             hint = suggest_filling(blocking, self.audit, platform) or hint
         return replace(verdict, hint=hint + self._suggest_bypass(blocking))
@@ -251,7 +253,6 @@ def _try_unlisted_method(result: SourceResult, platform: Platform, version: str)
         label=CoverageOutcome.UNKNOWN.label,
         reason=f"`init` may fail because it tries {format_source(source)} first, which does not list "
         f"version {version}. Lockwarden did not check whether the unlisted package can be downloaded",
-        hint=f"add version {version} to {format_source(source)}",
         can_be_bypassed=True,
     )
 
@@ -272,7 +273,6 @@ def _build_abort_verdict(platform: Platform, result: SourceResult, reason: str) 
         json_value="init ends",
         label="init fails",
         reason=reason,
-        hint=f"make the provider available from {format_source(result.source.id)}",
         can_be_bypassed=True,
     )
 

@@ -15,8 +15,9 @@ from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import H1, ZH
-from lockwarden.core.values.hints import ADD_TO_MIRROR_HINT, join_hints, suggest_fill_mirror, suggest_unhiding
+from lockwarden.core.values.hints import join_hints, quote_command
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, FillMirror, suggest_unhiding
 
 _MAX_LISTED_PLATFORMS: Final = 5
 _MISSING_H1: Final = (
@@ -88,11 +89,11 @@ def suggest_filling(mirror: SourceRef, audit: Audit, platform: Platform) -> str:
     is_directory = mirror.kind is SourceKind.FILESYSTEM_MIRROR
     if is_directory and audit.recorded is not None:
         # A bundle has the mirror's name, but not its path.
-        hint = suggest_fill_mirror(platform=platform) + " to copy it"
+        hint = FillMirror(platforms=(str(platform),)).offer() + " to copy it"
     elif is_directory:
-        hint = suggest_fill_mirror(mirror.location, platform) + " to copy it"
+        hint = FillMirror(mirror.location, (str(platform),)).offer() + " to copy it"
     elif mirror.kind is SourceKind.NETWORK_MIRROR:
-        hint = suggest_fill_mirror(platform=platform) + ", and publish that directory on the mirror"
+        hint = FillMirror(platforms=(str(platform),)).offer() + ", and publish that directory on the mirror"
     else:
         return ""
     if origin is None:
@@ -254,7 +255,7 @@ def _suggest_recheck(case: InstallCase, expected: CoverageOutcome | None) -> str
 def _suggest_lock(case: InstallCase, scheme: str = "") -> str:
     hashes = f"its {scheme}" if scheme else "its hashes"
     return Hint(
-        f"review the package, then add {hashes} with `lockwarden lock --platform {case.platform}`",
+        f"review the package, then add {hashes} with " + quote_command("lock", platforms=[case.platform]),
         Action.REVIEW_AND_LOCK,
         hashes=hashes,
         platform=case.platform,

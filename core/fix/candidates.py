@@ -10,6 +10,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.denials import DENIAL_CODES, check_denied_release, check_denied_signers
 from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.values import ProblemCode, ProviderAddress, Version
+from lockwarden.core.values.remedies import ANY_VERSION, LockVersion
 
 MAX_SKIPPED: Final = 50
 """Each candidate costs a few requests."""
@@ -91,7 +92,8 @@ async def select_candidate(
 
     raise age_refusal or FixRefusedError(
         f"the {MAX_SKIPPED} newest allowed versions are signed by a denied key",
-        hint="ask the publisher for a release that is signed with a new key",
+        hint="ask the publisher for a release that is signed with a new key. To lock an older one, "
+        + LockVersion(address, ANY_VERSION).offer(),
     )
 
 

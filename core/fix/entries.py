@@ -44,14 +44,14 @@ from lockwarden.core.review.changes.registry_moves import iter_equivalent_addres
 from lockwarden.core.review.outgoing_entries import count_unknown_h1, find_outgoing_h1_platforms
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_gate import find_locked_platforms, find_served_platforms
-from lockwarden.core.review.repair_rules import find_h1_platforms
+from lockwarden.core.review.repair_rules import find_h1_platforms, find_leftover_hashes
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform, ProviderAddress
 from lockwarden.core.values.hashes import H1, ZH
-from lockwarden.core.values.hints import suggest_version
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.values.remedies import LockVersion
 
 _NO_PLATFORMS: Final = frozenset[Platform]()
 
@@ -88,8 +88,10 @@ async def plan_entry(
         # The hashes of a release that lacks a pin are not bad themselves, and the warning already names the key.
         blocking = (row for row in current.rows if row.is_blocking and not row.awaits_pin)
         removed = {row.hash: _explain_removal(row, current.entry, previous.entry) for row in blocking}
+        if target.drops_leftovers:
+            removed |= dict.fromkeys(find_leftover_hashes(current), "no local build has it")
     if selection.same_major is not None:
-        stay = suggest_version(address, selection.same_major)
+        stay = LockVersion(address, selection.same_major).offer()
         warnings.append(f"this is a new major version. To stay on {selection.same_major.major}.x, " + stay)
     if entry is not None and selection.version == entry.version:
         draft = replace(draft, hashes=tuple(locked for locked in entry.hashes if locked.hash not in removed))

@@ -18,7 +18,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceResult
-from lockwarden.core.fix.hints import REVIEW_HINT, suggest_key_review, suggests_fix
+from lockwarden.core.fix.hints import suggest_key_review
 from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedError, FixTarget, SignerRefusedError
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.tampering import TamperingGuard
@@ -28,7 +28,6 @@ from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.signer_rules import list_signers, report_lapsed_pin
 from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.review.classification import find_pinned_namesakes
-from lockwarden.core.review.lock_hints import explain_withheld
 from lockwarden.core.review.outgoing_entries import count_unknown_h1, has_only_origin
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_gate import (
@@ -52,7 +51,8 @@ from lockwarden.core.review.version_advice import suggest_version_for
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import H1, ZH
-from lockwarden.core.values.hints import suggest_unhiding
+from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.remedies import REVIEW_HINT, suggest_unhiding
 
 _SKIP_VERSION_HINT: Final = "to skip this version, exclude it with `!=` in the provider's `version` constraint"
 _SIGNER_CODES: Final = frozenset({ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.KEY_CHANGED})
@@ -233,7 +233,7 @@ def _require_h1_hashes(
         _require_known_signer(draft_review)
         for row in draft_review.rows:
             if row.withheld and row.computed and row.restriction:
-                raise FixRefusedError(row.restriction.reason, hint=explain_withheld(row))
+                raise FixRefusedError(row.restriction.reason, hint=row.explain_withheld())
 
     # A named platform (rule 1) must get an `h1`. The others may be missing, as long as the entry gets some `h1`.
     mandatory = plan.platforms.requested if has_no_h1 else plan.named_platforms
@@ -252,7 +252,7 @@ def _require_h1_hashes(
 def _suggest_other_package(missing: frozenset[Platform], draft_review: ProviderReview, target: FixTarget) -> str:
     audit, entry = draft_review.audit, draft_review.entry
     assert audit is not None  # noqa: S101 - the draft's release has been audited
-    own_builds = (explain_withheld(row) for row in draft_review.rows if row.platforms & missing)
+    own_builds = (row.explain_withheld() for row in draft_review.rows if row.platforms & missing)
     if hint := next(filter(None, own_builds), ""):
         return hint
     if hiding := [result.source.location for result in audit.hiding_results]:
@@ -370,6 +370,6 @@ def _build_refusal(problem: Problem, plan: EntryPlan, target: FixTarget, release
         hint = problem.hint + f". If you accept the release as it is, lock it with `{target.client.command} init`"
     else:
         # Advising `fix` would send the user in a circle.
-        has_useful_hint = bool(problem.hint) and not suggests_fix(problem.hint)
+        has_useful_hint = bool(problem.hint) and not suggests(problem.hint, Action.FIX)
         hint = problem.hint if has_useful_hint else _SKIP_VERSION_HINT
     return FixRefusedError(message, hint=hint)

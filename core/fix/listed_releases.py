@@ -18,6 +18,7 @@ from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.listing.model import Column, ListedRelease, ListingNote
 from lockwarden.core.review.listing.signers import identify_signers
 from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.hints import quote_command
 
 
 async def query_sources(entries: Collection[LockedProvider], releases: Releases) -> None:
@@ -101,7 +102,7 @@ async def _add_allowed(row: ListedRelease, target: FixTarget, releases: Releases
         hint = "restore access to the module, or add `--no-fetch-modules`"
         return _add_note(row, Column.ALLOWED, reason, hint, ExitCode.INCOMPLETE)
     message = "a part of the configuration was not read, and may have more constraints"
-    return _add_note(row, Column.ALLOWED, message, "run `lockwarden check` to see which part", ExitCode.OK)
+    return _add_note(row, Column.ALLOWED, message, "run " + quote_command("check") + " to see which part", ExitCode.OK)
 
 
 def _add_note(row: ListedRelease, column: Column, message: str, hint: str, exit_code: ExitCode) -> ListedRelease:

@@ -26,12 +26,8 @@ from lockwarden.core.review.constraint_conflicts import (
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.hints import (
-    suggest_adding_directory,
-    suggest_fill_mirror,
-    suggest_unhiding,
-    suggest_version,
-)
+from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.remedies import FillMirror, LockVersion, suggest_adding_directory, suggest_unhiding
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.values.source_redaction import redact_source
 
@@ -119,8 +115,7 @@ def build_forbidden_error(
 
 def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedError:
     """Explain why the version that the user named is not locked."""
-    name = f"{address.namespace}/{address.type}"
-    upgrade = Hint(f"run `lockwarden fix --upgrade {name}`", Action.UPGRADE, name=name, version="another version")
+    upgrade = LockVersion(address).offer()
     return FixRefusedError(denial.message, hint=upgrade + " to lock the newest allowed version that is not denied")
 
 
@@ -154,7 +149,7 @@ def build_downgrade_error(address: ProviderAddress, locked: Version, older: Vers
     return NoMatchingVersionError(
         wanted,
         f"{address.hostname} has no {wanted}",
-        hint="if you accept a downgrade, " + suggest_version(address, older),
+        hint="if you accept a downgrade, " + LockVersion(address, older).offer(),
     )
 
 
@@ -238,14 +233,16 @@ async def find_mirror_lag(
 
 
 def _suggest_lock_and_fill(address: ProviderAddress, upgrade: Upgrade | None, mirror: SourceSpec) -> str:
-    lock = Hint("run `lockwarden fix --source direct`", Action.ADD_DIRECT_SOURCE)
+    options = ["--source", "direct"]
     if upgrade is not None:
-        release = quote_word(str(address) if upgrade.version is None else f"{address}={upgrade.version}")
-        lock = Hint(f"run `lockwarden fix --source direct --upgrade {release}`", Action.ADD_DIRECT_SOURCE)
+        release = str(address) if upgrade.version is None else f"{address}={upgrade.version}"
+        options += ["--upgrade", quote_word(release)]
+    names_each_root = upgrade is not None and upgrade.version is not None
+    lock = Hint("run " + quote_command("fix", *options, names_each_root=names_each_root), Action.ADD_DIRECT_SOURCE)
     return lock + " to lock it. Then " + _suggest_fill(mirror)
 
 
 def _suggest_fill(mirror: SourceSpec) -> str:
     if mirror.kind is SourceKind.FILESYSTEM_MIRROR:
-        return suggest_fill_mirror(mirror.location) + " to copy it to the mirror"
-    return suggest_fill_mirror() + " and publish that directory on the mirror"
+        return FillMirror(mirror.location).offer() + " to copy it to the mirror"
+    return FillMirror().offer() + " and publish that directory on the mirror"

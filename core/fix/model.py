@@ -16,6 +16,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.hints import join_sentences
 from lockwarden.core.workspace.roots import format_path_from
 
 
@@ -41,6 +42,8 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     """The file at HEAD, or None if Git has none."""
     dropped_platforms: frozenset[Platform] = frozenset()
     """The platforms that the user no longer needs."""
+    drops_leftovers: bool = False
+    """Whether to remove the hashes that `find_leftover_hashes` returns."""
     prunes: bool = False
     """Whether to remove the entries that are no longer required."""
     has_failed_download: bool = False
@@ -207,12 +210,12 @@ class FixRefusedError(LockwardenError):
     problem_code = ProblemCode.FIX_REFUSED
     severity = Severity.ERROR
 
-    def to_problem(self, subject: object) -> Problem:
+    def to_problem(self, subject: object, way_out: str = "") -> Problem:
         return Problem(
             code=self.problem_code,
             severity=self.severity,
             message=f"cannot fix {subject}: {self.message}",
-            hint=self.hint,
+            hint=join_sentences(self.hint, way_out),
             subject=str(subject),
         )
 

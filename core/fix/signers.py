@@ -23,7 +23,7 @@ async def warn_about_other_signer(
     siblings = select_siblings(fix.after, locked_elsewhere)
     await releases.audit(map(AuditRequest.for_cached, siblings))
     changes = check_sibling_signers(map(releases.get_audit, siblings), releases.get_audit(fix.after))
-    warnings = (f"{change.message}. {change.hint.capitalize()}" for change in changes)
+    warnings = (f"{change.message}. Before you commit, {change.hint}" for change in changes)
     return replace(fix, notes=(*fix.notes, *warnings))
 
 

@@ -39,7 +39,7 @@ from lockwarden.core.fix.versions import Selection, find_hold, select_version
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.other_releases import ReleaseSearch, append_way_out, needs_other_release
+from lockwarden.core.review.other_releases import ReleaseSearch
 from lockwarden.core.review.outgoing_entries import has_only_origin, infer_h1_platforms
 from lockwarden.core.review.repair_gate import find_served_platforms
 from lockwarden.core.review.review import Review
@@ -177,24 +177,20 @@ async def _add_alternatives(jobs: Sequence[FixJob]) -> None:
 
 
 def _report_refusal(job: FixJob, entry: LockedProvider, error: FixRefusedError) -> Problem:
-    problem = error.to_problem(entry.address)
+    def open_search(release: LockedProvider) -> ReleaseSearch | None:
+        audit = job.releases.audits.get((release.address, release.version))
+        return ReleaseSearch.open(release, audit, job.target.context)
+
     locked = job.target.lock_file.entry(entry.address)
     way_out = ""
-    if search := _open_search(job, entry):
+    if search := open_search(entry):
         way_out = search.describe(locked)
     # A denied version must be left, but not necessarily for the newest one.
     if not way_out and isinstance(error, SignerRefusedError) and locked is not None:
-        search = _open_search(job, locked)
+        search = open_search(locked)
         if search is not None and search.is_denied:
             way_out = search.suggest_version_without_new_key()
-    return replace(problem, hint=append_way_out(problem.hint, way_out))
-
-
-def _open_search(job: FixJob, entry: LockedProvider) -> ReleaseSearch | None:
-    audit, context = job.releases.audits.get((entry.address, entry.version)), job.target.context
-    if audit is None or audit.alternatives is None or not needs_other_release(entry, audit, context):
-        return None
-    return ReleaseSearch(entry, audit, context)
+    return error.to_problem(entry.address, way_out)
 
 
 async def _select_versions(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]) -> None:

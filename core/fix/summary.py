@@ -75,7 +75,7 @@ def summarize_warnings(files: Iterable[FixedFile], names: ProviderNames, options
     paths: defaultdict[str, list[str]] = defaultdict(list)
     for file in files:
         warnings = [f"{entry.address}: {_STATE_NOT_READ}" for entry in file.pruned]
-        warnings += (f"{names[fix.after.address]}: {note}" for fix in file.fixes for note in fix.notes)
+        warnings += (f"{names[fix.after.address]}: " + note for fix in file.fixes for note in fix.notes)
         for warning in warnings:
             paths[warning].append(file.result.path)
     for warning, lock_files in paths.items():

@@ -10,7 +10,7 @@ from lockwarden.core.audit.batch import LockedRelease
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.cache.releases import CachedRelease
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.fix.hints import REVIEW_HINT, suggest_key_review
+from lockwarden.core.fix.hints import suggest_key_review
 from lockwarden.core.fix.model import EntryPlan, FixRefusedError, FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.lockfile.model import LockedProvider
@@ -30,6 +30,7 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.remedies import REVIEW_HINT
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.baseline.history import HistoryCache
 from lockwarden.core.workspace.context_finder import ContextFinder

@@ -2,6 +2,7 @@
 
 from datetime import datetime
 from enum import StrEnum
+from pathlib import Path
 
 from msgspec import Struct
 
@@ -102,3 +103,11 @@ class Entry(Struct, frozen=True, kw_only=True):
 
     kind: ObjectKind
     id: str
+
+
+class IgnoreRule(Struct, frozen=True):
+    """A line of a `.gitignore` or of another file with such patterns."""
+
+    file: Path
+    line: int
+    pattern: str

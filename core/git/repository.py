@@ -25,6 +25,7 @@ from lockwarden.core.git.model import (
     Commit,
     FileAtRevision,
     GitLimits,
+    IgnoreRule,
     ObjectKind,
     PastRevision,
     Revision,
@@ -260,16 +261,28 @@ class Repository(Struct, frozen=True, kw_only=True):
 
     def filter_ignored(self, paths: Iterable[Path]) -> frozenset[Path]:
         """Return the paths that Git ignores. Tracked files are never ignored."""
+        return frozenset(self.find_ignore_rules(paths))
+
+    def find_ignore_rules(self, paths: Iterable[Path]) -> dict[Path, IgnoreRule]:
+        """Return the deciding rule for each path that Git ignores."""
         # check-ignore does not support literal pathspecs. The "./" prefix prevents pathspec magic.
         by_git_path = {b"./" + self._get_git_paths(path)[0]: path for path in paths}
         if not by_git_path:
-            return frozenset()
-        command = ("--no-literal-pathspecs", "check-ignore", "-z", "--stdin")
+            return {}
+        command = ("--no-literal-pathspecs", "check-ignore", "-z", "--stdin", "--verbose")
         operation = "check for ignored files"
         result = self.git.run(*command, operation=operation, stdin=b"\0".join([*by_git_path, b""]))
         if result.exit_code not in _IGNORE_CODES:
             raise build_git_error(result, operation=operation, directory=self.git.directory)
-        return frozenset(by_git_path[git_path] for git_path in result.stdout.split(b"\0") if git_path)
+
+        fields = result.stdout.split(b"\0")
+        rules = {}
+        for file, line, pattern, git_path in zip(fields[::4], fields[1::4], fields[2::4], fields[3::4], strict=False):
+            if not pattern.startswith(b"!"):  # Git also reports a rule that includes the path again.
+                rules[by_git_path[git_path]] = IgnoreRule(
+                    self.root / os.fsdecode(file), int(line), os.fsdecode(pattern)
+                )
+        return rules
 
     def exists_on_disk(self, path: bytes) -> bool:
         """Return whether a repository path exists and none of its parent directories is a symlink."""

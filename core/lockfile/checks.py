@@ -11,9 +11,11 @@ from lockwarden.core.lockfile.summaries import LockFileDiagnostics, LockFileSumm
 from lockwarden.core.lockfile.syntax import AttributeNode, BlockNode, BodyNode
 from lockwarden.core.values import Action, Client, Hint, ProviderAddress, Version
 from lockwarden.core.values.errors import InvalidAddressError
+from lockwarden.core.values.hints import quote_command
 
 RESOLVE: Final = Hint(
-    "run `lockwarden resolve` to compare both sides of the merge and keep the confirmed hashes", Action.RESOLVE_CONFLICT
+    "run " + quote_command("resolve") + " to compare both sides of the merge and keep the confirmed hashes",
+    Action.RESOLVE_CONFLICT,
 )
 """The hint for merge conflicts and duplicate provider blocks."""
 _PROVIDER_ARGUMENTS: Final = ("version", "constraints", "hashes")

@@ -176,7 +176,7 @@ def _search_configurations(top: Path, model: RepositoryModel, finder: ContextFin
             f"more than {MAX_CONFIGURATION_DIRECTORIES} configuration directories found under {top}",
             hint="check fewer directories at a time",
         )
-    ignored = find_ignored((directory.file for directory in directories.values()), finder)
+    ignored = set(find_ignored((directory.file for directory in directories.values()), finder))
     boundary = SearchBoundary([top], finder)
     ignored.update(directory.file for directory in directories.values() if boundary.excludes(directory.file))
     return [model.format_path(top, path) for path, directory in directories.items() if directory.file not in ignored]

@@ -66,7 +66,7 @@ class CommittedConfigurations:
         results = []
         with self._stop_on_failure():
             # Git ignores no committed file.
-            found = iter_unlocked_roots([_TOP], map(Path, lock_paths), self._checker.model, lambda _: ())
+            found = iter_unlocked_roots([_TOP], map(Path, lock_paths), self._checker.model, lambda _: {})
             for root in (root for root in found if root.is_certain):
                 context = contexts.load(os.fsencode(root.file.with_name(LOCK_FILE_NAME)))
                 result = report_unlocked_root(root, context.policy, self._checker.model)

@@ -21,8 +21,8 @@ from lockwarden.core.policy.pins import Pins, apply_pins, has_checksum_documents
 from lockwarden.core.policy.signature_problems import report_other_signatures
 from lockwarden.core.policy.signed_otherwise import OtherRules, evaluate_other_signatures
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.hints import suggest_confirmed_pin
 from lockwarden.core.values.mirror_locations import comparable_location
+from lockwarden.core.values.remedies import PinKey
 from lockwarden.core.values.token_aliases import alias_location
 
 NO_TIME: Final = datetime(1970, 1, 1, tzinfo=UTC)
@@ -166,7 +166,7 @@ def _check_pinned_keys(
             severity=Severity.ERROR,
             message=f"the signing key changed: the release is signed by {actual}, but the policy ({pins.rules}) pins "
             f"{names}",
-            hint=suggest_confirmed_pin(min(unpinned), address, policy_path),
+            hint=PinKey(min(unpinned), address, policy_path).offer_after_confirmation(),
             source=result.source.id,
         )
     elif not by_document and has_checksum_documents(result):

@@ -19,7 +19,6 @@ from lockwarden.core.review.checks.requirements import (
     is_signed_with,
     meets_signed_rule,
 )
-from lockwarden.core.review.lock_hints import correct_hint, explain_withheld
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -132,22 +131,20 @@ def _find_unmatched_hashes(entry: LockedProvider, evidence: Evidence) -> dict[Ha
     return {hash_: source for hash_, source in unmatched.items() if hash_ not in accepted}
 
 
-def report_withheld(
-    problems: tuple[Problem, ...], rows: Sequence[HashRow], entry: LockedProvider, evidence: Evidence
-) -> tuple[Problem, ...]:
-    """Add a warning for packages that cannot be locked, and replace the hints that would recommend `lock`."""
+def report_withheld(rows: Sequence[HashRow], entry: LockedProvider, evidence: Evidence) -> tuple[Problem, ...]:
+    """Warn about the packages that cannot be locked."""
     withheld = [(row, row.restriction) for row in rows if row.withheld and row.computed and row.restriction]
     if not withheld:
-        return problems
+        return ()
     matching = _find_matching_packages(entry, evidence.audit.source_answers)
     platforms: dict[Restriction, set[str]] = {}
     hints: dict[Restriction, str] = {}
     for row, restriction in withheld:
-        hints.setdefault(restriction, explain_withheld(row))
+        hints.setdefault(restriction, row.explain_withheld())
         has_own_problem = restriction.kind is RestrictionKind.DENIAL
         if not has_own_problem and not any(row.hash in package.hashes for package in matching):
             platforms.setdefault(restriction, set()).update(map(str, row.platforms))
-    warnings = (
+    return tuple(
         Problem(
             code=ProblemCode.HASHES_WITHHELD,
             severity=Severity.WARNING,
@@ -158,7 +155,6 @@ def report_withheld(
         for restriction, names in platforms.items()
         if restriction.kind is RestrictionKind.POLICY or not _lists_locked_hashes_elsewhere(entry, evidence)
     )
-    return (*(replace(problem, hint=correct_hint(problem.hint, rows)) for problem in problems), *warnings)
 
 
 def _lists_locked_hashes_elsewhere(entry: LockedProvider, evidence: Evidence) -> bool:

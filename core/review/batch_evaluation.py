@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.evaluation import adapt_to_root, review_provider
+from lockwarden.core.review.evaluation import adapt_to_root, evaluate_entry
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import index_hash_lines
 from lockwarden.core.values import ClientSettings, Platform
@@ -24,7 +24,7 @@ class BatchEvaluator:
     def review(
         self, entry: LockedProvider, audit: Audit | None, *, platforms: frozenset[Platform], context: ReviewContext
     ) -> ProviderReview:
-        """Return the result of `review_provider`, cached where possible, and adapted to the context's root."""
+        """Return the result of `evaluate_entry`, cached where possible, and adapted to the context's root."""
         return adapt_to_root(self._review_once(entry, audit, platforms, context), context)
 
     def _review_once(
@@ -79,7 +79,7 @@ class BatchEvaluator:
     def _evaluate(
         self, entry: LockedProvider, audit: Audit | None, platforms: frozenset[Platform], context: ReviewContext
     ) -> ProviderReview:
-        return review_provider(entry, audit, settings=self._settings, platforms=platforms, context=context)
+        return evaluate_entry(entry, audit, settings=self._settings, platforms=platforms, context=context)
 
 
 def _rebind_entry(review: ProviderReview, entry: LockedProvider) -> ProviderReview:

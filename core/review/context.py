@@ -54,8 +54,15 @@ class RootFacts(Struct, frozen=True, kw_only=True):
     """The real paths of the roots that a `requirements-incomplete` problem is about. Roots can share a lock file."""
 
 
+class FixRun(Struct, frozen=True):
+    upgraded: frozenset[ProviderAddress]
+    """The providers that the user asked to upgrade."""
+    outgoing: frozenset[ProviderAddress]
+    """The providers for which `fix` tried to lock another version."""
+
+
 class HintFacts(Struct, frozen=True, kw_only=True):
-    """What only hints use. None of it changes a verdict."""
+    """The facts of a run that only `planner.py` and other hints use. None of it changes a verdict."""
 
     is_behind_base: bool = False
     """Whether the base has added, edited or removed a policy since this branch left it."""
@@ -63,6 +70,10 @@ class HintFacts(Struct, frozen=True, kw_only=True):
     """Whether the change adds the root, so that it has no state yet."""
     constraints: RootConstraints = field(default_factory=RootConstraints)
     """The readable version constraints of the roots."""
+    target_policies: tuple[tuple[str, Policy], ...] = ()
+    """The policy on each branch that this one may be merged into. Loaded only if a finding asks for a pin."""
+    fix_run: FixRun | None = None
+    """Set for the check at the end of `fix`."""
 
 
 class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):

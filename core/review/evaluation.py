@@ -13,12 +13,6 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
-from lockwarden.core.review.branch_advice import (
-    advise_on_proposed_pins,
-    advise_on_several_policies,
-    advise_on_unseen_bans,
-    keep_outdated_objections,
-)
 from lockwarden.core.review.changes.client_changes import reject_unsigned_additions
 from lockwarden.core.review.changes.kinds import Change
 from lockwarden.core.review.changes.other_versions import (
@@ -32,7 +26,6 @@ from lockwarden.core.review.checks.denials import (
     check_denied_release,
     check_denied_signers,
     check_enclosing_denials,
-    remove_advice_to_pin,
 )
 from lockwarden.core.review.checks.entry_text import check_entry_text
 from lockwarden.core.review.checks.install_rules import check_required_platforms
@@ -50,8 +43,9 @@ from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
 from lockwarden.core.review.ignores import Ignores
 from lockwarden.core.review.installed_copies import report_installed_copies
-from lockwarden.core.review.other_releases import advise_on_release
+from lockwarden.core.review.outdated_rules import add_outdated_objections
 from lockwarden.core.review.own_builds import advise_on_own_builds
+from lockwarden.core.review.planner import plan_entry
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import add_fix_hints
 from lockwarden.core.review.rows import (
@@ -65,9 +59,7 @@ from lockwarden.core.review.rows import (
 from lockwarden.core.review.unmirrored_hashes import excuse_unmirrored_hashes
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.pending_checks import list_source_problems
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.review.version_advice import advise_from_configuration
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProblemCode, Severity
 
 
@@ -79,10 +71,19 @@ def review_provider(
     platforms: frozenset[Platform],
     context: ReviewContext = EMPTY_CONTEXT,
 ) -> ProviderReview:
-    """Evaluate an entry. If several policies apply, the strictest result wins.
+    """Evaluate an entry, and plan its hints. Without an audit, the locked hashes are listed as pending."""
+    return plan_entry(evaluate_entry(entry, audit, settings=settings, platforms=platforms, context=context), context)
 
-    Without an audit, the locked hashes are listed as pending.
-    """
+
+def evaluate_entry(
+    entry: LockedProvider,
+    audit: Audit | None,
+    *,
+    settings: ClientSettings,
+    platforms: frozenset[Platform],
+    context: ReviewContext,
+) -> ProviderReview:
+    """Apply the rules. If several policies apply, the strictest result wins. The hints are still the rules' offers."""
     evaluate = partial(_evaluate_with_policy, entry, audit, settings=settings, platforms=platforms)
 
     # 1. Apply each policy in force. If the base has deleted its policy, only the merge base's is left.
@@ -91,12 +92,10 @@ def review_provider(
     if not current:
         current, outdated = outdated, []
     review = add_fix_hints(merge_strictest(tuple(evaluate(context=layer) for layer in current)))
-    review = advise_on_several_policies(review, context.policy)
 
     # 2. Add what only the merge base's policy objects to. Updating the branch removes those findings.
     for layer in outdated:
-        objections = keep_outdated_objections(evaluate(context=layer), review, layer.policy.superseded_on)
-        review = merge_strictest((review, objections))
+        review = add_outdated_objections(review, evaluate(context=layer), layer.policy.superseded_on)
 
     # 3. A merged branch may have weakened a rule in order to pass.
     review_under = partial(review_provider, entry, audit, settings=settings, platforms=platforms)
@@ -107,7 +106,6 @@ def review_provider(
     # 4. Show the effect of the rules that the change proposes. It does not count.
     if context.proposed is None:
         return review
-    review = advise_on_proposed_pins(review, context.proposed.policy)
     return replace(review, proposed=review_under(context=context.proposed))
 
 
@@ -126,9 +124,7 @@ def _compare_with_head(review: ProviderReview, at_head: ProviderReview) -> Provi
 def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
     """Add what depends on one root's directory and configuration. It changes no verdict, so roots share the rest."""
     provider = report_installed_copies(provider, context.root.installed_providers)
-    provider = advise_on_release(advise_on_unseen_bans(provider, context), context)
-    provider = advise_from_configuration(provider, context)
-    return _mark_ignored(provider, context.ignores)
+    return _mark_ignored(plan_entry(provider, context), context.ignores)
 
 
 def _mark_ignored(provider: ProviderReview, ignores: Ignores) -> ProviderReview:
@@ -182,7 +178,7 @@ def _evaluate_with_policy(
         *check_release_age(applied.audit, context.policy, context.now),
         *audit.problems,
         *find_contradictions(evidence, find_approval),
-        *list_source_problems(applied.audit),
+        *(problem for result in applied.audit.source_answers for problem in result.problems),
         *check_pinned_signers(applied.audit, context.policy),
         *check_official_signer(applied.audit, context.policy),
         *check_manifest_only(entry, evidence),
@@ -191,11 +187,13 @@ def _evaluate_with_policy(
     )
     if settings.is_moving_to_opentofu:
         problems = tuple(reject_unsigned_additions(problems, entry, context.sides, evidence))
-    problems = report_withheld(remove_advice_to_pin(problems), rows, entry, evidence)
+    if any(denial.code in DENIAL_CODES for denial in denials):  # Whose key it is no longer matters.
+        problems = tuple(problem for problem in problems if problem.code is not ProblemCode.UNOFFICIAL_KEY)
+    problems += report_withheld(rows, entry, evidence)
 
     # 4. Predict whether `init` works on the required platforms.
     required = _select_required_platforms(audit, context, problems)
-    problems += tuple(check_required_platforms(entry, audit, rows, settings, required))
+    problems += tuple(check_required_platforms(entry, audit, settings, required))
     problems += _check_hidden_denials(entry, audit, denials, context)
 
     # 5. Explain each verdict. The checksum of a manifest that two releases share does not count as copied.

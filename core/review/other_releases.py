@@ -1,36 +1,29 @@
 """Name a version to move to when a release is broken or denied.
 
 `audit/other_releases.py` calls `ReleaseSearch.find_unaudited` until it has fetched enough signatures, and stores them
-in `Audit.alternatives`. `advise_on_release` then repeats the search on that data alone.
+in `Audit.alternatives`. The planner then repeats the search on that data alone.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Final
-
-from msgspec.structs import replace
+from typing import Final, Self
 
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.pins import has_checksum_documents
-from lockwarden.core.review.broken_releases import is_broken, list_release_faults, may_be_republished
+from lockwarden.core.review.broken_releases import is_broken, list_release_faults
 from lockwarden.core.review.changes.signer_rules import has_other_signer, list_signers
 from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.constraint_conflicts import select_allowed, suggest_editing
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.verdicts.reasons import ReasonKind
-from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Action, ProblemCode, Severity, Version
+from lockwarden.core.values import ProblemCode, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.hints import suggest_pin, suggest_version, suggests
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
+from lockwarden.core.values.remedies import ANY_VERSION, LockVersion, PinKey
 
 _MAX_ALLOWED: Final = 8
 _MAX_EXCLUDED: Final = 2
 """How many versions are tried inside and outside the constraints. Each costs a few requests."""
-_WITHDRAWN_HINT: Final = "check whether the release was withdrawn or comes from another registry"
 _LEFT_BY_FIX: Final = frozenset({ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED})
 
 
@@ -49,6 +42,13 @@ class ReleaseSearch:
         self.allowed = self._order_by_recorded_constraints(select_allowed(self._constraints, versions))
         """The versions that the configuration allows, best first."""
         self._excluded = [version for version in select_allowed((), versions) if version not in self.allowed]
+
+    @classmethod
+    def open(cls, entry: LockedProvider, audit: Audit | None, context: ReviewContext) -> Self | None:
+        """Return the finished search, or None if the release needed none."""
+        if audit is None or audit.alternatives is None or not needs_other_release(entry, audit, context):
+            return None
+        return cls(entry, audit, context)
 
     def _list_other_versions(self) -> list[Version]:
         origin, policy = self._audit.origin, self._context.policy
@@ -115,11 +115,15 @@ class ReleaseSearch:
         candidates = (audited[version] for version in self._list_candidates() if version in audited)
         return next(filter(self._is_usable, candidates), None)
 
+    def has_allowed_version(self) -> bool:
+        usable = self.find_usable()
+        return usable is not None and usable.version in self.allowed
+
     def suggest_version_without_new_key(self) -> str:
         """Name the best allowed version whose signer needs no confirmation. Return an empty string if there is none."""
         for other in self._audit.alternatives or ():
             if other.version in self.allowed and self._is_intact(other) and not self._needs_pin(other):
-                lock = suggest_version(self._entry.address, other.version)
+                lock = LockVersion(self._entry.address, other.version).offer()
                 return f"Version {other.version} needs no new key. To lock it instead, " + lock
         return ""
 
@@ -137,7 +141,7 @@ class ReleaseSearch:
             finding = f"Version {version} has checksums, but no signature"
         if version in self.allowed and locked is not None and locked.version == version:
             return f"Until then, stay on version {version}"
-        lock = suggest_version(self._entry.address, version)
+        lock = LockVersion(self._entry.address, version).offer()
         if version in self.allowed:
             return f"{finding}. To lock it, " + lock
         excluding = [str(located) for located in self._constraints if not located.allows(version)]
@@ -154,9 +158,18 @@ class ReleaseSearch:
                 return f"Version {other.version} is signed by another key. If the publisher confirms that key, " + pin
         if not all(version in audited and _is_conclusive(audited[version]) for version in candidates):
             return "The other versions could not be checked"
+        if stop := self.describe_stop():
+            return stop
         if len(candidates) < len(self.allowed) + len(self._excluded):
             return f"None of the {len(candidates)} newest other versions has both a package and an accepted signature"
         return "No other version has both a package and an accepted signature"
+
+    def describe_stop(self) -> str:
+        """Say how to go on if allowed versions are left that the search has not tried."""
+        if len(self.allowed) <= _MAX_ALLOWED:
+            return ""
+        stop = f"The search for a working release stopped at version {self.allowed[_MAX_ALLOWED - 1]}. "
+        return stop + "To lock an older one, " + LockVersion(self._entry.address, ANY_VERSION).offer()
 
     def _suggest_pin(self, other: Audit) -> str:
         policy, signer = self._context.policy, min(list_signers(other))
@@ -164,7 +177,7 @@ class ReleaseSearch:
         has_one_file = not policy.also and not policy.copies
         if has_one_file or not paths:
             paths = [self._context.rules.editable_policy.path]
-        return suggest_pin(signer, other.address, " and ".join(paths))
+        return PinKey(signer, other.address, " and ".join(paths)).offer()
 
 
 def _has_unpinned_signer(audit: Audit, context: ReviewContext) -> bool:
@@ -193,70 +206,3 @@ def needs_other_release(entry: LockedProvider, audit: Audit, context: ReviewCont
         return True
     pins = context.list_pins(entry.address)
     return bool(pins) and pins.isdisjoint(list_signers(audit))
-
-
-def advise_on_release(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
-    """Add the way out to the hint of each finding about a broken release."""
-    audit, entry = provider.audit, provider.entry
-    if audit is None or audit.alternatives is None or not needs_other_release(entry, audit, context):
-        return provider
-    search = ReleaseSearch(entry, audit, context)
-    way_out = search.describe()
-    if not way_out:
-        return provider
-    problems = tuple(_advise_on_problem(problem, audit, search, way_out) for problem in provider.problems)
-    rows = tuple(_advise_on_row(row, provider.entry, audit, problems, way_out) for row in provider.rows)
-    return replace(provider, problems=problems, rows=rows, way_out=way_out)
-
-
-def _advise_on_problem(problem: Problem, audit: Audit, search: ReleaseSearch, way_out: str) -> Problem:
-    usable = search.find_usable()
-    is_unpinned = problem.code is ProblemCode.KEY_CHANGED
-
-    # 1. The hint for a denied release is plain `fix`. It suits every root that has a version to move to.
-    if suggests(problem.hint, Action.FIX) and (problem.code in _LEFT_BY_FIX or is_unpinned):
-        if usable is not None and usable.version in search.allowed:
-            return problem
-        return replace(problem, hint=append_way_out("no version within the constraints can replace this one", way_out))
-
-    # 2. If a pinned key signed a newer release, the old key was probably retired, and should not be pinned again.
-    if is_unpinned and usable is not None and suggests(problem.hint, Action.PIN_KEY):
-        return replace(problem, hint=append_way_out("move to a release that a pinned key signed", way_out))
-
-    # 3. The source's hint for a withdrawn release names a version without verifying it.
-    if problem.code is ProblemCode.VERSION_WITHDRAWN:
-        return replace(problem, hint=append_way_out(_WITHDRAWN_HINT, way_out))
-
-    faults = {fault.code for fault in list_release_faults(audit)}
-    if problem.code in faults or problem.code is ProblemCode.PINNED_KEY_MISSING:
-        return replace(problem, hint=append_way_out(problem.hint, way_out))
-    return problem
-
-
-def _advise_on_row(
-    row: HashRow, entry: LockedProvider, audit: Audit, problems: Sequence[Problem], way_out: str
-) -> HashRow:
-    hint = next((reason for reason in reversed(row.reasons) if reason.kind is ReasonKind.HINT), None)
-    if hint is None or not row.locked:
-        return row
-    hints_by_code = {problem.code: problem.hint for problem in problems}
-    # If the hashes are those of another version, the lock file is at fault and not the release.
-    is_edited = ProblemCode.HASHES_OF_ANOTHER_VERSION in hints_by_code
-
-    if row.awaits_pin:
-        text = hints_by_code[ProblemCode.KEY_CHANGED]
-    elif row.verdict is Verdict.UNCHECKED and ProblemCode.VERSION_WITHDRAWN in hints_by_code:
-        text = "check against a mirror that has this release, or lock another version"
-    elif row.is_blocking and may_be_republished(entry, audit) and not is_edited:
-        text = append_way_out(hint.text, way_out)
-    else:
-        return row
-    reasons = tuple(replace(hint, text=text) if reason is hint else reason for reason in row.reasons)
-    return replace(row, reasons=reasons)
-
-
-def append_way_out(hint: str, way_out: str) -> str:
-    """Join a hint and the sentence from `ReleaseSearch.describe`, preserving their actions."""
-    if not hint or not way_out:
-        return hint or way_out
-    return hint + ". " + way_out

@@ -12,11 +12,12 @@ from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hint, Platform
+from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.shell_words import quote_word
 
 
 def advise_on_own_builds(rows: Iterable[HashRow], evidence: Evidence, policy: Policy) -> Iterator[HashRow]:
-    """Add a hint to the hashes of such packages. `lock_hints.py` uses it where plain `lock` would add nothing."""
+    """Add a hint to the hashes of such packages. The planner uses it where plain `lock` would add nothing."""
     for row in rows:
         build = _find_own_build(row, evidence)
         if build is None:
@@ -54,12 +55,11 @@ def _choose_hint(row: HashRow, mirror: SourceRef, platform: Platform, evidence: 
         )
 
     # The origin registry would overrule the mirror, so it must not be a source. `init` skips it for an implied mirror.
-    source = ""
+    options = ["--accept-unmatched-mirror"]
     if mirror.id not in evidence.audit.hiding_mirrors:
-        source = f" --source {quote_word(mirror.location)}"
+        options += ["--source", quote_word(mirror.location)]
     hint = Hint(
-        f"if you built this package yourself, run `lockwarden lock --platform {platform} --accept-unmatched-mirror"
-        f"{source}`",
+        "if you built this package yourself, run " + quote_command("lock", *options, platforms=[platform]),
         Action.COMPARE_MIRROR,
     )
     if row.restriction is not None:

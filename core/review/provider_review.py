@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping
 from functools import cached_property
+from typing import NamedTuple
 
 from msgspec import Struct
 
@@ -17,7 +18,22 @@ from lockwarden.core.review.ignores import NO_IGNORES, Ignores
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity
+
+
+class OutdatedFindings(NamedTuple):
+    """What only the merge base's policy objects to, and not the one that `base` has now."""
+
+    base: str = ""
+    problems: frozenset[Hashable] = frozenset()
+    hashes: frozenset[Hash] = frozenset()
+
+    @staticmethod
+    def identify(problem: Problem) -> Hashable:
+        return problem.code, problem.subject, problem.severity
+
+    def has(self, problem: Problem) -> bool:
+        return self.identify(problem) in self.problems
 
 
 class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
@@ -41,8 +57,7 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
     """The `ignore` blocks for the entry's lock file. `problems` are already marked."""
     way_out: str = ""
     """For a broken release, the advice on another version that its hints end with. It depends on the root."""
-    is_fix_refused: bool = False
-    """Whether this run of `fix` has refused to repair the entry."""
+    outdated: OutdatedFindings = OutdatedFindings()
 
     @property
     def address(self) -> ProviderAddress:

@@ -106,6 +106,22 @@ def find_unmatched_package(provider: ProviderReview) -> Restriction | None:
     return next((item for item in restrictions if item.kind is RestrictionKind.UNMATCHED_MIRROR), None)
 
 
+def find_leftover_hashes(provider: ProviderReview) -> frozenset[Hash]:
+    """Return the `h1` hashes that no package has, for a provider that comes only from a local plugin directory.
+
+    Each is left over from an earlier build, or belongs to a teammate's build. Only the user can tell.
+    """
+    audit = provider.audit
+    if audit is None or audit.origin is not None or not audit.hiding_mirrors:
+        return frozenset()
+    # A `zh` shows that a registry has the release. An unlocked package may be the one that replaced the hash's.
+    has_zh = any(hash_.scheme == ZH for hash_ in provider.entry.hash_set)
+    packages = [package for result in audit.source_answers for package in result.packages]
+    if has_zh or not packages or any(package.hashes.isdisjoint(provider.entry.hash_set) for package in packages):
+        return frozenset()
+    return frozenset(row.hash for row in provider.rows if row.verdict is Verdict.UNCHECKED and not row.observations)
+
+
 def find_h1_platforms(provider: ProviderReview) -> frozenset[Platform]:
     """Return the platforms that have a confirmed or approved `h1` in the entry."""
     accepted = (row for row in provider.rows if row.verdict is Verdict.CONFIRMED or row.approval is not None)

@@ -18,20 +18,16 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.model import find_removed_entries
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey, get_default_decision
-from lockwarden.core.review.evaluation import adapt_to_root, review_provider
+from lockwarden.core.review.evaluation import adapt_to_root, evaluate_entry, review_provider
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
+from lockwarden.core.review.planner import plan_entry, plan_file_problem
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.status import ReviewStatus
 from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_CONTEXT_CODES, INCOMPLETE_REMOVAL_CODES
-from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.review.version_advice import (
-    advise_from_configuration,
-    advise_on_forbidden_version,
-)
-from lockwarden.core.values import Action, ClientSettings, Hash, Platform, ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.hints import suggests
+from lockwarden.core.values import Action, ClientSettings, Hash, Platform, ProviderAddress, Severity
+from lockwarden.core.values.hints import get_offer, suggests
 
 if TYPE_CHECKING:
     from lockwarden.core.lockfile.edit import HashChange
@@ -91,21 +87,17 @@ class Review(Struct, frozen=True, kw_only=True):
         )
 
     def _evaluate(self, entry: LockedProvider, audit: Audit | None) -> ProviderReview:
-        provider = review_provider(entry, audit, settings=self.settings, platforms=self.platforms, context=self.context)
+        provider = evaluate_entry(entry, audit, settings=self.settings, platforms=self.platforms, context=self.context)
         return adapt_to_root(provider, self.context)
 
     def with_configuration(self, context: ReviewContext) -> Review:
         """Return a copy with a context that adds only the comparison with the configuration, so no verdict changes."""
-        updated = replace(self, context=context)
-        providers = []
-        for provider in self.providers:
-            # Its hints may name a version that the configuration forbids. Another provider's hashes have other hints.
-            kinds = (reason.kind for row in provider.rows for reason in row.reasons)
-            if provider.way_out and ReasonKind.OTHER_PROVIDER not in kinds:
-                providers.append(updated._evaluate(provider.entry, provider.audit))
-            else:
-                providers.append(advise_from_configuration(provider, context))
-        return replace(updated, providers=tuple(providers))
+        providers = tuple(plan_entry(provider, context) for provider in self.providers)
+        return replace(self, context=context, providers=providers)
+
+    def with_hint_facts(self, **facts: object) -> Review:
+        """Return a copy whose hints are planned with more facts. See `HintFacts`."""
+        return self.with_configuration(self.context.with_hints(**facts))
 
     def with_decisions(self, decisions: Decisions) -> Review:
         return replace(self, decisions=decisions)
@@ -122,21 +114,12 @@ class Review(Struct, frozen=True, kw_only=True):
         return tuple(map(self._prepare, self.context.get_entry_problems(provider.address)))
 
     def _prepare(self, problem: Problem) -> Problem:
-        """Add the advice to a problem of the context, and mark it if the policy ignores it."""
-        problem = self._add_advice(problem)
+        """Plan the hint of a problem of the context, and mark the problem if the policy ignores it."""
+        problem = plan_file_problem(problem, self.providers, self.context)
         if not self.context.ignores:
             return problem
         locked = [entry.address for entry in self.lock_file.entries if str(entry.address) == problem.subject]
         return self.context.ignores.mark(problem, locked or problem.unlocked_providers)
-
-    def _add_advice(self, problem: Problem) -> Problem:
-        """The configuration is compared without the audit, which shows whether `fix` has a version to lock."""
-        if problem.code is not ProblemCode.VERSION_NOT_ALLOWED:
-            return problem
-        for provider in self.providers:
-            if provider.audit is not None and str(provider.address) == problem.subject:
-                return advise_on_forbidden_version(problem, provider.audit, self.context)
-        return problem
 
     def get_decision(self, provider: ProviderReview, row: HashRow) -> Decision:
         """Return the user's decision for a row, or the default."""
@@ -191,7 +174,7 @@ class Review(Struct, frozen=True, kw_only=True):
     @property
     def asks_for_pin(self) -> bool:
         problems = chain(self.context.problems, *(provider.problems for provider in self.providers))
-        return any(suggests(problem.hint, Action.PIN_KEY) for problem in problems)
+        return any(suggests(get_offer(problem.hint), Action.PIN_KEY) for problem in problems)
 
     @property
     def removed(self) -> tuple[LockedProvider, ...]:

@@ -84,6 +84,15 @@ class HashRow(Struct, frozen=True, kw_only=True):
         is_unmatched = self.restriction is not None and self.restriction.kind is RestrictionKind.UNMATCHED_MIRROR
         return self.withheld and is_unmatched
 
+    def explain_withheld(self) -> str:
+        """Return the hint for a package that plain `lock` does not add, or an empty string for any other row."""
+        for reason in self.reasons:
+            if reason.kind is ReasonKind.OWN_BUILD:
+                return reason.text
+        if self.withheld and self.computed and self.restriction:
+            return self.restriction.hint
+        return ""
+
     @property
     def is_blocking(self) -> bool:
         """Whether the hash is disowned, or is unexplained and has no approval."""

@@ -107,8 +107,12 @@ def find_start_problem(
     platform: Platform,
     source: str = "",
     directory: Path | None = None,
+    is_own_copy: bool = False,
 ) -> Problem | None:
-    """Warn if the client installs the package but cannot run it. `directory` is set for an unpacked package."""
+    """Warn if the client installs the package but cannot run it.
+
+    `directory` is set for an unpacked package. `is_own_copy` says that `init` has copied it there.
+    """
     started = find_started_file(names, provider_type)
     is_zip = started.endswith(".zip")
     # Windows has no execute bit.
@@ -120,6 +124,9 @@ def find_start_problem(
         fault = "is a zip"
     if directory is None:
         file, hint = f"{started} from the {platform} package", "ask the publisher to package the provider again"
+    elif is_own_copy:
+        file = str(directory / started)
+        hint = f"delete {directory}, and run `init` again. Pipeline artifacts often lose the execute bit"
     elif is_zip:
         file, hint = str(directory / started), "move the zip out of that directory. Its h1 changes, so lock it again"
     else:

@@ -1,15 +1,13 @@
-"""Hints that carry an action, so that the TUI can name a key where the CLI names a command or an option."""
+"""Hints, and the remedies and commands that they carry as data. No code needs to read a hint's text."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Hashable, Iterable, Iterator, Sequence
 from enum import Enum, auto
-from typing import Final, Self
+from typing import Final, Self, TypeVar
 
-from lockwarden.core.values.addresses import ProviderAddress
-from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.shell_words import quote_word
-from lockwarden.core.values.versions import Version
+from msgspec import Struct
+from msgspec.structs import replace
 
 
 class Action(Enum):
@@ -97,25 +95,28 @@ LOCK_ACTIONS: Final = frozenset(
 
 
 class Hint(str):
-    """The CLI text of a hint, with the action and the arguments from which the TUI builds its own text.
+    """The CLI text of a hint, with the data that it was made from.
 
-    `+` and `join_hints` preserve the action. Other string operations, including f-strings and `str()`, return
-    only the CLI text.
+    `+` and `join_hints` preserve the data. Other string operations, including f-strings and `str()`, return only text.
     """
 
-    __slots__ = ("action", "arguments", "parts")
+    __slots__ = ("action", "arguments", "offer", "parts", "remedy")
 
     action: Action | None
+    """Selects the TUI's text, which `arguments` complete."""
     arguments: dict[str, str]
     parts: tuple[str, ...]
-    """The operands, if this hint is the result of `+`."""
+    """The hints and strings that make up the text, if it has any."""
+    remedy: Remedy | None
+    offer: str | None
+    """For a hint from the planner, what the rule offered."""
 
     def __new__(cls, text: str, action: Action | None = None, **arguments: object) -> Self:
         """Attach an action and its template arguments to the CLI text."""
         hint = super().__new__(cls, text)
-        hint.action = action
+        hint.action, hint.remedy, hint.offer = action, None, None
         hint.arguments = {name: str(value) for name, value in arguments.items()}
-        hint.parts = ()
+        hint.parts = (text,) if isinstance(text, Hint) else ()
         return hint
 
     def __add__(self, other: str) -> Hint:
@@ -131,84 +132,124 @@ def _concatenate(*parts: str) -> Hint:
     return hint
 
 
-ADD_TO_MIRROR_HINT: Final = Hint("add the package to the mirror", Action.ADD_TO_MIRROR)
+class Remedy(Struct, frozen=True):
+    """A step that the user can take. `remedies.py` has the others."""
+
+    def describe(self) -> str:
+        raise NotImplementedError
+
+    def offer(self) -> Hint:
+        hint = Hint(self.describe())
+        hint.remedy = self
+        return hint
 
 
-def suggest_fix(purpose: str, arguments: str = "") -> Hint:
+_Remedy = TypeVar("_Remedy", bound=Remedy)
+
+
+class Command(Remedy, frozen=True):
+    """Run Lockwarden on the roots that have the finding. Every word is quoted for a shell."""
+
+    name: str
+    """Empty for the TUI."""
+    options: tuple[str, ...] = ()
+    platforms: tuple[str, ...] = ()
+    names_each_root: bool = False
+    from_run: tuple[str, ...] = ()
+    """The run's own options and the roots. The report adds them."""
+
+    def describe(self) -> str:
+        platforms = (f"--platform {platform}" for platform in self.platforms)
+        return f"`{' '.join(filter(None, ('lockwarden', self.name, *self.options, *platforms, *self.from_run)))}`"
+
+
+def quote_command(name: str, *options: str, platforms: Iterable[object] = (), names_each_root: bool = False) -> Hint:
+    return Command(name, options, tuple(map(str, platforms)), names_each_root).offer()
+
+
+def suggest_fix(purpose: str, arguments: str = "", *, platforms: Iterable[object] = ()) -> Hint:
     """Recommend `fix` with shell-quoted `arguments`. `purpose` completes "run … to"."""
-    suffix = f" {arguments}" if arguments else ""
-    return Hint(f"run `lockwarden fix{suffix}` to {purpose}", Action.FIX, purpose=purpose)
+    options = arguments.split(" ") if arguments else []
+    command = quote_command("fix", *options, platforms=platforms, names_each_root="--upgrade" in options)
+    return Hint("run " + command + f" to {purpose}", Action.FIX, purpose=purpose)
 
 
 def add_fix_arguments(hint: str, arguments: str) -> str:
     """Add shell-quoted arguments to each `fix` command that the hint recommends."""
-    if not isinstance(hint, Hint):
+    return map_commands(hint, lambda item: replace(item, from_run=(arguments,)) if item.name == "fix" else item)
+
+
+def map_commands(hint: str, change: Callable[[Command], Command]) -> str:
+    """Render the hint again, with other commands."""
+    if not isinstance(hint, Hint) or find_remedy(hint, Command) is None:
         return hint
-    if hint.parts:
-        return _concatenate(*(add_fix_arguments(part, arguments) for part in hint.parts))
-    if hint.action is Action.FIX and "purpose" in hint.arguments:
-        return suggest_fix(hint.arguments["purpose"], arguments)
-    return hint
+    if isinstance(hint.remedy, Command):
+        return change(hint.remedy).offer()
+    rendered = _concatenate(*(map_commands(part, change) for part in hint.parts))
+    rendered.action, rendered.arguments, rendered.remedy = hint.action, hint.arguments, hint.remedy
+    return rendered
 
 
-def suggest_fill_mirror(directory: str = "DIR", platform: Platform | None = None) -> Hint:
-    """Recommend copying the locked packages to a mirror's directory."""
-    output = quote_word(directory)
-    if platform is None:
-        return Hint(f"run `lockwarden fill-mirror --output {output}`", Action.FILL_MIRROR, output=output)
-    return Hint(
-        f"run `lockwarden fill-mirror --output {output} --platform {platform}`", Action.FILL_MIRROR, output=output
-    )
-
-
-def suggest_version(address: ProviderAddress, version: Version) -> Hint:
-    """Recommend locking one version, which may be older than the locked one."""
-    name = f"{address.namespace}/{address.type}"
-    return Hint(f"run `lockwarden fix --upgrade {name}={version}`", Action.UPGRADE, name=name, version=version)
-
-
-def suggest_pin(fingerprint: str, address: ProviderAddress, policy_path: str = "") -> Hint:
-    """Recommend a pin. CI reads the policy from the base, so the pin must be merged before the change that needs it."""
-    block = f'signing_key "{fingerprint}" {{ providers = ["{address}"] }}'
-    text = f"add `{block}` to {policy_path or 'the policy'}, in a pull request of its own"
-    return Hint(text, Action.PIN_KEY, fingerprint=fingerprint, address=address)
-
-
-def suggest_confirmed_pin(fingerprint: str, address: ProviderAddress, policy_path: str) -> Hint:
-    confirm = "confirm the new fingerprint with the publisher through a channel other than the registry. Then "
-    return confirm + suggest_pin(fingerprint, address, policy_path)
-
-
-def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
-    """Explain that directories such as `~/.terraform.d/plugins` replace the registry for the providers in them."""
-    directories = " and ".join(f"{mirror}/{address}" for mirror in mirrors)
-    return (
-        "`init` does not query the registry for a provider that has a local copy. To use the registry, delete "
-        f"{directories}. Otherwise add the missing package there"
-    )
-
-
-def suggest_adding_directory(address: ProviderAddress, directory: str) -> str:
-    """Explain that a `provider_installation` block turns off directories such as `~/.terraform.d/plugins`."""
-    return (
-        f"{directory} has this provider, but `init` ignores that directory because the CLI configuration has a "
-        f'`provider_installation` block. To use it, add `filesystem_mirror {{ path = "{directory}" }}` there, and '
-        f'`exclude = ["{address}"]` to each other method'
-    )
+def _walk(text: str) -> Iterator[Hint]:
+    if isinstance(text, Hint):
+        yield text
+        for part in text.parts:
+            yield from _walk(part)
 
 
 def suggests(text: str, *actions: Action) -> bool:
     """Return whether the hint, or any part of it, carries one of the actions."""
-    return isinstance(text, Hint) and (text.action in actions or any(suggests(part, *actions) for part in text.parts))
+    return any(part.action in actions for part in _walk(text))
 
 
-def find_arguments(text: str, action: Action) -> dict[str, str]:
-    """Return the arguments of the first part of a hint that carries the action."""
-    if not isinstance(text, Hint):
-        return {}
-    if text.action is action:
-        return text.arguments
-    return next(filter(None, (find_arguments(part, action) for part in text.parts)), {})
+def find_remedy(text: str, kind: type[_Remedy]) -> _Remedy | None:
+    return next((part.remedy for part in _walk(text) if isinstance(part.remedy, kind)), None)
+
+
+def list_platforms(text: str) -> list[str]:
+    """Return the platforms that the hint's commands name."""
+    return [name for part in _walk(text) if isinstance(part.remedy, Command) for name in part.remedy.platforms]
+
+
+def merge_platforms(hints: Sequence[str]) -> str:
+    """Return the first hint, with the platforms of all in its commands."""
+    return _set_platforms(hints[0], dict.fromkeys(platform for hint in hints for platform in list_platforms(hint)))
+
+
+def identify_remedy(hint: str) -> Hashable:
+    """Return a key that is equal if one command can stand for both hints."""
+    return _set_platforms(hint, ["any"])
+
+
+def _set_platforms(hint: str, platforms: Iterable[str]) -> str:
+    def set_own(command: Command) -> Command:
+        if not command.platforms:
+            return command
+        return replace(command, platforms=tuple(platforms))
+
+    return map_commands(hint, set_own)
+
+
+def record_plan(plan: str, *, offer: str) -> str:
+    if plan is offer:
+        return offer
+    hint = Hint(plan)
+    hint.offer = offer
+    return hint
+
+
+def get_offer(text: str) -> str:
+    """Return the hint as its rule made it."""
+    if isinstance(text, Hint) and text.offer is not None:
+        return text.offer
+    return text
+
+
+def join_sentences(first: str, second: str) -> str:
+    """Either may be empty."""
+    if not first or not second:
+        return first or second
+    return first + ". " + second
 
 
 def join_hints(hints: Iterable[str]) -> str:

@@ -12,7 +12,7 @@ class Fault(NamedTuple):
 
     causes: Collection[ProblemCode]
     effects: Collection[ProblemCode] = ()
-    """They belong to the fault only if a cause is present. A suspicious hash must never be listed here."""
+    """List a code only if the cause's remedy removes it too. A suspicious hash must never be listed here."""
     remedies: Collection[Action] = ()
     """For codes that have several meanings: the causes are all findings whose hint has one of these actions."""
 
@@ -46,12 +46,11 @@ FAULTS: Final = (
     Fault([ProblemCode.KEY_CHANGED], [ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNOFFICIAL_KEY, *_UNVERIFIED]),
     Fault(SIGNATURE_ERRORS, [ProblemCode.PINNED_KEY_MISSING, ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),
     Fault([ProblemCode.PINNED_KEY_MISSING], [ProblemCode.SIGNING_SKIPPED, *_UNVERIFIED]),
-    Fault(
-        [ProblemCode.VERSION_WITHDRAWN, ProblemCode.NOT_AT_ORIGIN],
-        [ProblemCode.INSTALL_FAILS, ProblemCode.DENIED_KEY_UNCHECKED, *_UNVERIFIED],
-    ),
+    Fault([ProblemCode.VERSION_WITHDRAWN], [ProblemCode.INSTALL_FAILS, ProblemCode.DENIED_KEY_UNCHECKED, *_UNVERIFIED]),
+    Fault([ProblemCode.NOT_AT_ORIGIN], [ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),
     Fault([ProblemCode.ORIGIN_REQUIRED], [ProblemCode.MIRROR_ONLY, *_UNVERIFIED]),
     Fault([ProblemCode.NO_EXECUTABLE], [ProblemCode.INSTALL_FAILS]),
     Fault([ProblemCode.ENTRY_REMOVED], [ProblemCode.LOCK_FILE_MISSING, ProblemCode.LOCK_FILE_GONE]),
+    Fault([ProblemCode.LOCK_FILE_MISSING], [ProblemCode.DENIAL_UNCHECKED]),
 )
 """A finding belongs to the first fault that matches it."""

@@ -32,7 +32,6 @@ from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
 from lockwarden.core.review.applied_rules import Rules
-from lockwarden.core.review.branch_advice import advise_update_before_fix
 from lockwarden.core.review.changes.comparison import EMPTY_VERSION_INDEX, Comparison
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
@@ -224,7 +223,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         if self.configurations.model.find_use(path).has_unknown_name:
             return replace(context, problems=(*context.problems, report_unknown_name(path.name)))
         repository = self.find_repository(path) if self.base else None
-        return advise_update_before_fix(self.configurations.add_problems(lock_file, context, repository))
+        return self.configurations.add_problems(lock_file, context, repository)
 
     def load_merge_context(self, lock_file: LockFile, *, unfinished: bool) -> ReviewContext:
         """Load the context for a conflicted lock file. Raises like `load_context`.

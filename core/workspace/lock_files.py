@@ -19,6 +19,7 @@ from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.planner import plan_first_lock_file
 from lockwarden.core.system.lock_file_search import find_lookalike_lock_files
 from lockwarden.core.values import Action, Client, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
@@ -271,7 +272,7 @@ def _note_roots_below(paths: Sequence[str], finder: ContextFinder) -> Iterator[S
         named = {model.files.resolve(Path(path.removesuffix(LOCK_FILE_NAME))) for path in paths if "\0" not in path}
         directories = model.get_index(model.files.resolve(top)).directories
         below = {path / LOCK_FILE_NAME for path, found in directories.items() if found.lock_file and path not in named}
-        if count := len(below - find_ignored(below, finder)):
+        if count := len(below.difference(find_ignored(below, finder))):
             roots = format_count(count, "root")
             yield SkippedPaths(
                 count=count, message=f"left out {roots} in subdirectories. Add `-r` to include every root"
@@ -364,7 +365,7 @@ def _name_obstacle(loaded: LoadedLockFile, finder: ContextFinder) -> LoadedLockF
     from lockwarden.core.workspace.unlocked_roots import find_root_obstacle
 
     obstacle = find_root_obstacle(Path(loaded.path).parent, finder.model)
-    return replace(loaded, problems=tuple(replace(item, hint=obstacle or item.hint) for item in loaded.problems))
+    return replace(loaded, problems=tuple(plan_first_lock_file(item, obstacle) for item in loaded.problems))
 
 
 def capture_load_errors(read: Callable[[], LockFile]) -> LoadedLockFile:

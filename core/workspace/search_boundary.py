@@ -10,7 +10,7 @@ from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.workspace.context_finder import ContextFinder, Reach
-from lockwarden.core.workspace.files.tracked_lock_files import filter_ignored_paths
+from lockwarden.core.workspace.files.tracked_lock_files import find_ignore_rules
 
 
 class SearchBoundary:
@@ -69,5 +69,5 @@ class SearchBoundary:
         if not self._model.files.is_untracked(clone):
             return False
         with suppress(GitError, ToolError):  # If Git fails, nothing is skipped.
-            return bool(filter_ignored_paths(self._finder.open_repository(outer), [clone]))
+            return bool(find_ignore_rules(self._finder.open_repository(outer), [clone]))
         return False

@@ -2,7 +2,7 @@
 
 import os
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -11,6 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.git.model import IgnoreRule
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import Policy
@@ -23,11 +24,11 @@ from lockwarden.core.review.scope import Treatment, decide_scope
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
-from lockwarden.core.values.hints import suggest_fix
+from lockwarden.core.values.hints import Action, Hint, quote_command, suggest_fix
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
-from lockwarden.core.workspace.files.tracked_lock_files import filter_ignored_paths
+from lockwarden.core.workspace.files.tracked_lock_files import find_ignore_rules
 from lockwarden.core.workspace.roots import LIBRARY_DIRECTORIES, RepositoryModel, format_path_from, resolve_path
 from lockwarden.core.workspace.search_boundary import SearchBoundary
 
@@ -36,8 +37,8 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
     file: Path
     """One of the root's configuration files."""
     required: ConfigurationRequirements
-    is_ignored: bool
-    """Whether Git ignores the lock file, or would if it existed."""
+    ignore_rule: IgnoreRule | None
+    """Set if Git ignores the lock file, or would if it existed."""
     may_be_child: bool
     """Modules that Terragrunt fetches from another repository often have an empty `backend` block."""
     is_untracked: bool = False
@@ -50,7 +51,7 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
     @property
     def may_get_lock_file(self) -> bool:
         """Whether `fix` may create its lock file although the user did not name this directory."""
-        return not self.is_ignored and not self.may_be_child
+        return self.ignore_rule is None and not self.may_be_child
 
 
 def _select_all(_directory: Path) -> bool:
@@ -99,7 +100,7 @@ def iter_unlocked_roots(
     tops: Iterable[Path],
     lock_files: Iterable[Path],
     model: RepositoryModel,
-    select_ignored: Callable[[Iterable[Path]], Collection[Path]],
+    select_ignored: Callable[[Iterable[Path]], Mapping[Path, IgnoreRule]],
     is_selected: Callable[[Path], bool] = _select_all,
     had_lock_file: Callable[[Path], bool] = lambda _: False,
 ) -> Iterator[UnlockedRoot]:
@@ -148,7 +149,7 @@ def iter_unlocked_roots(
                 is_certain=required.has_state or looks_like_root,
                 file=file,
                 required=required,
-                is_ignored=lock_path in ignored,
+                ignore_rule=ignored.get(lock_path),
                 may_be_child=is_library and not required.is_unit,
                 obstacle=find_root_obstacle(file.parent, model),
             )
@@ -163,8 +164,13 @@ def find_root_obstacle(directory: Path, model: RepositoryModel) -> str:
 def suggest_first_lock_files(top: Path, finder: ContextFinder) -> str:
     """Return the hint for a search that found no lock file, or an empty string if it has no configuration either."""
     model = finder.get_model()
-    if any(root.may_get_lock_file for root in find_unlocked_roots([str(top)], (), finder, model)):
-        return suggest_fix("create the lock file of each root module", "-r")
+    roots = list(find_unlocked_roots([str(top)], (), finder, model))
+    create = suggest_fix("create the lock file of each root module", "-r")
+    if any(root.may_get_lock_file for root in roots):
+        return create
+    for root in roots:
+        if root.ignore_rule is not None:
+            return _suggest_unignoring(root.ignore_rule) + ". Then " + create
     for path in model.list_directories(top):
         if model.find_caller(path) is None:
             # Without a backend or a `provider` block, only the user knows that a directory is a root.
@@ -185,7 +191,7 @@ def find_lock_files_used_from(top: Path, finder: ContextFinder, model: Repositor
             used.add(path / LOCK_FILE_NAME)
     real_top = resolve_path(top)
     outside = {path for path in used if path is not None and not path.is_relative_to(real_top)}
-    return sorted(format_path_from(top, path) for path in outside - find_ignored(outside, finder))
+    return sorted(format_path_from(top, path) for path in outside.difference(find_ignored(outside, finder)))
 
 
 def _is_in_library(file: Path, top: Path, model: RepositoryModel) -> bool:
@@ -245,12 +251,8 @@ def report_unlocked_root(
     blocks = (block for layer in policy.layers for block in layer.requirements if block.lock_file)
     # A root with unknown requirements may use any provider.
     rule = next((block.rule for block in blocks if block in matching or root.required.gaps), None)
-    state = "ignored by Git" if root.is_ignored else "missing"
-    init_command = "`terragrunt init`" if root.required.is_unit else "`terraform init` or `tofu init`"
-    next_step = f"commit {LOCK_FILE_NAME}. Make sure that .gitignore does not exclude it"
-    hint = f"run {init_command} in the root module and {next_step}"
-    if root.required.is_complete or root.required.unread_calls:
-        hint = suggest_fix("create the lock file") + f", then {next_step}"
+    state = "ignored by Git" if root.ignore_rule else "missing"
+    hint = _suggest_creating(root)
     if root.is_untracked:
         state = "not tracked by Git"
         hint = f"review the lock file, then run `git add -- {quote_word(str(root.file.with_name(LOCK_FILE_NAME)))}`"
@@ -268,11 +270,25 @@ def report_unlocked_root(
         severity=Severity.WARNING if rule is None else Severity.ERROR,
         message=message,
         hint=root.obstacle or hint,
-        facts=(root.obstacle,) if root.obstacle else (),
+        facts=tuple(str(cause) for cause in (root.obstacle, root.ignore_rule) if cause),
     )
     problems = [ignores.mark(problem, addresses)]
     problems += (ignores.mark(denial, denial.unlocked_providers) for denial in _apply_bans(root, policy, model))
     return FileResult(path=str(root.file), problems=tuple(problems), checked=NO_LOCK_FILE)
+
+
+def _suggest_creating(root: UnlockedRoot) -> str:
+    create: str = "run `terraform init` or `tofu init` in the root module"
+    if root.required.is_complete or root.required.unread_calls:
+        # A search takes this directory for a module, so `fix` creates its lock file only if the user names it.
+        command = quote_command("fix", names_each_root=root.may_be_child)
+        create = Hint("run " + command + " to create the lock file", Action.FIX, purpose="create the lock file")
+    elif root.required.is_unit:
+        create = "run `terragrunt init` in the root module"
+
+    if root.ignore_rule is not None:
+        return _suggest_unignoring(root.ignore_rule) + ". Then " + create + ", and commit the file"
+    return create + f", then commit {LOCK_FILE_NAME}"
 
 
 def _apply_bans(root: UnlockedRoot, policy: Policy, model: RepositoryModel) -> Iterable[Problem]:
@@ -290,14 +306,30 @@ def _apply_bans(root: UnlockedRoot, policy: Policy, model: RepositoryModel) -> I
     return check_unlocked_providers(readings, policy)
 
 
-def find_ignored(paths: Iterable[Path], finder: ContextFinder) -> set[Path]:
-    """Return the paths that Git ignores, in whichever repositories they are."""
+def find_ignored(paths: Iterable[Path], finder: ContextFinder) -> dict[Path, IgnoreRule]:
+    """Return the paths that Git ignores, in whichever repositories they are, each with its rule."""
     by_repository: defaultdict[Path, list[Path]] = defaultdict(list)
     for path in paths:
         if (root := find_git_root(path)) is not None:
             by_repository[root].append(path)
-    ignored: set[Path] = set()
+    ignored: dict[Path, IgnoreRule] = {}
     for root, members in by_repository.items():
         with suppress(GitError, ToolError):  # If Git fails, no root is skipped.
-            ignored |= filter_ignored_paths(finder.open_repository(root), members)
+            ignored |= find_ignore_rules(finder.open_repository(root), members)
     return ignored
+
+
+def _suggest_unignoring(rule: IgnoreRule) -> str:
+    location = f"{format_path_from(Path(), rule.file)}:{rule.line}"
+    return f"change the rule `{rule.pattern}` at {location}, or add `!{LOCK_FILE_NAME}` after it"
+
+
+def report_ignored_lock_file(rule: IgnoreRule) -> Problem:
+    """Warn about a lock file that a command writes, but that no commit will include."""
+    return Problem(
+        code=ProblemCode.LOCK_FILE_MISSING,
+        severity=Severity.WARNING,
+        message="Git ignores this lock file, so a fresh checkout will not have it",
+        hint=_suggest_unignoring(rule) + f". Then commit {LOCK_FILE_NAME}",
+        facts=(str(rule),),
+    )

@@ -52,11 +52,6 @@ class Engineer:
 
     def follow(self, report: Run) -> Run | None:
         """Follow the first hint that names an action. Return the run of its command if that did not succeed."""
-        # The engineer wants the approved package, so this note counts for more than the advice to remove its hash.
-        note = re.search(r"= help: (merge the policy and the approvals first.*)", report.text)
-        if note and "[approvals-proposed]" in report.text:
-            self.team.transcript.append(f"Following: {note[1]}")
-            return self._split_off_rules(note)
         for diagnostic in DIAGNOSTIC.finditer(report.text):
             self._diagnostic, self._code = diagnostic[0], diagnostic[1]
             for hint in _HELP.findall(diagnostic[0]):
@@ -74,6 +69,7 @@ class Engineer:
             r"update this branch(?: from [\w/]+)?(, and run `fix` again)?": self._update_branch,
             r"merge the (?:pin|policy|approval).* of (?:its|their) own": self._split_off_rules,
             r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
+            r"change the rule `[^`]+` at (\S+):(\d+), or add `([^`]+)` after it": self._add_ignore_exception,
             r"stay on version": self._drop_upgrade,
             r"(?:add|use) `--with-origin`": self._add_origin,
             r"remove the provider from the configuration|use an allowed ": self._give_up,
@@ -182,6 +178,11 @@ class Engineer:
         relaxed = REQUIREMENT.sub(r'source = "\1", version = ">= 1.0.0"', lines[index])
         self._require_progress(relaxed != lines[index], "an edit")
         self.team.write(path, "".join([*lines[:index], relaxed, *lines[index + 1 :]]))
+
+    def _add_ignore_exception(self, match: re.Match) -> None:
+        lines = self.team.read().files[match[1]].splitlines(keepends=True)
+        lines.insert(int(match[2]), f"{match[3]}\n")
+        self.team.write(match[1], "".join(lines))
 
     def _add_origin(self, match: re.Match) -> None:
         self._require_progress(not self.team.options, "an option")

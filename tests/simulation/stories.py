@@ -124,7 +124,6 @@ _STORIES = (
         promise=4,
         setup=SetUp(policy="lock files required"),
         steps=[Step("lock files ignored"), Step("root copied with its lock file")],
-        known_failure="a hint asks for a command that changes nothing",
     ),
     # 5. One answer.
     Story(

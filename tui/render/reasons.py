@@ -18,6 +18,7 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
+from lockwarden.core.values.mentions import mentions
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import (
@@ -148,7 +149,7 @@ def render_source_results(provider: ProviderReview, width: int) -> Iterator[Cont
     for result in () if provider.audit is None else provider.audit.source_answers:
         indicator, label = describe_source_result(provider, result)
         source = format_source(result.source.id, provider.address)
-        prefix = "" if result.detail.startswith(f"{source} ") else source
+        prefix = "" if mentions(result.detail, source) else source
         text = ": ".join(part for part in (prefix, label or "responded", result.detail) if part)
         yield from render_message(indicator, text, width)
 

@@ -341,11 +341,7 @@ def _explain_refusal(file: FixedFile, address: ProviderAddress) -> str:
             continue
         if suggests(problem.hint, Action.PIN_KEY):
             return ""
-        # The refusal often quotes the error that the pane has just stated.
-        message = problem.message.removeprefix(f"cannot fix {address}: ")
-        for stated in (item for provider in review.providers for item in provider.problems):
-            message = message.replace(f" ({stated.message})", "")
-        sentences = (f"cannot fix this: {message}", render_hint_text(problem.hint))
+        sentences = (problem.message, render_hint_text(problem.hint))
         return " ".join(format_sentence(sentence) for sentence in sentences if sentence)
     return _NO_FIX
 

@@ -9,6 +9,7 @@ from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.content import Content
 
+from lockwarden.core.fix.hints import InspectRelease
 from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.concerns import Attention
@@ -19,8 +20,9 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
-from lockwarden.core.values import Action
-from lockwarden.core.values.hints import find_arguments
+from lockwarden.core.values import Version
+from lockwarden.core.values.hints import find_remedy
+from lockwarden.core.values.remedies import LockVersion, PinKey
 from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.keys.rotation import render_rotation
 from lockwarden.tui.render.explanation import render_status
@@ -43,7 +45,7 @@ class KeyChange(NamedTuple):
     """The lock files that wait for the pin, each with its current content as the base."""
     warning: str
     """Why the key needs extra care, for the preview of the pin."""
-    other_version: str
+    other_version: Version | str | None
     """A version that needs no new key, if the refusal names one."""
 
 
@@ -68,19 +70,19 @@ def _iter_key_changes(file: FixedFile) -> Iterator[KeyChange]:
     if review is None or file.original is None:
         return
     for problem in review.problems:
-        pin = find_arguments(problem.hint, Action.PIN_KEY)
-        release = find_arguments(problem.hint, Action.INSPECT_RELEASE).get("release")
-        audit = next((item for item in file.other_audits if f"{item.address}={item.version}" == release), None)
-        if audit is None or not pin:
+        pin, release = find_remedy(problem.hint, PinKey), find_remedy(problem.hint, InspectRelease)
+        audits = (item for item in file.other_audits if InspectRelease(item.address, item.version) == release)
+        audit = next(audits, None)
+        if audit is None or pin is None:
             continue
         entry = LockedProvider(address=audit.address, version=audit.version, constraints="", hashes=(), line=0)
         compared = compare_with_file(review, file.original, file.other_audits)
         for use in collect_key_uses([audit]):
-            if use.key.fingerprint == pin["fingerprint"]:
+            if use.key.fingerprint == pin.fingerprint:
                 provider = review_provider(entry, audit, settings=review.settings, platforms=frozenset())
                 warning = build_trust_warning(review.context.policy, use)
-                other_version = find_arguments(problem.hint, Action.UPGRADE).get("version", "")
-                yield KeyChange(use.key, provider, [compared], warning, other_version)
+                other = find_remedy(problem.hint, LockVersion) or LockVersion(audit.address)
+                yield KeyChange(use.key, provider, [compared], warning, other.version)
 
 
 class KeyChangeScreen(GuardedScreen[KeyChoice | None]):

@@ -28,7 +28,7 @@ from lockwarden.core.reports.model.json_values import (
 from lockwarden.core.reports.model.limits import SizeBudget
 from lockwarden.core.review.checks.release_age import DateSource, find_release_date
 from lockwarden.core.review.decisions import Decision
-from lockwarden.core.review.lock_hints import correct_cell_hints
+from lockwarden.core.review.planner import plan_cells
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved
@@ -275,13 +275,14 @@ def _compute_coverage(review: Review, provider: ProviderReview, cache: CoverageC
     if key not in cache:
         platforms = collect_release_platforms(audit, review.platforms)
         cache[key] = compute_coverage(entry, audit, settings=review.settings, platforms=platforms)
-    return correct_cell_hints(cache[key], provider.rows)
+    return plan_cells(cache[key], provider, review.context)
 
 
 def _evaluate_chain(review: Review, provider: ProviderReview) -> tuple[ChainVerdict, ...]:
     if provider.audit is None:
         return ()
-    return correct_cell_hints(
+    return plan_cells(
         evaluate_install_chain(provider.entry, provider.audit, settings=review.settings, platforms=review.platforms),
-        provider.rows,
+        provider,
+        review.context,
     )

@@ -143,15 +143,21 @@ def fold_concerns(concerns: Sequence[Concern], folded: Mapping[ProblemKey, Folde
 
 def _merge_concerns(group: Sequence[Concern], problem: FoldedProblem) -> Concern:
     worst = next((concern for concern in group if concern.code is problem.key.code), group[0])
-    merged = replace(worst, attention=group[0].attention, keys=frozenset({problem.key}))
     finding = problem.finding
+    phrase, sentence, hint = worst.phrase, worst.sentence, worst.hint
     if problem.fold.fault is MISSING_HASHES and finding.severity is Severity.ERROR and finding.effects:
-        merged = replace(merged, phrase="hashes missing", sentence=finding.message)
+        phrase, sentence = "hashes missing", finding.message
     if suggests(finding.hint, Action.FIX):
-        merged = replace(merged, hint=finding.hint)
-    if finding.effects and not merged.consequence:
-        merged = replace(merged, consequence="; ".join(finding.effects))
-    return merged
+        hint = finding.hint
+    return replace(
+        worst,
+        attention=group[0].attention,
+        keys=frozenset({problem.key}),
+        phrase=phrase,
+        sentence=sentence,
+        consequence=worst.consequence or "; ".join(finding.effects),
+        hint=hint,
+    )
 
 
 def sort_concerns(concerns: Iterable[Concern]) -> tuple[Concern, ...]:

@@ -9,10 +9,9 @@ from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.reports.model.findings import Finding
-from lockwarden.core.review.lock_hints import correct_cell_hints
+from lockwarden.core.review.planner import plan_cells
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.version_advice import name_mirrored_version
 from lockwarden.core.values import Platform, ProblemCode, Severity
 
 _CODES: Final = {
@@ -37,21 +36,20 @@ def iter_coverage_findings(review: Review, provider: ProviderReview) -> Iterator
     entry, audit, settings = provider.entry, provider.audit, review.settings
     if audit is None:
         return
-    chain = correct_cell_hints(
-        evaluate_install_chain(entry, audit, settings=settings, platforms=review.platforms), provider.rows
+    chain = plan_cells(
+        evaluate_install_chain(entry, audit, settings=settings, platforms=review.platforms), provider, review.context
     )
     cells: Sequence[ChainVerdict | Coverage] = chain
     if not chain:
-        cells = correct_cell_hints(
-            compute_coverage(entry, audit, settings=settings, platforms=review.platforms), provider.rows
+        cells = plan_cells(
+            compute_coverage(entry, audit, settings=settings, platforms=review.platforms), provider, review.context
         )
     groups: defaultdict[tuple[ProblemCode, Platform, str, str], list[str]] = defaultdict(list)
     failed = {problem.subject for problem in provider.problems if problem.code is ProblemCode.INSTALL_FAILS}
     for cell in cells:
         if cell.installability in _CODES and str(cell.platform) not in failed:
             source = "the configured installation methods" if chain else format_source(cell.source, provider.address)
-            hint = name_mirrored_version(cell.hint, provider, review.context)
-            groups[_CODES[cell.installability], cell.platform, cell.reason, hint].append(source)
+            groups[_CODES[cell.installability], cell.platform, cell.reason, cell.hint].append(source)
     for (code, platform, reason, hint), sources in groups.items():
         target = f"{platform} from {', '.join(sources)}" if len(audit.source_answers) > 1 else platform
         message = f"{'unusable ' if code is ProblemCode.INSTALL_FAILS else ''}on {target}: {reason}"

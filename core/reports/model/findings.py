@@ -1,6 +1,5 @@
 """Collect problems, changes and hash verdicts as findings, most severe first."""
 
-import re
 import sys
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Final
@@ -28,6 +27,7 @@ from lockwarden.core.review.verdicts.incomplete_codes import (
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.mentions import mentions
 
 _CHANGE_CODES: Final = frozenset(kind.code for kind in ChangeKind)
 _ALARMS: Final = frozenset(
@@ -213,13 +213,14 @@ def rank_finding(finding: Finding) -> tuple[int, int]:
 def format_problem_message(problem: Problem, address: ProviderAddress | None = None) -> str:
     """Return the message, appending the source unless it is already named."""
     source = format_source(problem.source, address)
-    names_source = not source or re.search(rf"(?<![\w.-]){re.escape(source)}(?!\.?[\w/-])", problem.message)
-    return problem.message if names_source else f"{problem.message} ({source})"
+    if not source or mentions(problem.message, source):
+        return problem.message
+    return f"{problem.message} ({source})"
 
 
 def format_release_message(located: LocatedFinding, name: str, message: str) -> str:
     """Return the message, starting with the release's name unless it is already named."""
-    if located.release in message:
+    if mentions(message, located.release):
         return message
     return f"{name}: {message}"
 

@@ -4,20 +4,24 @@ Only reports for people fold. Exit codes, `--verbose` and the formats for progra
 """
 
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.policy.model import Policy
-from lockwarden.core.reports.model.advice import list_named_platforms, merge_hints
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.planner import POLICY_HASH_CODES, plan_missing_hashes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.hints import suggest_fix, suggests
+from lockwarden.core.values.hints import merge_platforms, suggests
 from lockwarden.core.values.problem_faults import FAULTS, MISSING_HASHES, Fault
 
-_POLICY_CODES: Final = frozenset({ProblemCode.PLATFORM_REQUIRED, ProblemCode.SCHEME_REQUIRED})
+
+class _Summary(NamedTuple):
+    message: str
+    hint: str
+    notes: tuple[str, ...] = ()
 
 
 class Fold(NamedTuple):
@@ -26,17 +30,19 @@ class Fold(NamedTuple):
     members: tuple[Finding, ...]
     """All findings of the fault, with the causes first."""
 
-    def summarize(self, provider: ProviderReview | None, policy: Policy) -> Finding:
-        """Return the finding that is shown. `policy` is the working tree's, which `fix` would apply."""
+    def summarize(self, provider: ProviderReview | None, context: ReviewContext) -> Finding:
+        """Return the finding that stands for all members."""
         if self.fault is MISSING_HASHES and provider is not None:
-            summary = _summarize_missing_hashes(self, provider, policy)
-            if provider.is_fix_refused:  # Only the refusal knows the next step.
-                return replace(summary, hint="")
-            return summary
+            summary = _summarize_missing_hashes(self, provider, context)
+        else:
+            summary = self._summarize_cause()
+        return replace(self.worst, message=summary.message, hint=summary.hint, effects=summary.notes)
+
+    def _summarize_cause(self) -> _Summary:
         cause = self.members[0]
         hint = cause.hint
         if self.fault.remedies:
-            hint = merge_hints(member.hint for member in self.members if member.code is cause.code)
+            hint = merge_platforms([member.hint for member in self.members if member.code is cause.code])
 
         # An error is never left out. Of the warnings, only a failing `init` adds something to the cause.
         others = [member for member in self.members if member is not self.worst]
@@ -45,7 +51,7 @@ class Fold(NamedTuple):
         notes = [member.message for member in errors if member not in failing]
         if failing:
             notes.append(f"`init` fails on {', '.join(_list_subjects(self.members, ProblemCode.INSTALL_FAILS))}")
-        return replace(self.worst, hint=hint, effects=tuple(notes))
+        return _Summary(self.worst.message, hint, tuple(notes))
 
 
 def find_folds(findings: Iterable[Finding]) -> Iterator[Fold]:
@@ -59,12 +65,20 @@ def find_folds(findings: Iterable[Finding]) -> Iterator[Fold]:
             causes.sort(key=lambda finding: list(fault.causes).index(finding.code))
         else:
             del causes[1:]  # Two rules or two sources can object for different reasons.
-        members = (*causes, *(finding for finding in remaining if finding.code in fault.effects))
+        effects = [finding for finding in remaining if finding.code in fault.effects]
+        # What decides the exit code must not disappear behind a warning that does not. Hashes are still counted.
+        if not any(map(_decides_exit_code, causes)):
+            effects = [effect for effect in effects if effect.all_reasons or not effect.is_incomplete]
+        members = (*causes, *effects)
         if len(members) > 1 or fault is MISSING_HASHES:
             worst = min(members, key=lambda finding: list(Severity).index(finding.severity))
             yield Fold(fault, worst, members)
         taken = set(map(id, members))
         remaining = [finding for finding in remaining if id(finding) not in taken]
+
+
+def _decides_exit_code(finding: Finding) -> bool:
+    return finding.severity is Severity.ERROR or finding.is_incomplete
 
 
 def _is_cause(finding: Finding, fault: Fault) -> bool:
@@ -77,27 +91,16 @@ def _list_subjects(findings: Iterable[Finding], code: ProblemCode) -> list[str]:
     return list(dict.fromkeys(finding.topic for finding in findings if finding.code is code))
 
 
-def _summarize_missing_hashes(fold: Fold, provider: ProviderReview, policy: Policy) -> Finding:
+def _summarize_missing_hashes(fold: Fold, provider: ProviderReview, context: ReviewContext) -> _Summary:
     worst, members = fold.worst, fold.members
-    hints = [worst.hint, *(member.hint for member in members)]
-    # A branch that is behind its base may lack the rule, so that `fix` would not apply it.
-    if worst.code not in _POLICY_CODES or not policy.requirements_for(provider.address):
-        notes = (member.message for member in members if member is not worst)
-        return replace(worst, hint=merge_hints(hints), effects=tuple(notes))
+    hint = plan_missing_hashes([worst.hint, *(member.hint for member in members)], worst.code, provider, context)
+    if worst.code not in POLICY_HASH_CODES or len(members) == 1:
+        return _Summary(worst.message, hint, tuple(member.message for member in members if member is not worst))
 
-    # `fix` adds what the policy requires by itself, and also repairs the run's other findings.
-    required = {str(platform) for rule in policy.requirements_for(provider.address) for platform in rule.platforms}
-    options = (f"--platform {name}" for name in list_named_platforms(hints) if name not in required)
-    hint = suggest_fix("add the missing hashes", " ".join(options))
-    if len(members) == 1:
-        return replace(worst, hint=hint)
-
-    changes = {change.kind for change in provider.changes}
-    if {ChangeKind.UPGRADE, ChangeKind.PROTECTION_REMOVED} <= changes:
+    message = "the entry lacks hashes that the policy requires"
+    if {ChangeKind.UPGRADE, ChangeKind.PROTECTION_REMOVED} <= {change.kind for change in provider.changes}:
         message = "the upgrade dropped hashes that the policy requires"
-    else:
-        message = "the entry lacks hashes that the policy requires"
-    return replace(worst, message=message, hint=hint, effects=tuple(_describe_missing_hashes(members)))
+    return _Summary(message, hint, tuple(_describe_missing_hashes(members)))
 
 
 def _describe_missing_hashes(members: Sequence[Finding]) -> Iterator[str]:

@@ -3,8 +3,6 @@
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final, NamedTuple
 
-from msgspec.structs import replace
-
 from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.problems import KeyedFinding, ProblemKey
 from lockwarden.core.review.bumps import Bump
@@ -91,7 +89,7 @@ def describe_lost_platforms(
     hints = (change.hint for change in provider.changes if change.kind is ChangeKind.PROTECTION_REMOVED)
     hint = next(hints, "")
 
-    def warn(platforms: frozenset[Platform], phrase: str, sentence: str, consequence: str) -> Concern:
+    def warn(platforms: frozenset[Platform], phrase: str, sentence: str, consequence: str, hint: str = hint) -> Concern:
         names = {str(platform) for platform in platforms}
         is_restorable = platforms != lost.unpublished or lost.all == lost.unpublished
         keys = {
@@ -121,8 +119,8 @@ def describe_lost_platforms(
         if bumps:
             previous = f"version {bumps[0].old.entry.version}"
         sentence = f"unlike {previous}, this version has no package for"
-        concern = warn(lost.unpublished, "the publisher dropped", sentence, "`init` will fail there")
-        yield replace(concern, hint="no action is needed unless your team uses them")
+        no_action = "no action is needed unless your team uses them"
+        yield warn(lost.unpublished, "the publisher dropped", sentence, "`init` will fail there", no_action)
     if lost.without_hashes:
         sentence = "the lock file no longer has any hash for"
         yield warn(lost.without_hashes, "lost all hashes for", sentence, "`init` may fail there")

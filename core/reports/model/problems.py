@@ -12,7 +12,6 @@ from typing import Final, NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.policy.model import NO_POLICY
 from lockwarden.core.reports.model.coverage_findings import list_coverage_warnings
 from lockwarden.core.reports.model.findings import (
     Finding,
@@ -26,6 +25,7 @@ from lockwarden.core.reports.model.folding import Fold, find_folds
 from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.context import EMPTY_CONTEXT
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
@@ -33,6 +33,7 @@ from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.hints import get_offer
 
 _ONCE_PER_RUN_CODES: Final = frozenset({ProblemCode.REQUIREMENTS_INCOMPLETE, ProblemCode.LOCK_FILE_MISSING})
 """These describe how a repository is set up, so they are one problem however many roots have them."""
@@ -84,14 +85,14 @@ def fold_problems(
     findings: Sequence[KeyedFinding], review: Review | None = None, provider: ProviderReview | None = None
 ) -> dict[ProblemKey, FoldedProblem]:
     """Map the key of each finding that belongs to a fault to the problem that replaces it."""
-    policy = NO_POLICY
+    context = EMPTY_CONTEXT
     if review is not None:
-        policy = review.context.rules.editable_policy
+        context = review.context
     # A hash that another problem already explains has that problem's code in its key, and follows it.
     keys = {id(finding): key for key, finding in findings if key.code is finding.code}
     folded = {}
     for fold in find_folds(finding for _, finding in findings if id(finding) in keys):
-        key, summary = keys[id(fold.worst)], fold.summarize(provider, policy)
+        key, summary = keys[id(fold.worst)], fold.summarize(provider, context)
         if summary.effects:  # Roots share a problem only if its notes are true for each.
             key = replace(key, details=(key.details, summary.effects))
         folded.update(dict.fromkeys((keys[id(member)] for member in fold.members), FoldedProblem(key, summary, fold)))
@@ -168,7 +169,7 @@ def identify_file_finding(finding: Finding) -> ProblemKey:
     """Return the key of a finding that belongs to a lock file or its configuration."""
     if finding.code in _ONCE_PER_RUN_CODES:
         return ProblemKey(code=finding.code, severity=finding.severity, details=finding.facts or None)
-    return ProblemKey(code=finding.code, severity=finding.severity, details=_list_fields(finding))
+    return ProblemKey(code=finding.code, severity=finding.severity, details=_list_fields_with_plan(finding))
 
 
 def identify_entry_findings(review: Review, provider: ProviderReview) -> EntryFindings:
@@ -196,6 +197,13 @@ def identify_entry_problem(provider: ProviderReview, finding: Finding) -> Proble
 def _list_fields(finding: Finding) -> Hashable:
     # Most problems keep their values only in the message. It is compared as a whole and never inspected.
     return finding.subject, finding.cause or finding.facts or finding.message
+
+
+def _list_fields_with_plan(finding: Finding) -> Hashable:
+    """The planner can give each root another remedy."""
+    if finding.cause is None and get_offer(finding.hint) is not finding.hint:
+        return _list_fields(finding), finding.hint
+    return _list_fields(finding)
 
 
 class _EntryIdentifier:
@@ -227,7 +235,10 @@ class _EntryIdentifier:
             return replace(key, details=signers)
         if finding.code in _SOURCE_CHOICE_CODES:
             return replace(key, details=_list_fields(finding))
-        return replace(key, release=self._release, details=_list_fields(finding))
+        # A broken release is one problem, although each root may have another way out of it.
+        if self._provider.way_out:
+            return replace(key, release=self._release, details=_list_fields(finding))
+        return replace(key, release=self._release, details=_list_fields_with_plan(finding))
 
     def _split_requests(self, finding: Finding) -> Iterator[KeyedFinding]:
         """Yield one finding for each failed request that no other finding reports."""

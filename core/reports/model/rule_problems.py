@@ -87,12 +87,7 @@ def list_rule_problems(
 ) -> list[Problem]:
     """Return the problems of a run, warnings first. `edited` has the run's result for each edited lock file."""
     problems = [problem for edit in comparison.edits for problem in describe_edit(edit, comparison.base)]
-    for problem in describe_outcomes(comparison, comparison.outcomes, edited):
-        # The base may have merged these rules since the branch left it. Each entry's own hint knows whether it has.
-        if is_behind and problem.code is _AWAITS_MERGE.code:
-            problems.append(replace(problem, hint=""))
-        else:
-            problems.append(problem)
+    problems += describe_outcomes(comparison, comparison.outcomes, edited, is_behind=is_behind)
     problems += comparison.missed_bans
     return sorted(problems, key=lambda problem: problem.severity is Severity.NOTE)
 
@@ -165,7 +160,11 @@ def _report_changes(
 
 
 def describe_outcomes(
-    comparison: RuleComparison, outcomes: Iterable[RootOutcome], edited: Mapping[str, ExitCode]
+    comparison: RuleComparison,
+    outcomes: Iterable[RootOutcome],
+    edited: Mapping[str, ExitCode],
+    *,
+    is_behind: bool = False,
 ) -> Iterator[Problem]:
     """Yield one problem for each effect that the new rules have on these roots."""
     groups: dict[_Wording, list[RootOutcome]] = {wording: [] for wording in _WORDINGS.values()}
@@ -185,8 +184,12 @@ def describe_outcomes(
         details = tuple(_iter_reasons(members))
         if not details and wording is not unaffected:
             message += f": {_name_roots(members)}"
+        # The base may have merged these rules since the branch left it, or the change's own approvals already apply.
+        hint = wording.hint
+        if wording is _AWAITS_MERGE and (is_behind or all(edited[item.path] is ExitCode.OK for item in members)):
+            hint = ""
         yield Problem(
-            code=wording.code, severity=wording.severity, message=message, details=details, hint=wording.hint, path=path
+            code=wording.code, severity=wording.severity, message=message, details=details, hint=hint, path=path
         )
 
 
@@ -197,8 +200,6 @@ def _choose_wording(outcome: RootOutcome, edited: Mapping[str, ExitCode]) -> _Wo
     # The old rules were tried on the edited lock file, so that result does not say whether the base fails today.
     if outcome.effect is not Effect.WILL_PASS or outcome.path not in edited:
         return _WORDINGS[outcome.effect]
-    if edited[outcome.path] is ExitCode.OK:
-        return replace(_AWAITS_MERGE, hint="")  # The change's own approvals already apply.
     return _AWAITS_MERGE
 
 

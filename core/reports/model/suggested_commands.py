@@ -1,22 +1,18 @@
-"""Complete the commands in hints, so that they work when they are pasted where the user ran Lockwarden."""
+"""Render hints for the command line. Their commands must work when pasted where the user ran Lockwarden."""
 
 import os
-import re
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Sequence
 from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.values.hints import Command, map_commands
 from lockwarden.core.values.shell_words import quote_word
 
-_COMMAND: Final = re.compile(
-    r"`lockwarden(?: (?P<name>bundle|check|compare-registries|fill-mirror|fix|keys|lock|resolve)"
-    r"(?P<arguments> [^`]*)?)?`"
-)
-_NAMED_VERSION: Final = re.compile(r"--upgrade \S+=")
 _MAX_PATHS: Final = 3
 """With more paths, a command searches their common directory."""
 
@@ -36,40 +32,28 @@ class RepeatedOptions(Struct, frozen=True, kw_only=True):
 NO_OPTIONS: Final = RepeatedOptions()
 
 
-def has_command(hint: str) -> bool:
-    return _COMMAND.search(hint) is not None
-
-
 def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOptions = NO_OPTIONS) -> str:
     """Add the options and the paths of `lock_files` to each command in the hint."""
-    if not has_command(hint):
-        return hint
     files = [Path(path) for path in lock_files]
 
-    def complete(match: re.Match[str]) -> str:
-        arguments = match["arguments"] or ""
-        # A bundle is made on another machine, with its own sources and output file.
-        if match["name"] == "bundle" and not arguments:
-            return match[0]
+    def complete(command: Command) -> Command:
         added = list(options.sources)
         # `fill-mirror` reads from the origin registry. This run's source is usually the mirror to be filled.
-        if match["name"] == "fill-mirror" or "--source" in arguments:
+        if command.name == "fill-mirror" or "--source" in command.options:
             added = _remove_source_selection(added)
-        if "--accept-unmatched-mirror" in arguments:  # The origin registry would overrule the mirror.
+        if "--accept-unmatched-mirror" in command.options:  # The origin registry would overrule the mirror.
             added = [word for word in added if word != "--with-origin"]
-        if match["name"] == "compare-registries":  # It takes no client, policy or source.
+        if command.name == "compare-registries":  # It takes no client, policy or source.
             added = []
-        names_platforms = "--platform" in arguments
-        if match["name"] != "keys" and not names_platforms:
+        if command.name != "keys" and not command.platforms:
             added += options.platforms
-        if match["name"] in {None, "check"}:
+        if command.name in {"", "check"}:
             added += options.comparison
         # A named version would also be locked in the other roots under a common directory, even as a downgrade.
-        paths = _select_paths(files, lists_all=options.names_every_path or _NAMED_VERSION.search(arguments) is not None)
-        command = match[0].strip("`")
-        return f"`{' '.join([command, *map(quote_word, [*added, *paths])])}`"
+        paths = _select_paths(files, lists_all=options.names_every_path or command.names_each_root)
+        return replace(command, from_run=tuple(map(quote_word, [*added, *paths])))
 
-    return _COMMAND.sub(complete, hint)
+    return map_commands(hint, complete)
 
 
 def _remove_source_selection(options: Sequence[str]) -> list[str]:

@@ -29,6 +29,7 @@ from lockwarden.core.review.repair_rules import find_replaced_platforms
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.hints import quote_command
 
 if TYPE_CHECKING:
     from lockwarden.core.review.rereleases.model import Rerelease
@@ -104,7 +105,7 @@ def _summarize_new_hashes(result: RunResult, names: ProviderNames, *, verbose: b
     if new_hashes:
         hashes = format_count(len(new_hashes), "hash", "hashes")
         providers = summarize_names(dict.fromkeys(release for _, release in new_hashes), None if verbose else 3)
-        command = complete_commands("`lockwarden lock`", (path for path, _ in new_hashes), result.options)
+        command = complete_commands(quote_command("lock"), (path for path, _ in new_hashes), result.options)
         yield Item(f"To add {hashes} for {providers}, run {command}.")
 
 

@@ -10,7 +10,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.reports.model.advice import identify_remedy, merge_hints
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding, format_release_message
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS, ProviderNames
 from lockwarden.core.reports.model.limits import shorten_source_line
@@ -19,15 +18,15 @@ from lockwarden.core.reports.model.problems import ProblemKey, group_problems, o
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.model.suggested_commands import complete_commands, has_command
+from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.hints import Command, find_remedy, identify_remedy, merge_platforms, quote_command
 from lockwarden.core.values.shell_words import quote_word
 
 _MAX_EXAMPLES: Final = 3
-_PLAIN_FIX: Final = "`lockwarden fix`"
 _MAX_ROOTS: Final = 10
 _MAX_ERROR_BLOCKS: Final = 6
 _Group = list[LocatedFinding]
@@ -123,13 +122,17 @@ def _hides_root(located: LocatedFinding) -> bool:
     return Path(located.path).parent != Path(located.file.path).parent
 
 
+def _offers_plain_fix(hint: str) -> bool:
+    return find_remedy(hint, Command) == Command("fix")
+
+
 def _list_fixable_paths(groups: Iterable[_Group]) -> set[str]:
     """Return the lock files for which a finding of this change recommends plain `fix`."""
     paths = set()
     for located in chain.from_iterable(groups):
         finding = located.finding
         hints = (finding.hint, *(reason.text for reason in finding.all_reasons))
-        if not _is_old(located) and finding.ignored_by is None and any(_PLAIN_FIX in hint for hint in hints):
+        if not _is_old(located) and finding.ignored_by is None and any(map(_offers_plain_fix, hints)):
             paths.add(located.file.lock_path)
     return paths
 
@@ -140,11 +143,12 @@ def _group_by_remedy(groups: Iterable[_Group]) -> Iterable[list[_Group]]:
     for index, group in enumerate(groups):
         first = group[0]
         # Each bad hash, failed source and unreadable file needs its own explanation.
-        is_unreadable = first.file.unreadable and not has_command(first.finding.hint)
+        is_unreadable = first.file.unreadable and not find_remedy(first.finding.hint, Command)
         if is_unreadable or any(item.finding.all_reasons or item.finding.cause for item in group):
             similar[index].append(group)
         else:
-            similar[identify_remedy(first.finding), first.provider is None, all(map(_is_old, group))].append(group)
+            remedy = first.finding.code, first.finding.severity, identify_remedy(first.finding.hint)
+            similar[remedy, first.provider is None, all(map(_is_old, group))].append(group)
     return similar.values()
 
 
@@ -196,7 +200,7 @@ class _DiagnosticBuilder:
         if len(groups) == 1:
             return diagnostics
         findings = [located for group in groups for located in group]
-        hint = merge_hints(group[0].finding.hint for group in groups)
+        hint = merge_platforms([group[0].finding.hint for group in groups])
         hints = tuple(filter(None, [self._complete(hint, findings)]))
 
         # A few errors keep their own blocks, because each must be found in its file.
@@ -209,7 +213,7 @@ class _DiagnosticBuilder:
     def _complete(self, hint: str, findings: Sequence[LocatedFinding]) -> str:
         """Every hint that recommends `fix` gets the same command, which repairs all the roots at once."""
         paths: Collection[str] = {located.file.lock_path for located in findings}
-        if _PLAIN_FIX in hint and all(path in self._fixable_paths for path in paths):
+        if _offers_plain_fix(hint) and all(path in self._fixable_paths for path in paths):
             paths = self._fixable_paths
         return complete_commands(hint, paths, self._options)
 
@@ -351,7 +355,7 @@ class _DiagnosticBuilder:
             yield from (reason.text for reason in located.finding.all_reasons if reason.tone is Tone.ADVICE)
         if located.finding.severity is Severity.ERROR and located.provider is not None:
             name = quote_word(self._names[located.provider.address])
-            yield f"for the evidence, run `lockwarden check --explain {name}`"
+            yield "for the evidence, run " + quote_command("check", "--explain", name)
 
 
 def _limit_names(located: LocatedFinding) -> int | None:

@@ -15,6 +15,7 @@ from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, format_token_hosts
 from lockwarden.core.review.signers.other_signatures import collect_other_signings
 from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.mentions import mentions
 
 _HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Registry", "Local", "Decision", "Line")
 _YES: Final = "yes"
@@ -49,8 +50,8 @@ def _format_outcome(result: SourceResult, address: ProviderAddress) -> str:
     detail = f": {result.detail}" if result.detail else ""
     packages = ", ".join(f"{package.platform} {package.outcome.label}" for package in result.packages)
     name, kind = format_source(result.source.id, address), result.source.kind.label
-    # Many error messages already start with the name of the source.
-    subject = kind if result.detail.startswith(f"{name} ") else f"{name} ({kind})"
+    # Many error messages already name the source.
+    subject = kind if mentions(result.detail, name) else f"{name} ({kind})"
     outcome = "" if detail and result.outcome is Outcome.NOT_THERE else f" {result.outcome.label}"
     return f"{subject}{outcome}{detail}{f'; {packages}' if packages else ''}"
 

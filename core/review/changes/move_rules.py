@@ -25,6 +25,7 @@ from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.review.verdicts.pending_checks import suggest_origin_check
 from lockwarden.core.values import Action, Hash, Hint, Platform, Severity
 from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.official_keys import find_official_key
 
 
@@ -124,7 +125,9 @@ def _suggest_comparison(evidence: Evidence) -> str:
             f"{official.publisher} builds this provider itself, but a mirror cannot show its signature. To see it, "
         )
         return reason + suggest_origin_check(evidence.audit)
-    compare = Hint("run `lockwarden compare-registries` to see how the packages differ", Action.COMPARE_REGISTRIES)
+    compare = Hint(
+        "run " + quote_command("compare-registries") + " to see how the packages differ", Action.COMPARE_REGISTRIES
+    )
     return compare + ", and ask the publisher why"
 
 

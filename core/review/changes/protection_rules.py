@@ -14,6 +14,7 @@ from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.values import Action, Hash, Hint, Platform, Severity
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH
+from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.platforms import by_popularity
 
 
@@ -29,14 +30,11 @@ def _identify_h1_platforms(hashes: Iterable[Hash], evidence: Evidence | None) ->
 
 
 def _build_lock_hint(platforms: Iterable[Platform]) -> Hint:
-    options = " ".join(f"--platform {platform}" for platform in sorted(platforms, key=by_popularity))
+    if ordered := sorted(platforms, key=by_popularity):
+        return Hint("run " + quote_command("lock", platforms=ordered), Action.LOCK_PLATFORMS)
     return Hint(
-        f"run `lockwarden lock {options}`"
-        if options
-        else (
-            "add hashes for each platform you use, for example with `lockwarden lock --platform linux_amd64 "
-            "--platform darwin_arm64`"
-        ),
+        "add hashes for each platform you use, for example with "
+        + quote_command("lock", platforms=("linux_amd64", "darwin_arm64")),
         Action.LOCK_PLATFORMS,
     )
 
@@ -124,7 +122,7 @@ def _report_lost_platforms(message: str, platforms: Iterable[Platform]) -> Chang
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
-        hint=Hint(f"unless this is intended, {_build_lock_hint(platforms)}", Action.RESTORE_PLATFORMS),
+        hint=Hint("unless this is intended, " + _build_lock_hint(platforms), Action.RESTORE_PLATFORMS),
     )
 
 

@@ -7,6 +7,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.hints import quote_command
 
 
 def iter_equivalent_addresses(address: ProviderAddress) -> Iterator[ProviderAddress]:
@@ -40,7 +41,7 @@ def check_implicit_migration(entry: LockedProvider) -> Iterator[Problem]:
             severity=Severity.ERROR,
             message=f"OpenTofu copies the entry for {entry.moved_from} to {entry.address} without its hashes, so "
             f"`tofu init` will accept any package for version {entry.version}",
-            hint=Hint("run `lockwarden lock` to add the hashes", Action.LOCK_HASHES)
+            hint=Hint("run " + quote_command("lock") + " to add the hashes", Action.LOCK_HASHES)
             + ("" if entry.beside_old else ". Then run `tofu init` to remove the unused registry.terraform.io entry"),
         )
     if entry.read_as is not None:

@@ -159,7 +159,7 @@ def _build_swap_hint(scheme: str, command: str, *, is_repair: bool, is_restored:
     if is_restored and scheme == H1:
         return Hint(
             "regenerating a lock file on another platform can replace h1 hashes. To keep the hashes of both "
-            f"platforms, {command}",
+            "platforms, " + command,
             Action.LOCK_PLATFORMS,
         )
     return "find out who changed the hashes and why before merging. A release's hashes should never change"

@@ -18,7 +18,8 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Pro
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints
-from lockwarden.core.values.hints import suggest_fix
+from lockwarden.core.values.hints import quote_command, suggest_fix
+from lockwarden.core.values.remedies import SelectVersion
 
 CONFIGURATION_CODES: Final = frozenset(
     {
@@ -71,12 +72,12 @@ def check_configuration(
         if entry is None:
             cause, code = requirements[0], ProblemCode.PROVIDER_NOT_LOCKED
             message = _describe_missing_entry(address, cause, lock_file, client)
-            hint = _suggest_adding(requirements, required, lock_file, client, format_path)
+            hint = _suggest_adding(address, requirements, required, lock_file, client, format_path)
             reported.update(iter_equivalent_addresses(address))
         elif violation := _find_violation(entry, requirements, is_complete=is_complete):
             (cause, reason), code = violation, ProblemCode.VERSION_NOT_ALLOWED
             message = f"{address} is locked at {entry.version}, but {reason}"
-            hint = suggest_fix("lock a matching version, or change the constraint")
+            hint = SelectVersion(address, "lock a matching version, or change the constraint").offer()
             reported.add(address)
         else:
             continue
@@ -178,6 +179,7 @@ def _describe_missing_entry(
 
 
 def _suggest_adding(
+    address: ProviderAddress,
     requirements: Sequence[ProviderRequirement],
     required: ConfigurationRequirements,
     lock_file: LockFile,
@@ -187,7 +189,7 @@ def _suggest_adding(
     locked = (entry.address for entry in lock_file.providers)
     if intended := find_intended_source(requirements, required, client, locked):
         return suggest_declaration(requirements, intended, format_path)
-    hint = suggest_fix("add the provider to the lock file")
+    hint = SelectVersion(address, "add the provider to the lock file").offer()
     # Only a registry can say whether the `hashicorp` namespace has this provider.
     if lacks_source(requirements):
         return hint + ". If it is not HashiCorp's, first declare its `source` in this module's `required_providers`"
@@ -214,21 +216,23 @@ def _find_violation(
 def _report_unused_entry(
     entry: LockedProvider, required: ConfigurationRequirements, format_path: Callable[[str], str], *, has_state: bool
 ) -> Problem:
-    hint = "run `apply` first, because the state may still need the provider. Then run `lockwarden fix --prune`"
+    prune = quote_command("fix", "--prune")
+    hint = "run `apply` first, because the state may still need the provider. Then run " + prune
     if block := required.find_removed_block(entry.address):
         hint = (
             f"the state may need the provider for the `removed` block at {format_path(block.path)}:{block.line}. "
-            "Run `apply`, delete that block, then run `lockwarden fix --prune`"
+            "Run `apply`, delete that block, then run " + prune
         )
     elif required.floating_copies:
         hint = (
             f"a newer copy of the installed module {required.floating_copies[0]} may require the provider. "
-            "`lockwarden fix --prune` removes the entry only if it can download that module"
+            + prune
+            + " removes the entry only if it can download that module"
         )
         if has_state:
             hint += ". Run `apply` first"
     elif not has_state:
-        hint = Hint("run `lockwarden fix --prune` to remove the entry", Action.PRUNE)
+        hint = Hint("run " + prune + " to remove the entry", Action.PRUNE)
     return Problem(
         code=ProblemCode.PROVIDER_NOT_REQUIRED,
         severity=Severity.WARNING,

@@ -1,9 +1,7 @@
 """Apply the policy's `deny` rules. No pin, approval or trusted mirror overrides them."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from typing import Final
-
-from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import SignedBy
@@ -14,11 +12,12 @@ from lockwarden.core.policy.pins import has_checksum_documents
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, suggest_origin_check
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
-from lockwarden.core.values.hints import suggest_fix
+from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.remedies import LeaveRelease
 
 DENIAL_CODES: Final = frozenset({ProblemCode.PROVIDER_DENIED, ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED})
-LEAVE_HINT: Final = suggest_fix("move to a version that is not denied")
-_PRUNE_HINT: Final = Hint("run `lockwarden fix --prune` to remove its entry", Action.PRUNE)
+_LEAVE_HINT: Final = LeaveRelease().offer()
+_PRUNE_HINT: Final = Hint("run " + quote_command("fix", "--prune") + " to remove its entry", Action.PRUNE)
 
 
 def check_denials(audit: Audit, policy: Policy) -> Iterator[Problem]:
@@ -40,7 +39,7 @@ def check_denied_release(
                 hint = "remove the provider from the configuration. After `apply`, " + _PRUNE_HINT
             yield report_denial(ProblemCode.PROVIDER_DENIED, "this provider is denied", rule, hint)
         else:
-            yield report_denial(ProblemCode.VERSION_DENIED, f"version {version} is denied", rule, LEAVE_HINT)
+            yield report_denial(ProblemCode.VERSION_DENIED, f"version {version} is denied", rule, _LEAVE_HINT)
 
 
 def check_denied_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
@@ -53,7 +52,7 @@ def check_denied_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
     broken = [rule for rule in rules if rule.signing_key in signers]
     for rule in broken:
         finding = f"the release is signed by key {rule.signing_key}, which is denied"
-        yield report_denial(ProblemCode.KEY_DENIED, finding, rule, LEAVE_HINT)
+        yield report_denial(ProblemCode.KEY_DENIED, finding, rule, _LEAVE_HINT)
     if broken:
         return
 
@@ -83,7 +82,8 @@ def report_enclosing_denial(rule: DenyRule, denied: str, policy: Policy) -> Prob
         code=ProblemCode.DENIAL_NOT_APPLIED,
         severity=Severity.WARNING,
         message=f"{rule.rule} denies {denied} (“{rule.reason}”), but only the nearer policy {policy.file_name} applies",
-        hint=f"copy the `deny` block to {policy.file_name}",
+        hint=f"copy the `deny` block to {policy.file_name}. If that policy allows more on purpose, add an `ignore` "
+        f"block for `{ProblemCode.DENIAL_NOT_APPLIED}` to it instead",
         subject=str(rule.rule),
     )
 
@@ -142,18 +142,3 @@ def _explain_unknown_signer(audit: Audit, policy: Policy, rule: DenyRule) -> tup
     if origin.proxy and host in DEFAULT_REGISTRIES and not policy.keys_for(audit.address):
         return "a proxy can replace the signature", WITH_ORIGIN_HINT + ", or pin the provider's signing key"
     return None
-
-
-def remove_advice_to_pin(problems: Iterable[Problem]) -> tuple[Problem, ...]:
-    """Replace the advice to pin the signer of a denied release. A pin would not make the release pass."""
-    found = tuple(problems)
-    denial = next((problem for problem in found if problem.code in DENIAL_CODES), None)
-    if denial is None:
-        return found
-    corrected = []
-    for problem in found:
-        if problem.code in {ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER}:
-            corrected.append(replace(problem, hint=denial.hint))
-        elif problem.code is not ProblemCode.UNOFFICIAL_KEY:
-            corrected.append(problem)
-    return tuple(corrected)

@@ -8,6 +8,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.registry_moves import check_implicit_migration
 from lockwarden.core.review.changes.similar_names import describe_non_ascii_letters
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
+from lockwarden.core.values.hints import quote_command
 
 _HOMOGLYPH_HINT: Final = (
     "check the spelling of the provider address. Letters from other alphabets can look like ASCII letters"
@@ -47,5 +48,5 @@ def check_entry_text(entry: LockedProvider) -> Iterator[Problem]:
             code=ProblemCode.REFUSES_EVERY_ARCHIVE,
             severity=Severity.ERROR,
             message="no valid hash is locked for this provider, so `init` will reject every package archive",
-            hint=Hint("remove the invalid hashes and run `lockwarden lock`", Action.REPLACE_HASHES),
+            hint=Hint("remove the invalid hashes and run " + quote_command("lock"), Action.REPLACE_HASHES),
         )

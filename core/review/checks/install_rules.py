@@ -1,14 +1,12 @@
 """Report the required platforms on which `init` would fail."""
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 
 from lockwarden.core.coverage.cells import compute_coverage
 from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, CoverageOutcome, Installability
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.lock_hints import correct_hint
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import ClientSettings, Platform, ProblemCode, Severity
 from lockwarden.core.values.platforms import by_popularity
 
@@ -16,7 +14,6 @@ from lockwarden.core.values.platforms import by_popularity
 def check_required_platforms(
     entry: LockedProvider,
     audit: Audit,
-    rows: Sequence[HashRow],
     settings: ClientSettings,
     platforms: Iterable[Platform],
 ) -> Iterator[Problem]:
@@ -27,7 +24,7 @@ def check_required_platforms(
                 code=ProblemCode.INSTALL_FAILS,
                 severity=Severity.ERROR,
                 message=f"unusable on {platform}: {failure.reason}",
-                hint=correct_hint(failure.hint, rows),
+                hint=failure.hint,
                 source=failure.source if len(audit.source_answers) > 1 else "",
                 subject=str(platform),
             )

@@ -18,6 +18,7 @@ from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, 
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES
+from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES, SignatureScheme
 
@@ -194,7 +195,7 @@ def _check_signature_scheme(
         )
         if scheme in DOCUMENT_SCHEMES
         else Hint(
-            "run `lockwarden keys` to see which signatures were found and why they were rejected",
+            "run " + quote_command("keys") + " to see which signatures were found and why they were rejected",
             Action.INSPECT_SIGNATURES,
         ),
     )
@@ -209,7 +210,7 @@ def _check_schemes(entry: LockedProvider, evidence: Evidence, requirement: Polic
                 subject=scheme,
                 severity=Severity.ERROR,
                 message=f"no {scheme} hash of a package is locked for this provider (required by {requirement.rule})",
-                hint=Hint("run `lockwarden lock` to add the missing hashes", Action.LOCK_HASHES),
+                hint=Hint("run " + quote_command("lock") + " to add the missing hashes", Action.LOCK_HASHES),
             )
 
 
@@ -234,7 +235,9 @@ def _check_platforms(entry: LockedProvider, evidence: Evidence, requirement: Pol
                     subject=subject,
                     severity=Severity.ERROR,
                     message=f"missing {description} (required by {requirement.rule})",
-                    hint=Hint(f"run `lockwarden lock --platform {platform}`", Action.LOCK_PLATFORM, platform=platform),
+                    hint=Hint(
+                        "run " + quote_command("lock", platforms=[platform]), Action.LOCK_PLATFORM, platform=platform
+                    ),
                 )
             elif absent:
                 yield Problem(

@@ -25,7 +25,7 @@ from lockwarden.core.review.changes.kinds import ChangeContext
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.changes.protection_rules import find_removed_protection
 from lockwarden.core.review.editing.install_regressions import describe_install_regressions
-from lockwarden.core.review.lock_hints import correct_cell_hints
+from lockwarden.core.review.planner import plan_cells
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import NOT_A_PACKAGE, HashRow
@@ -290,8 +290,8 @@ def build_provider_matrix(review: Review, provider: ProviderReview, entry: Locke
     if provider.audit is None:
         return None
     matrix = build_audit_matrix(review, provider.audit, entry)
-    rows = tuple(correct_cell_hints(cells, provider.rows) for cells in matrix.rows)
-    return replace(matrix, rows=rows, chain=correct_cell_hints(matrix.chain, provider.rows))
+    rows = tuple(plan_cells(cells, provider, review.context) for cells in matrix.rows)
+    return replace(matrix, rows=rows, chain=plan_cells(matrix.chain, provider, review.context))
 
 
 def build_audit_matrix(review: Review, audit: Audit, entry: LockedProvider) -> CoverageMatrix:

@@ -12,6 +12,7 @@ from lockwarden.core.review.listing.model import Column, ListingNote, ReleaseSig
 from lockwarden.core.review.signers.trusted_keys import get_key_standing
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.signing_keys import ConclusionKind
 
 
@@ -40,7 +41,9 @@ def identify_signers(audit: Audit, policy: Policy) -> Signers:
     conclusions = [signature.conclusion for signature in origin.signatures]
     if refusal := next((item for item in conclusions if item.kind is ConclusionKind.REFUSED), None):
         message = f"`init` would reject the release, because {refusal.reason}{_describe_claim(origin, keys)}"
-        return Signers(keys, bool(keys), _build_note(message, "run `lockwarden check` for details", ExitCode.FINDINGS))
+        return Signers(
+            keys, bool(keys), _build_note(message, "run " + quote_command("check") + " for details", ExitCode.FINDINGS)
+        )
 
     # 4. OpenTofu installs a release without verifying its signature if its own registry has no key.
     if claim := _describe_claim(origin, keys):

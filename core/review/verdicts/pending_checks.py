@@ -4,8 +4,6 @@ from collections.abc import Iterable, Iterator
 from http import HTTPStatus
 from typing import Final, assert_never
 
-from msgspec.structs import replace
-
 from lockwarden.core.evidence.observations import Basis
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -20,14 +18,15 @@ from lockwarden.core.review.verdicts.unchecked_packages import (
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import H1, ZH
-from lockwarden.core.values.hints import join_hints
+from lockwarden.core.values.hints import join_hints, quote_command
 
 _MAX_LISTED_PLATFORMS: Final = 3
 WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)
 _EARLIER_BUNDLE_HINT: Final = Hint("use `--evidence` with a bundle that was made earlier")
 _BUNDLE_HINT: Final = Hint(
-    "run `lockwarden bundle --source direct -o evidence.tar` on a machine with network access, and check with "
-    "`--evidence evidence.tar`"
+    "run "
+    + quote_command("bundle", "--source", "direct", "-o", "evidence.tar")
+    + " on a machine with network access, and check with `--evidence evidence.tar`"
 )
 
 
@@ -145,7 +144,7 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
         return "add the mirror that the policy trusts to the sources to query, then run the check again"
     if unavailable := _list_unavailable_sources(evidence):
         hint = _collect_hints(unavailable) or "run the check again when the registry or mirror is reachable"
-        return _add_bundle_hint(hint, evidence.audit) if _may_be_air_gapped(evidence.audit) else hint
+        return add_bundle_hint(hint, evidence.audit) if _may_be_air_gapped(evidence.audit) else hint
     if evidence.origin is None and not evidence.mirror_has_release:
         return suggest_origin(hash_, evidence.audit)
     if not_found_hint := _get_not_found_hint(evidence):
@@ -189,19 +188,14 @@ def suggest_origin_check(audit: Audit) -> str:
         return _BUNDLE_HINT  # `--with-origin` cannot work here.
     if is_placeholder_host(audit.address.hostname.ascii):
         return "if this provider has no registry, verify its packages yourself. Otherwise, " + WITH_ORIGIN_HINT
-    return _add_bundle_hint(WITH_ORIGIN_HINT, audit)
+    return add_bundle_hint(WITH_ORIGIN_HINT, audit)
 
 
-def list_source_problems(audit: Audit) -> Iterator[Problem]:
-    """Yield the sources' problems. If only mirrors responded, the origin's failure also suggests a bundle."""
-    for result in audit.source_answers:
-        for problem in result.problems:
-            is_origin_failure = result.source.is_origin and problem.cause is not None
-            if is_origin_failure and _may_be_air_gapped(audit):
-                hint = problem.hint or "check the connection to the registry"
-                yield replace(problem, hint=_add_bundle_hint(hint, audit))
-            else:
-                yield problem
+def is_origin_failure(problem: Problem, audit: Audit) -> bool:
+    """Return whether the problem reports a failure of the origin registry, while a mirror has responded."""
+    if problem.cause is None or audit.origin is None or not _may_be_air_gapped(audit):
+        return False
+    return any(own.cause == problem.cause for own in audit.origin.problems)
 
 
 def _may_be_air_gapped(audit: Audit) -> bool:
@@ -211,7 +205,7 @@ def _may_be_air_gapped(audit: Audit) -> bool:
     return any(result.outcome is Outcome.ANSWERED for result in audit.source_answers)
 
 
-def _add_bundle_hint(hint: str, audit: Audit) -> str:
+def add_bundle_hint(hint: str, audit: Audit) -> str:
     """No bundle can be made from a registry that is down, so suggest that only if the network may be at fault."""
     status = None
     if audit.origin is not None and audit.origin.cause is not None:

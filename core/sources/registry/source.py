@@ -32,10 +32,8 @@ from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.signed_sums import SignedSums
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.values import (
-    Action,
     ClientSettings,
     Hash,
-    Hint,
     Platform,
     ProblemCode,
     ProviderAddress,
@@ -44,8 +42,8 @@ from lockwarden.core.values import (
 )
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import ZH
-from lockwarden.core.values.hints import suggest_version
 from lockwarden.core.values.platforms import POPULARITY, by_popularity
+from lockwarden.core.values.remedies import LockVersion
 
 MAX_EXTRA_PLATFORMS: Final = 64
 """How many unrequested platforms may be queried to complete a release's checksums."""
@@ -302,16 +300,9 @@ def _report_missing_version(
     latest = max((candidate for candidate in versions.versions if not candidate.prerelease), default=None)
     if latest is not None and latest < version:
         # `--upgrade` lowers a version only if it is given one.
-        hint += ". If it was withdrawn and you accept a downgrade, " + suggest_version(address, latest)
+        hint += ". If it was withdrawn and you accept a downgrade, " + LockVersion(address, latest).offer()
     elif latest is not None:
-        name = f"{address.namespace}/{address.type}"
-        upgrade = Hint(
-            f"run `lockwarden fix --upgrade {name}` to lock an available version",
-            Action.UPGRADE,
-            name=name,
-            version="another version",
-        )
-        hint += ". If it was withdrawn, " + upgrade
+        hint += ". If it was withdrawn, " + LockVersion(address).offer() + " to lock an available version"
     return Problem(
         code=ProblemCode.VERSION_WITHDRAWN,
         severity=Severity.ERROR,

@@ -12,6 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.git.listing import ListedFile, list_tracked_files
+from lockwarden.core.git.model import IgnoreRule
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
@@ -84,10 +85,10 @@ def search_tree(top: Path, open_repository: Callable[[Path], Repository]) -> Tra
     return _Search(top, open_repository).run()
 
 
-def filter_ignored_paths(repository: Repository, paths: Collection[Path]) -> frozenset[Path]:
-    """Return the paths that Git ignores. Raises GitError, also if Git takes too long."""
+def find_ignore_rules(repository: Repository, paths: Collection[Path]) -> dict[Path, IgnoreRule]:
+    """Return the rule for each path that Git ignores. Raises GitError, also if Git takes too long."""
     limits = replace(repository.git.limits, seconds=_IGNORE_TIMEOUT)
-    return replace(repository, git=replace(repository.git, limits=limits)).filter_ignored(paths)
+    return replace(repository, git=replace(repository.git, limits=limits)).find_ignore_rules(paths)
 
 
 class _Search:
@@ -200,7 +201,7 @@ class _Search:
 
     def _filter_ignored(self, repository: Repository, paths: Collection[Path]) -> frozenset[Path]:
         try:
-            return filter_ignored_paths(repository, paths)
+            return frozenset(find_ignore_rules(repository, paths))
         except GitError as error:
             self._add_note(
                 f"Git-ignored lock files are included because the ignore rules could not be applied: {error.message}"

@@ -40,8 +40,8 @@ from servers.https import make_world_handler
 
 from lockwarden.cli.interactive.read_only import make_read_only
 from lockwarden.core.commands.loading import Selection
-from lockwarden.core.fix.hints import REVIEW_HINT
 from lockwarden.core.values.errors import FileChangedError
+from lockwarden.core.values.remedies import REVIEW_HINT
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed
 from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.world import Response, World

@@ -34,7 +34,6 @@ from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.bulk_decisions import decide_next
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
 from lockwarden.core.review.editing.write_warnings import build_provider_matrix
-from lockwarden.core.review.lock_hints import correct_hint
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, Hint

@@ -20,7 +20,7 @@ from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.evaluation import evaluate_entry, review_provider
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values.clients import ClientSettings
 
@@ -48,9 +48,9 @@ def evaluated(monkeypatch: pytest.MonkeyPatch) -> list[LockedProvider]:
 
     def record_call(provider: LockedProvider, *args: object, **kwargs: object) -> ProviderReview:
         calls.append(provider)
-        return review_provider(provider, *args, **kwargs)  # type: ignore[arg-type]
+        return evaluate_entry(provider, *args, **kwargs)  # type: ignore[arg-type]
 
-    monkeypatch.setattr(module, "review_provider", record_call)
+    monkeypatch.setattr(module, "evaluate_entry", record_call)
     return calls
 
 

@@ -6,9 +6,12 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.context import EMPTY_CONTEXT
+from lockwarden.core.review.planner import plan_entry
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import (
-    list_source_problems,
     suggest_next_check,
     suggest_origin_check,
 )
@@ -23,6 +26,12 @@ FAILURE = Problem(
     code=ProblemCode.SOURCE_FAILED, severity=Severity.WARNING, message="", cause=Cause(code=ProblemCode.SOURCE_FAILED)
 )
 UNREACHABLE = replace(silent(DIRECT, "timed out"), problems=(FAILURE,))
+
+
+def plan_failure(result):
+    entry = LockedProvider(address=result.address, version=result.version, constraints="", hashes=(), line=1)
+    provider = ProviderReview(entry=entry, audit=result, rows=(), problems=(FAILURE,), counts={})
+    return plan_entry(provider, EMPTY_CONTEXT).problems[0]
 
 
 @pytest.mark.parametrize(
@@ -41,10 +50,10 @@ def test_mirror_only_audit(fields, offers_origin: bool, offers_bundle: bool) -> 
 @pytest.mark.parametrize(("other", "offers_bundle"), [(MIRRORED, True), (silent(MIRROR, "timed out"), False)])
 def test_unreachable_origin(other, offers_bundle: bool) -> None:
     result = audit(WIDGET, UNREACHABLE, other)
-    assert (BUNDLE in next(list_source_problems(result)).hint) is offers_bundle
+    assert (BUNDLE in plan_failure(result).hint) is offers_bundle
     assert (BUNDLE in suggest_next_check(WIDGET.h1(LINUX), Evidence(result))) is offers_bundle
 
 
 def test_other_problems_of_a_reachable_origin_keep_their_hints() -> None:
     reachable = replace(origin(WIDGET), problems=(FAILURE,))
-    assert list(list_source_problems(audit(WIDGET, reachable, MIRRORED))) == [FAILURE]
+    assert plan_failure(audit(WIDGET, reachable, MIRRORED)) == FAILURE

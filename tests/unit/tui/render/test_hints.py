@@ -51,7 +51,7 @@ COMMAND_LINE: Final = re.compile(
     rf"(?<![\w-])(?:{OPTIONS})(?![\w=-])|\blockwarden (?:{'|'.join(lockwarden.commands)})\b"
 )
 """Matches a Lockwarden option or command."""
-MAY_CONTAIN_HINT: Final = re.compile(r"--|lockwarden(?!\.)|\bHint\(")
+MAY_CONTAIN_HINT: Final = re.compile(r"--|lockwarden(?!\.)|\bHint\(|quote_command")
 """A quick check that avoids parsing files without hints."""
 CLI_ONLY_PATHS: Final = (
     "core/audit/options.py",  # command line errors
@@ -107,6 +107,8 @@ def find_cli_terms(node: ast.AST, allowed: frozenset[str] = frozenset()) -> Iter
         return
     if isinstance(node, ast.Constant) and str(node.value).startswith("# "):  # a comment in a generated file
         return
+    if isinstance(node, ast.Call) and ast.unparse(node.func) == "quote_command":
+        yield f"lockwarden {ast.literal_eval(node.args[0])}"
     if isinstance(node, ast.keyword) and node.arg == "hint":
         allowed = frozenset()
     if isinstance(node, ast.Constant) and isinstance(node.value, str):

@@ -1,0 +1,353 @@
+"""The planner. It turns the remedies that the rules offer into hints, with the facts of the run.
+
+It drops a remedy that is done or cannot work, and puts first what must happen first. No verdict changes here.
+A plan always starts from the rule's offer, so it can be made again when a fact arrives, such as the configuration.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from functools import cached_property
+from typing import Final, TypeVar
+
+from msgspec.structs import replace
+
+from lockwarden.core.coverage.chain import ChainVerdict
+from lockwarden.core.coverage.outcomes import Coverage
+from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.review import version_advice
+from lockwarden.core.review.broken_releases import list_release_faults, may_be_republished
+from lockwarden.core.review.checks.denials import DENIAL_CODES, check_denied_release, check_denied_signers
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.other_releases import ReleaseSearch
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.repair_rules import find_leftover_hashes
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.pending_checks import add_bundle_hint, is_origin_failure
+from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Action, ProblemCode
+from lockwarden.core.values.hints import (
+    LOCK_ACTIONS,
+    find_remedy,
+    get_offer,
+    join_sentences,
+    list_platforms,
+    merge_platforms,
+    record_plan,
+    suggest_fix,
+    suggests,
+)
+from lockwarden.core.values.remedies import (
+    REVIEW_HINT,
+    DropLeftovers,
+    LeaveRelease,
+    PinKey,
+    SelectVersion,
+    UpdateBranch,
+    suggest_adding_directory,
+)
+
+_Cell = TypeVar("_Cell", Coverage, ChainVerdict)
+POLICY_HASH_CODES: Final = frozenset({ProblemCode.PLATFORM_REQUIRED, ProblemCode.SCHEME_REQUIRED})
+_SIGNER_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER})
+_UNMET_REQUIREMENTS: Final = frozenset({ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_LOCKED})
+_MERGE_PIN: Final = (
+    "this change pins the key, but only the base's policy applies. Commit and merge the pin in a pull request of its "
+    "own. Then update this branch"
+)
+_MERGE_POLICY: Final = (
+    "this change lifts the ban, but only the base's policy applies. If that is intended, merge the policy in a pull "
+    "request of its own. Then update this branch"
+)
+_MERGE_APPROVAL: Final = "merge the approval first, in a pull request of its own. Then update this branch"
+
+
+def plan_entry(provider: ProviderReview, context: ReviewContext) -> ProviderReview:
+    """Plan the hints of an entry's problems and hashes."""
+    if not provider.problems and provider.counts.keys() <= {Verdict.CONFIRMED, Verdict.NEW}:
+        return provider
+    planner = _EntryPlanner(provider, context)
+    problems = tuple(_with_plan(problem, planner.plan_problem(problem)) for problem in provider.problems)
+    rows = tuple(map(planner.plan_row, provider.rows))
+    # Roots share a review for as long as it is the same object.
+    pairs = zip((*problems, *rows), (*provider.problems, *provider.rows), strict=True)
+    if all(new is old for new, old in pairs):
+        return provider
+    return replace(provider, problems=problems, rows=rows, way_out=planner.way_out)
+
+
+def plan_cells(cells: Iterable[_Cell], provider: ProviderReview, context: ReviewContext) -> tuple[_Cell, ...]:
+    """Plan the hints of the platforms on which `init` may fail."""
+    planner = _EntryPlanner(provider, context)
+    return tuple(replace(cell, hint=planner.plan(cell.hint)) for cell in cells)
+
+
+def plan_file_problem(problem: Problem, providers: Sequence[ProviderReview], context: ReviewContext) -> Problem:
+    """Plan the hint of a problem that the context has, such as a version that a constraint excludes."""
+    offer = problem.hint
+
+    # 1. The refusal of `fix` says why this requirement is still unmet.
+    if problem.code in _UNMET_REQUIREMENTS and _is_refused(problem.subject, context):
+        return _with_plan(problem, "")
+    # 2. The pin exists already.
+    if (pin := find_remedy(offer, PinKey)) and (next_step := _skip_pin(pin, context)):
+        return _with_plan(problem, next_step)
+    # 3. The sources have no version that `fix` could lock.
+    if problem.code is ProblemCode.VERSION_NOT_ALLOWED:
+        audits = (item.audit for item in providers if item.audit and str(item.address) == problem.subject)
+        for audit in audits:
+            if edit := version_advice.explain_missing_version(audit, context):
+                return _with_plan(problem, edit)
+    # 4. `fix` could choose a version that only the base's newer policy denies.
+    if (selection := find_remedy(offer, SelectVersion)) and _has_unseen_ban(selection, context):
+        update = UpdateBranch(context.sides[0].name).offer()
+        return _with_plan(problem, update + ", which has a new ban for this provider. Then " + offer)
+    return _with_plan(problem, _skip_repeated_fix(offer, problem.subject, context))
+
+
+def plan_first_lock_file(problem: Problem, obstacle: str) -> Problem:
+    """`fix` cannot create a lock file before the configuration has the edit that `obstacle` names."""
+    if obstacle and suggests(problem.hint, Action.FIX):
+        return _with_plan(problem, obstacle)
+    return problem
+
+
+def plan_missing_hashes(
+    hints: Sequence[str], code: ProblemCode, provider: ProviderReview, context: ReviewContext
+) -> str:
+    """Return one hint for an entry's findings about missing hashes. `code` is that of the worst."""
+    if _is_refused(str(provider.address), context):
+        return ""
+    # `fix` adds what the policy requires, and repairs the rest too. A branch that is behind may lack the rule.
+    rules = context.rules.editable_policy.requirements_for(provider.address)
+    if code not in POLICY_HASH_CODES or not rules or context.hints.fix_run is not None:
+        return merge_platforms(hints)
+    required = {str(platform) for rule in rules for platform in rule.platforms}
+    named = dict.fromkeys(platform for hint in hints for platform in list_platforms(hint))
+    return suggest_fix("add the missing hashes", platforms=(name for name in named if name not in required))
+
+
+def _with_plan(problem: Problem, plan: str) -> Problem:
+    if plan is problem.hint:
+        return problem
+    return replace(problem, hint=record_plan(plan, offer=get_offer(problem.hint)))
+
+
+class _EntryPlanner:
+    def __init__(self, provider: ProviderReview, context: ReviewContext) -> None:
+        self._provider = provider
+        self._context = context
+        current = (problem for problem in provider.problems if not provider.outdated.has(problem))
+        self._denial = next((problem for problem in current if problem.code in DENIAL_CODES), None)
+
+    def plan_problem(self, problem: Problem) -> str:
+        provider, audit = self._provider, self._provider.audit
+        offer = get_offer(problem.hint)
+
+        # 1. Only the merge base's policy objects, and the base has replaced that one.
+        if provider.outdated.has(problem):
+            return UpdateBranch(provider.outdated.base).offer()
+        # 2. No source has the provider, because the CLI configuration hides its directory.
+        if self._hidden_directory and (problem.source or problem.code is ProblemCode.INSTALL_FAILS):
+            return self._hidden_directory
+        # 3. The release was not built for a platform. No hash and no mirror can help.
+        if other_version := version_advice.explain_missing_platform(problem, provider, self._context):
+            return self._skip_tried(other_version)
+        # 4. A pin would not make a denied release pass.
+        if problem.code in _SIGNER_CODES and self._denial is not None:
+            return self.plan(get_offer(self._denial.hint))
+        # 5. The source names a version without verifying it, which the search has done.
+        if problem.code is ProblemCode.VERSION_WITHDRAWN and self.way_out:
+            offer = "check whether the release was withdrawn or comes from another registry"
+
+        hint = self.plan(offer)
+        # 6. If the release itself is at fault, another version is the way out.
+        if self.way_out and audit is not None:
+            faults = {ProblemCode.PINNED_KEY_MISSING, *(fault.code for fault in list_release_faults(audit))}
+            if problem.code in {*faults, ProblemCode.VERSION_WITHDRAWN}:
+                hint = self._skip_tried(join_sentences(hint, self.way_out))
+        # 7. If only mirrors responded, the network may be air-gapped.
+        if audit is not None and is_origin_failure(problem, audit):
+            hint = add_bundle_hint(hint or "check the connection to the registry", audit)
+        # 8. The `source` to edit is often in a nested module.
+        if problem.code is ProblemCode.NOT_AT_ORIGIN:
+            places = self._context.hints.constraints.list_locations(provider.address)
+            hint = join_sentences(hint, places and f"The provider is required at {places}")
+        return hint
+
+    def plan_row(self, row: HashRow) -> HashRow:
+        advice = [reason for reason in row.reasons if reason.tone is Tone.ADVICE]
+        if not advice or not row.locked:
+            return row
+        plans = {reason: self._plan_hash(row, get_offer(reason.text), reason is advice[-1]) for reason in advice}
+        if all(plan is reason.text for reason, plan in plans.items()):
+            return row
+        return replace(row, reasons=tuple(dict.fromkeys(_apply_plans(row.reasons, plans))))
+
+    def _plan_hash(self, row: HashRow, offer: str, is_last: bool) -> str:
+        provider = self._provider
+        problems = {problem.code: problem for problem in provider.problems}
+        if row.hash in provider.outdated.hashes:
+            return UpdateBranch(provider.outdated.base).offer()
+        if self._hidden_directory:
+            return self._hidden_directory
+        if row.awaits_pin:
+            return self.plan_problem(problems[ProblemCode.KEY_CHANGED])
+        awaits_approval = any(reason.kind is ReasonKind.APPROVAL_PROPOSED for reason in row.reasons)
+        if awaits_approval and row.verdict is Verdict.UNEXPLAINED:
+            return _MERGE_APPROVAL
+        if is_last and row.hash in find_leftover_hashes(provider):
+            return offer + ". If it is left over from an earlier build, " + DropLeftovers().offer()
+        if not self.way_out or not is_last or provider.audit is None:
+            return self.plan(offer)
+
+        if row.verdict is Verdict.UNCHECKED and ProblemCode.VERSION_WITHDRAWN in problems:
+            return "check against a mirror that has this release, or lock another version"
+        # If the hashes are those of another version, the lock file is at fault and not the release.
+        is_edited = ProblemCode.HASHES_OF_ANOTHER_VERSION in problems
+        if row.is_blocking and may_be_republished(provider.entry, provider.audit) and not is_edited:
+            return self._skip_tried(join_sentences(offer, self.way_out))
+        return self.plan(offer)
+
+    def plan(self, offer: str) -> str:
+        """Apply the preconditions of the remedy, whichever finding offers it."""
+        hint = offer
+        if suggests(hint, *LOCK_ACTIONS):
+            hint = self._plan_lock(hint)
+        if find_remedy(hint, LeaveRelease):
+            hint = self._plan_leaving(hint)
+        elif pin := find_remedy(hint, PinKey):
+            hint = self._plan_pin(pin, hint)
+        elif suggests(hint, Action.FILL_MIRROR, Action.ADD_TO_MIRROR):
+            hint = version_advice.suggest_mirrored_version(self._provider, self._context) or hint
+        return self._skip_tried(hint)
+
+    def _plan_lock(self, offer: str) -> str:
+        """`lock` adds no hash that a rule withholds."""
+        platforms = set(list_platforms(offer))
+        rows = (row for row in self._provider.rows if not platforms or platforms & set(map(str, row.platforms)))
+        return next(filter(None, (row.explain_withheld() for row in rows)), offer)
+
+    def _plan_leaving(self, offer: str) -> str:
+        """`fix` needs a version to move to. It also needs the ban, and it reads the working tree's policy."""
+        context, provider = self._context, self._provider
+        hint = offer
+        if context.has_base and not self._is_denied_on_disk():
+            on_disk, is_behind = context.rules.editable_policy, context.hints.is_behind_base
+            is_moved = any(side.renamed_from or side.lock_file is None for side in context.sides)
+            release = provider.address, provider.entry.version
+            files = {layer.file_name: None for layer in context.policy.layers if layer.denials_for(*release)}
+            old_policies = [name for name in files if name != on_disk.file_name]
+            # A root without a policy may get one from the update, and `fix` then finds it.
+            needs_old_policy = is_moved and bool(old_policies) and (bool(on_disk.path) or not is_behind)
+            if needs_old_policy:
+                hint = LeaveRelease(old_policies[0]).offer()
+            elif context.proposed is not None and not is_behind:
+                return _MERGE_POLICY
+            if is_behind or not needs_old_policy:
+                hint = UpdateBranch(context.sides[0].name).offer() + ", which has this ban. Then " + hint
+        if self._search is not None and self.way_out and not self._search.has_allowed_version():
+            if stop := self._search.describe_stop():
+                return join_sentences(hint, stop)  # `fix` searches further.
+            return join_sentences("no version within the constraints can replace this one", self.way_out)
+        return hint
+
+    def _is_denied_on_disk(self) -> bool:
+        provider, policy = self._provider, self._context.rules.editable_policy
+        denials = list(check_denied_release(provider.address, provider.entry.version, policy))
+        if provider.audit is not None:
+            denials += check_denied_signers(provider.audit, policy)
+        return any(problem.code in DENIAL_CODES for problem in denials)
+
+    def _plan_pin(self, pin: PinKey, offer: str) -> str:
+        policy = self._context.policy
+        if next_step := _skip_pin(pin, self._context):
+            return next_step
+        # If a pinned key signed a newer release, the old key was probably retired, and should not be pinned again.
+        if self._search is not None and self._search.find_usable() is not None:
+            return join_sentences("move to a release that a pinned key signed", self.way_out)
+        # One pull request should add the pin to every policy that lacks it.
+        if (policy.also or policy.copies) and (files := policy.list_files_without_pin(pin.address, pin.fingerprint)):
+            return replace(pin, policy_files=" and ".join(files)).offer_after_confirmation()
+        return offer
+
+    def _skip_tried(self, hint: str) -> str:
+        """The report of `fix` must not recommend what it has just declined."""
+        run, address = self._context.hints.fix_run, self._provider.address
+        if run is None:
+            return hint
+        if _is_refused(str(address), self._context):
+            # The user wants to leave this release, perhaps because its key has leaked.
+            is_being_left = address in run.outgoing
+            # An upgrade would be refused again. But the hint of a ban first names the constraint to change.
+            has_tried_upgrade = address in run.upgraded or (is_being_left and self._denial is None)
+            if is_being_left and suggests(hint, Action.PIN_KEY):
+                return ""
+            if has_tried_upgrade and suggests(hint, Action.UPGRADE):
+                return ""
+        return _skip_repeated_fix(hint, str(address), self._context)
+
+    @cached_property
+    def _search(self) -> ReleaseSearch | None:
+        return ReleaseSearch.open(self._provider.entry, self._provider.audit, self._context)
+
+    @cached_property
+    def way_out(self) -> str:
+        """For a broken or denied release, a sentence on the other versions."""
+        if self._search is None:
+            return ""
+        return self._search.describe()
+
+    @cached_property
+    def _hidden_directory(self) -> str:
+        audit = self._provider.audit
+        if audit is None or not audit.hidden_mirrors:
+            return ""
+        if any(result.outcome is Outcome.ANSWERED for result in audit.source_answers):
+            return ""
+        return suggest_adding_directory(audit.address, audit.hidden_mirrors[0])
+
+
+def _apply_plans(reasons: Iterable[Reason], plans: dict[Reason, str]) -> Iterator[Reason]:
+    for reason in reasons:
+        if reason not in plans:
+            yield reason
+        elif plans[reason]:
+            yield replace(reason, text=record_plan(plans[reason], offer=get_offer(reason.text)))
+
+
+def _skip_pin(pin: PinKey, context: ReviewContext) -> str:
+    """If the change or the branch's target has the pin, return the step that remains."""
+    if context.proposed is not None and pin.fingerprint in context.proposed.list_pins(pin.address):
+        return _MERGE_PIN
+    for branch, policy in context.hints.target_policies:
+        if any(key.fingerprint == pin.fingerprint for key in policy.keys_for(pin.address)):
+            update = UpdateBranch(branch).offer()
+            if context.hints.fix_run is None:
+                return update
+            return update + ", and run `fix` again"
+    return ""
+
+
+def _has_unseen_ban(selection: SelectVersion, context: ReviewContext) -> bool:
+    if not context.hints.is_behind_base:
+        return False
+    on_disk = {ban.without_location() for layer in context.rules.editable_policy.layers for ban in layer.denials}
+    bans = (ban for layer in context.policy.layers if not layer.superseded_on for ban in layer.denials)
+    return any(ban.covers_provider(selection.address) and ban.without_location() not in on_disk for ban in bans)
+
+
+def _is_refused(subject: str, context: ReviewContext) -> bool:
+    return any(problem.code is ProblemCode.FIX_REFUSED and problem.subject == subject for problem in context.problems)
+
+
+def _skip_repeated_fix(hint: str, subject: str, context: ReviewContext) -> str:
+    """If `fix` leaves a finding for which `check` recommends it, say why."""
+    run = context.hints.fix_run
+    if run is None or not suggests(hint, Action.FIX):
+        return hint
+    declined = {ProblemCode.FIX_REFUSED, ProblemCode.FIX_INCOMPLETE}
+    if any(problem.code in declined and subject in {"", problem.subject} for problem in context.problems):
+        return ""  # That problem has the reason and the next step.
+    if run.upgraded:
+        return hint  # An upgrade leaves some files alone that plain `fix` repairs.
+    return "`fix` has no safe repair for this, so " + REVIEW_HINT

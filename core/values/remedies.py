@@ -1,0 +1,124 @@
+"""The remedies that rules offer, each with its wording for the command line.
+
+A rule does not ask whether its remedy is already done or can work. `review/planner.py` decides that.
+"""
+
+import re
+from collections.abc import Iterable
+from typing import Final, Literal
+
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.hints import Action, Hint, Remedy, quote_command, suggest_fix
+from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.values.versions import Version
+
+_COMMIT_ID: Final = re.compile(r"[0-9a-f]{7,64}")
+ANY_VERSION: Final = "VERSION"
+"""A placeholder that the user replaces."""
+ADD_TO_MIRROR_HINT: Final = Hint("add the package to the mirror", Action.ADD_TO_MIRROR)
+REVIEW_HINT: Final = Hint("run " + quote_command("") + " to review this provider", Action.REVIEW_ENTRY)
+
+
+class PinKey(Remedy, frozen=True):
+    fingerprint: str
+    address: ProviderAddress
+    policy_files: str = ""
+
+    def describe(self) -> str:
+        # CI reads the policy from the base, so the pin must be merged before the change that needs it.
+        block = f'signing_key "{self.fingerprint}" {{ providers = ["{self.address}"] }}'
+        text = f"add `{block}` to {self.policy_files or 'the policy'}, in a pull request of its own"
+        return Hint(text, Action.PIN_KEY, fingerprint=self.fingerprint, address=self.address)
+
+    def offer_after_confirmation(self) -> Hint:
+        confirm = "confirm the new fingerprint with the publisher through a channel other than the registry. Then "
+        return confirm + self.offer()
+
+
+class LockVersion(Remedy, frozen=True):
+    """Lock one version, which may be older than the locked one, or else the newest allowed version."""
+
+    address: ProviderAddress
+    version: Version | Literal["VERSION"] | None = None
+
+    def describe(self) -> str:
+        name = argument = f"{self.address.namespace}/{self.address.type}"
+        if self.version is not None:
+            argument += f"={self.version}"
+        command = quote_command("fix", "--upgrade", argument, names_each_root=self.version is not None)
+        return Hint("run " + command, Action.UPGRADE, name=name, version=self.version or "another version")
+
+
+class SelectVersion(Remedy, frozen=True):
+    """Let `fix` choose a version that the configuration allows."""
+
+    address: ProviderAddress
+    purpose: str
+
+    def describe(self) -> str:
+        return suggest_fix(self.purpose)
+
+
+class LeaveRelease(Remedy, frozen=True):
+    """Let `fix` replace a denied release."""
+
+    old_policy: str = ""
+    """The policy that has the ban, if `fix` would not find it."""
+
+    def describe(self) -> str:
+        if self.old_policy:
+            option = Hint(f"--policy {quote_word(self.old_policy)}")
+            return suggest_fix("leave the release that the old path's policy denies", option)
+        return suggest_fix("move to a version that is not denied")
+
+
+class DropLeftovers(Remedy, frozen=True):
+    """Remove the hashes of local builds that this machine does not have."""
+
+    def describe(self) -> str:
+        return Hint(
+            "run " + quote_command("fix", "--drop-platform", "unknown", names_each_root=True) + " to remove it",
+            Action.DROP_PLATFORM,
+            options="--drop-platform unknown",
+        )
+
+
+class UpdateBranch(Remedy, frozen=True):
+    base: str
+
+    def describe(self) -> str:
+        name = self.base.removeprefix("refs/heads/").removeprefix("refs/remotes/").removeprefix("origin/")
+        if _COMMIT_ID.fullmatch(name):
+            name = "the base branch"
+        return f"update this branch from {name}"
+
+
+class FillMirror(Remedy, frozen=True):
+    directory: str = "DIR"
+    platforms: tuple[str, ...] = ()
+
+    def describe(self) -> str:
+        output = quote_word(self.directory)
+        return Hint(
+            "run " + quote_command("fill-mirror", "--output", output, platforms=self.platforms),
+            Action.FILL_MIRROR,
+            output=output,
+        )
+
+
+def suggest_unhiding(address: ProviderAddress, mirrors: Iterable[str]) -> str:
+    """Explain that directories such as `~/.terraform.d/plugins` replace the registry for the providers in them."""
+    directories = " and ".join(f"{mirror}/{address}" for mirror in mirrors)
+    return (
+        "`init` does not query the registry for a provider that has a local copy. To use the registry, delete "
+        f"{directories}. Otherwise add the missing package there"
+    )
+
+
+def suggest_adding_directory(address: ProviderAddress, directory: str) -> str:
+    """Explain that a `provider_installation` block turns off directories such as `~/.terraform.d/plugins`."""
+    return (
+        f"{directory} has this provider, but `init` ignores that directory because the CLI configuration has a "
+        f'`provider_installation` block. To use it, add `filesystem_mirror {{ path = "{directory}" }}` there, and '
+        f'`exclude = ["{address}"]` to each other method'
+    )
