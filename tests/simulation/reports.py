@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from typing import Any
 
 DIAGNOSTIC = re.compile(r"^(?:error|warning)\[([\w-]+)\].*(?:\n.+)*", re.MULTILINE)
+_FOLDED_CODE = re.compile(r"\s\[([a-z]+(?:-[a-z]+)+)\]$", re.MULTILINE)
+"""Ends the note of a warning that is printed as a part of another."""
 
 
 @dataclass(frozen=True)
@@ -38,7 +40,7 @@ class Run:
 
     def warns(self, codes: Collection[str], root: str, address: str = "") -> bool:
         """Return whether a printed error or warning with one of the codes names the root, and the provider if given."""
-        printed = self.codes.intersection(codes)
+        printed = {*self.codes, *_FOLDED_CODE.findall(self.text)}.intersection(codes)
         matching = (alert for alert in self.alerts if alert.code in printed and alert.root == root)
         return any(not address or alert.names(address) for alert in matching)
 
