@@ -16,6 +16,7 @@ from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.hints import join_hints, quote_command
+from lockwarden.core.values.mentions import replace_subject
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, FillMirror, suggest_unhiding
 
@@ -66,9 +67,8 @@ def explain_missing_package(case: InstallCase) -> CoverageReason:
             f"{source.location} has a copy of this provider, but no {case.platform} package of the locked version",
             suggest_unhiding(case.entry.address, [source.location]),
         )
-    name = source.name
-    if not case.result.source.is_origin and text.startswith(f"{name} "):
-        text = f"the mirror{text.removeprefix(name)}"  # The reason is shown next to the mirror's name.
+    if not source.is_origin:
+        text = replace_subject(text, source.name, "the mirror")  # The reason is shown next to the mirror's name.
     if case.result.source.is_origin and case.result.ended_at in _NO_PROVIDER:
         return CoverageReason(text, join_hints(("install the provider from a mirror instead", case.result.hint)))
     suggestion = suggest_platform(case.platform, case.evidence.audit)

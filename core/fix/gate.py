@@ -52,7 +52,7 @@ from lockwarden.core.values import Action, Hint, Platform, ProblemCode
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.hints import suggests
-from lockwarden.core.values.remedies import REVIEW_HINT, suggest_unhiding
+from lockwarden.core.values.remedies import REVIEW_HINT, suggest_adding_directory, suggest_unhiding
 
 _SKIP_VERSION_HINT: Final = "to skip this version, exclude it with `!=` in the provider's `version` constraint"
 _SIGNER_CODES: Final = frozenset({ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.KEY_CHANGED})
@@ -257,6 +257,8 @@ def _suggest_other_package(missing: frozenset[Platform], draft_review: ProviderR
         return hint
     if hiding := [result.source.location for result in audit.hiding_results]:
         return suggest_unhiding(entry.address, hiding)
+    if audit.hidden_mirrors and all(result.outcome is not Outcome.ANSWERED for result in audit.source_answers):
+        return suggest_adding_directory(entry.address, audit.hidden_mirrors[0])
     # The mirror has the packages, but a pinned key accepts them only with the origin registry's signature.
     packages = (package for result in audit.source_answers for package in result.packages)
     served = {package.platform for package in packages if package.outcome is Outcome.ANSWERED}

@@ -179,7 +179,7 @@ async def _add_alternatives(jobs: Sequence[FixJob]) -> None:
 def _report_refusal(job: FixJob, entry: LockedProvider, error: FixRefusedError) -> Problem:
     def open_search(release: LockedProvider) -> ReleaseSearch | None:
         audit = job.releases.audits.get((release.address, release.version))
-        return ReleaseSearch.open(release, audit, job.target.context)
+        return ReleaseSearch.start(release, audit, job.target.context)
 
     locked = job.target.lock_file.entry(entry.address)
     way_out = ""

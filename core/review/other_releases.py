@@ -44,7 +44,7 @@ class ReleaseSearch:
         self._excluded = [version for version in select_allowed((), versions) if version not in self.allowed]
 
     @classmethod
-    def open(cls, entry: LockedProvider, audit: Audit | None, context: ReviewContext) -> Self | None:
+    def start(cls, entry: LockedProvider, audit: Audit | None, context: ReviewContext) -> Self | None:
         """Return the finished search, or None if the release needed none."""
         if audit is None or audit.alternatives is None or not needs_other_release(entry, audit, context):
             return None

@@ -288,7 +288,7 @@ class _EntryPlanner:
 
     @cached_property
     def _search(self) -> ReleaseSearch | None:
-        return ReleaseSearch.open(self._provider.entry, self._provider.audit, self._context)
+        return ReleaseSearch.start(self._provider.entry, self._provider.audit, self._context)
 
     @cached_property
     def way_out(self) -> str:

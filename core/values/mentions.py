@@ -6,3 +6,10 @@ import re
 def mentions(text: str, name: str) -> bool:
     """Return whether the text already has the name, so that a report need not repeat it."""
     return re.search(rf"(?<![\w.-]){re.escape(name)}(?!\.?[\w/-])", text) is not None
+
+
+def replace_subject(text: str, name: str, replacement: str) -> str:
+    """Replace the name if the text starts with it, for a place that already shows the name."""
+    if text.startswith(f"{name} "):
+        return replacement + text.removeprefix(name)
+    return text

@@ -15,6 +15,8 @@ class Fault(NamedTuple):
     """List a code only if the cause's remedy removes it too. A suspicious hash must never be listed here."""
     remedies: Collection[Action] = ()
     """For codes that have several meanings: the causes are all findings whose hint has one of these actions."""
+    shows_effects: bool = False
+    """Whether each effect stays as a note with its code, because it tells a reviewer more than the cause does."""
 
 
 _UNVERIFIED: Final = (ProblemCode.UNCHECKED, ProblemCode.PLATFORM_UNCHECKED)
@@ -51,6 +53,6 @@ FAULTS: Final = (
     Fault([ProblemCode.ORIGIN_REQUIRED], [ProblemCode.MIRROR_ONLY, *_UNVERIFIED]),
     Fault([ProblemCode.NO_EXECUTABLE], [ProblemCode.INSTALL_FAILS]),
     Fault([ProblemCode.ENTRY_REMOVED], [ProblemCode.LOCK_FILE_MISSING, ProblemCode.LOCK_FILE_GONE]),
-    Fault([ProblemCode.LOCK_FILE_MISSING], [ProblemCode.DENIAL_UNCHECKED]),
+    Fault([ProblemCode.LOCK_FILE_MISSING], [ProblemCode.DENIAL_UNCHECKED], shows_effects=True),
 )
 """A finding belongs to the first fault that matches it."""

@@ -281,13 +281,17 @@ def _suggest_creating(root: UnlockedRoot) -> str:
     create: str = "run `terraform init` or `tofu init` in the root module"
     if root.required.is_complete or root.required.unread_calls:
         # A search takes this directory for a module, so `fix` creates its lock file only if the user names it.
-        command = quote_command("fix", names_each_root=root.may_be_child)
-        create = Hint("run " + command + " to create the lock file", Action.FIX, purpose="create the lock file")
+        create = Hint(
+            "run " + quote_command("fix", names_each_root=root.may_be_child) + " to create the lock file",
+            Action.FIX,
+            purpose="create the lock file",
+        )
     elif root.required.is_unit:
         create = "run `terragrunt init` in the root module"
 
+    # CI cannot see an ignored file that the author already has.
     if root.ignore_rule is not None:
-        return _suggest_unignoring(root.ignore_rule) + ". Then " + create + ", and commit the file"
+        return _suggest_unignoring(root.ignore_rule) + ". Then commit the file. If you do not have it yet, " + create
     return create + f", then commit {LOCK_FILE_NAME}"
 
 

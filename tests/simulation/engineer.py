@@ -64,6 +64,7 @@ class Engineer:
         """Of several alternatives, take the first."""
         actions = {
             r"`lockwarden ((?:fix|lock|fill-mirror)\b[^`]*)`": self._run_lockwarden,
+            r"If you do not have it yet, run `lockwarden (fix[^`]*)`": self._create_lock_file,
             r"`git ((?:mv|restore|rm) [^`]*)`": self._run_git,
             r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|[^,`]*\.hcl)': self._pin,
             r"update this branch(?: from [\w/]+)?(, and run `fix` again)?": self._update_branch,
@@ -103,6 +104,12 @@ class Engineer:
             return None
         self._require_progress(run.code != 0, "a command")
         return run
+
+    def _create_lock_file(self, match: re.Match) -> Run | None:
+        tree = self.team.read()
+        if all(map(tree.has_lock_file, _ROOT.findall(self._diagnostic))):
+            return None
+        return self._run_lockwarden(match)
 
     def _run_git(self, match: re.Match) -> None:
         try:

@@ -119,7 +119,8 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "ban does not reach this root",
         "A policy in a parent directory denies this release. That ban does not apply, because only the nearest policy"
         " governs a root.",
-        "Copy the `deny` block to the root's own policy.",
+        "Copy the `deny` block to the root's own policy. If that policy allows more on purpose, add an `ignore` block "
+        "for this code to it.",
     ),
     ProblemCode.DENIAL_UNCHECKED: ProblemDescription(
         "ban not checked",

@@ -49,6 +49,8 @@ class Fold(NamedTuple):
         failing = [member for member in others if member.code is ProblemCode.INSTALL_FAILS]
         errors = (member for member in others if member.severity is Severity.ERROR or member is cause)
         notes = [member.message for member in errors if member not in failing]
+        if self.fault.shows_effects:
+            notes += [f"{member.message} [{member.code}]" for member in others if member is not cause]
         if failing:
             notes.append(f"`init` fails on {', '.join(_list_subjects(self.members, ProblemCode.INSTALL_FAILS))}")
         return _Summary(self.worst.message, hint, tuple(notes))

@@ -94,7 +94,7 @@ def test_roots_without_a_lock_file_are_grouped(lockwarden: Lockwarden, release: 
     }
     root = commit(tmp_path, files)
     result = lockwarden.run("check", "-r", "--base=HEAD", folder=root)
-    assert (result.code, result.out.count("[lock-file-missing]")) == (0, 1)
+    assert (result.code, result.out.count("[lock-file-missing]")) == (0, 2), "the ignored file has its own hint"
     (root / ".lockwarden.hcl").write_text('require {\n  providers = ["*/*/*"]\n  lock_file = true\n}\n')
     report = json.loads(lockwarden.run("check", "-r", "--format=json", "--report=junit:junit", folder=root).out)
     assert report["exit_code"] == 1

@@ -14,6 +14,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
+from lockwarden.core.workspace.uncommitted import attach_head
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.review_state import Tab
 
@@ -92,3 +94,10 @@ def test_y_and_enter_continue_from_the_key_dialog() -> None:
             await driver.press("escape")
 
     drive(change_app(), scenario, size=(80, 24))
+
+
+def test_only_a_modified_file_is_shown_as_a_change(tmp_path: Path) -> None:
+    setup = build_app(tmp_path, "prod", "dev").setup
+    loaded = (attach_context(load_lock_file(str(path), SECOND_READER), setup.store) for path in setup.paths)
+    files = [attach_head(file, setup.store) for file in loaded]
+    assert [file.context.change.view_only for file in files] == [True, False]

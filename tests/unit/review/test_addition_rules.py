@@ -24,19 +24,22 @@ from builders.policies import TODAY, approval, key, mirror, policy, requirement
 from builders.review_contexts import build_context
 from builders.reviews import HEADER, entry_text, review
 from msgspec.structs import replace
+from msgspec.structs import replace as replace_fields
 
 from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.conflicts.merge import MergeChoices
 from lockwarden.core.conflicts.resolution import resolve_conflict
 from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
 from lockwarden.core.policy.model import Policy, combine_policies
+from lockwarden.core.review.context import EMPTY_CONTEXT
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.bulk_decisions import decide_next
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
 from lockwarden.core.review.editing.write_warnings import build_provider_matrix
+from lockwarden.core.review.planner import plan_cells
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.values.hints import Action, Hint, quote_command, suggests
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 SIGNED = policy(requirement(signed=True))
@@ -185,10 +188,16 @@ def test_locked_platform_that_was_not_checked_causes_no_warning() -> None:
 
 
 def test_lock_is_recommended_only_for_unrestricted_platforms() -> None:
-    rows = review([h1("old")], audit(serve("swapped"))).providers[0].rows
-    linux, windows = (Hint("lock", Action.LOCK_PLATFORM, platform=platform) for platform in (LINUX, WINDOWS))
-    assert correct_hint(linux, rows) != linux
-    assert correct_hint(windows, rows) is windows
+    result = review([h1("old")], audit(serve("swapped")))
+    provider = result.providers[0]
+    cell = build_provider_matrix(result, provider, provider.entry).cells[LINUX, MIRROR.id]
+
+    def plan(platform: object) -> str:
+        offer = Hint(quote_command("lock", platforms=[platform]), Action.LOCK_PLATFORM)
+        return plan_cells([replace_fields(cell, hint=offer)], provider, EMPTY_CONTEXT)[0].hint
+
+    assert not suggests(plan(LINUX), Action.LOCK_PLATFORM)
+    assert suggests(plan(WINDOWS), Action.LOCK_PLATFORM)
 
 
 def test_coverage_does_not_recommend_a_forbidden_platform() -> None:

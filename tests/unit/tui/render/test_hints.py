@@ -66,6 +66,8 @@ CLI_ONLY_PATHS: Final = (
     "core/workspace/files/policy_files.py",
     "core/audit/user_settings.py",  # errors occur before the TUI starts
     "core/reports/",
+    "core/values/hints.py",  # renders the commands of a `Hint`
+    "core/values/remedies.py",
     "core/git/",  # Git options
     "core/signatures/gpg.py",  # GnuPG options
     "core/signatures/ssh_signing.py",  # `approve-sign` only
@@ -81,8 +83,9 @@ CLI_ONLY_TERMS: Final = {
     "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
+    "core/fix/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
     "core/fix/gate.py": "--drop-platform",  # interpolated into a `Hint`
-    "core/review/own_builds.py": "--source",  # interpolated into a `Hint`
+    "core/review/own_builds.py": "--source, --accept-unmatched-mirror",  # interpolated into a `Hint`
     "core/review/changes/protection_rules.py": "--platform",  # interpolated into a `Hint`
 }
 OTHER_COMMAND: Final = re.compile(r"`(?:gpg|git) [^`]*")
