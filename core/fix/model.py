@@ -16,7 +16,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.hints import join_sentences
+from lockwarden.core.values.hints import Action, join_sentences, suggests
 from lockwarden.core.workspace.roots import format_path_from
 
 
@@ -211,11 +211,15 @@ class FixRefusedError(LockwardenError):
     severity = Severity.ERROR
 
     def to_problem(self, subject: object, way_out: str = "") -> Problem:
+        hint = join_sentences(self.hint, way_out)
+        # The search has verified its version. An upgrade to the newest one would be refused again.
+        if way_out and suggests(self.hint, Action.UPGRADE):
+            hint = way_out
         return Problem(
             code=self.problem_code,
             severity=self.severity,
             message=f"cannot fix {subject}: {self.message}",
-            hint=join_sentences(self.hint, way_out),
+            hint=hint,
             subject=str(subject),
         )
 
