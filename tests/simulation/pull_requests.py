@@ -134,8 +134,8 @@ class PullRequest:
     def _compare_with_ci(self, hook: Run, action: str, *, base: str, ci: Run | None = None) -> None:
         if ci is not None and (hook.code == 0) == (ci.code == 0):
             return
-        # If CI needs the token too, the two agree.
-        ci = self._team.run_ci(base=base, has_token=self._has_token)
+        # If CI needs the token too, or reads no remote modules either, the two agree.
+        ci = self._team.run_ci(base=base, has_token=self._has_token, reads_modules=False)
         if hook.code == 0 and ci.code != 0:
             raise BrokenPromiseError(5, f"the hook passes {action} that CI fails", ci.codes)
         if hook.code != 0 and ci.code == 0:
@@ -194,7 +194,10 @@ class PullRequest:
             hook = self._commit()
         elif not has_merged:
             team.git("commit", "--no-edit")
-        if hook.code != 0 and team.run_ci(has_token=self._has_token).code == 0 and not brings_bad_entry(team, before):
+        if hook.code == 0:
+            return
+        ci = team.run_ci(has_token=self._has_token, reads_modules=False)
+        if ci.code == 0 and not brings_bad_entry(team, before):
             raise BrokenPromiseError(5, "the hook blocks a merge of main that CI passes", hook.codes)
 
     def _rebase(self) -> None:
