@@ -29,7 +29,7 @@ _TOKEN: Final = re.compile(
     re.VERBOSE,
 )
 _SIMPLE_STRING: Final = r'''"(?>[^"\\$%\n]++|\\.|\$\{[^{}"\#/<]*+\})*+"'''
-_OUTLINE_ARGUMENT: Final = r"[ \t]*+(?:provider|source|version|alias)[ \t]*+=(?![=>])"
+_OUTLINE_ARGUMENT: Final = r"[ \t]*+(?:providers?|source|version|alias)[ \t]*+=(?![=>])"
 _SKIPPABLE: Final = re.compile(
     rf"""(?>
         [^{{}}"\#/<\n]++ | \n(?!{_OUTLINE_ARGUMENT}) | {_SIMPLE_STRING} | (?:\#|//)[^\n]*+

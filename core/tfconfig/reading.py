@@ -6,7 +6,7 @@ silently omitted.
 
 import os
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from functools import cached_property
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
@@ -27,11 +27,13 @@ from lockwarden.core.tfconfig.hosts import is_on_generic_host
 from lockwarden.core.tfconfig.instances import ModuleInstance
 from lockwarden.core.tfconfig.module_files import ModuleCache, ModuleReader
 from lockwarden.core.tfconfig.package_calls import PackagePath, find_modules_directory, split_package_path
+from lockwarden.core.tfconfig.passed_providers import iter_passed_names
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import (
     ConfigurationRequirements,
     InvalidFile,
     InvalidRequirement,
+    PassedProvider,
     ProviderRequirement,
     RemovedBlock,
     UnreadCall,
@@ -135,9 +137,10 @@ class _RequirementCollector:
         self._invalid_requirements: list[InvalidRequirement] = []
         self._removed_blocks: list[RemovedBlock] = []
         self._floating_copies: list[RemoteCall] = []
+        self._visits: list[_Visit] = []
 
     def collect(self, placement: Placement | None) -> ConfigurationRequirements:
-        root_reader = RootReader(self._root, self._reader, placement, self._find_unit_source)
+        root_reader = RootReader(self._root, self._reader, placement, self._find_unit_source, self._environ)
         directory = root_reader.read()
         module = directory.module
         if module is None:
@@ -154,6 +157,11 @@ class _RequirementCollector:
         if exceeded := walk_modules(root, self._reader, self):
             self._gaps.append(exceeded)
             self._unread_parts.append(UnreadPart(reason=exceeded, origin=exceeded))
+
+        module_files = (entry for visit in self._visits[1:] for entry in visit.instance.directory.entries.values())
+        if part := root_reader.find_excluded_module_file(module_files):
+            self._gaps.append(part.reason)
+            self._unread_parts.append(part)
 
         requirements = self._requirements
         if not self._reader.is_certain:
@@ -175,8 +183,26 @@ class _RequirementCollector:
             invalid_files=tuple(dict.fromkeys(self._invalid_files)),
             invalid_requirements=tuple(dict.fromkeys(self._invalid_requirements)),
             removed_blocks=tuple(dict.fromkeys(self._removed_blocks)),
+            mismatched_providers=tuple(dict.fromkeys(self._iter_mismatched_providers(requirements))),
             floating_copies=tuple(dict.fromkeys(self._floating_copies)),
         )
+
+    def _iter_mismatched_providers(self, requirements: Collection[ProviderRequirement]) -> Iterator[PassedProvider]:
+        """Two addresses under one local name are legal, unless one is passed for the other."""
+        calls = [(visit, call) for visit in self._visits for call in visit.calls if "providers" in call.arguments]
+        if not calls:
+            return
+        certain = sorted((item for item in requirements if item.is_certain), key=lambda item: (-item.line, item.path))
+        by_name = {(item.module_key, item.local_name): item for item in certain}
+        client = self._reader.client
+        for visit, call in calls:
+            for inner_name, outer_name in iter_passed_names(call):
+                outer = by_name.get((visit.prefix, outer_name))
+                inner = by_name.get((f"{visit.prefix}{call.key}.", inner_name))
+                if outer is None or inner is None or outer.get_address(client) == inner.get_address(client):
+                    continue
+                caller = self._build_caller(call, visit)
+                yield PassedProvider(outer=outer, inner=inner, path=caller.path, line=caller.line)
 
     def locate(self, visit: _Visit, call: ChildModule) -> Destination[_Caller | None] | None:
         if call is visit.calls[0]:
@@ -241,6 +267,7 @@ class _RequirementCollector:
                 self._unread_parts.append(replace(part, path=call.path, line=call.line, is_missing=True))
 
     def finish(self, visit: _Visit, located: set[ChildModule]) -> None:
+        self._visits.append(visit)
         module, caller = replace(visit.instance.module, children=visit.calls), visit.tag
         in_module = (replace(item, module_key=visit.prefix) for item in module.requirements)
         self._requirements.update(_locate_in_checkout(item, caller) for item in in_module)

@@ -134,6 +134,15 @@ class InvalidRequirement(Struct, frozen=True, kw_only=True):
     """How `gaps` mentions an invalid `source`."""
 
 
+class PassedProvider(Struct, frozen=True, kw_only=True):
+    """A provider in the `providers` argument of a module call, as the caller and the module require it."""
+
+    outer: ProviderRequirement
+    inner: ProviderRequirement
+    path: str
+    line: int
+
+
 class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     requirements: frozenset[ProviderRequirement] = frozenset()
     gaps: tuple[str, ...] = ()
@@ -158,6 +167,7 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     invalid_files: tuple[InvalidFile, ...] = ()
     invalid_requirements: tuple[InvalidRequirement, ...] = ()
     removed_blocks: tuple[RemovedBlock, ...] = ()
+    mismatched_providers: tuple[PassedProvider, ...] = ()
     floating_copies: tuple[RemoteCall, ...] = ()
     """The calls to a version range or a branch that were read from an installed copy, which may be outdated."""
     includes: frozenset[Path] = frozenset()
@@ -253,6 +263,7 @@ def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> Configurat
         invalid_files=tuple(dict.fromkeys(file for root in roots for file in root.invalid_files)),
         invalid_requirements=tuple(dict.fromkeys(item for root in roots for item in root.invalid_requirements)),
         removed_blocks=tuple(block for root in roots for block in root.removed_blocks),
+        mismatched_providers=tuple(dict.fromkeys(item for root in roots for item in root.mismatched_providers)),
         floating_copies=tuple(call for root in roots for call in root.floating_copies),
     )
 

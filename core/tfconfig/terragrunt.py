@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
+from lockwarden.core.tfconfig.copy_rules import CopyExclusions, expand_alternatives
 from lockwarden.core.tfconfig.expressions import (
     Evaluated,
     Guess,
@@ -23,6 +24,7 @@ from lockwarden.core.tfconfig.expressions import (
     to_string,
 )
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
+from lockwarden.core.tfconfig.lexer import ConfigScanner, ConfigTokenKind
 from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.stacks import place_unit
@@ -33,6 +35,7 @@ from lockwarden.core.tfconfig.unknown_paths import PathPattern, build_pattern, m
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 
 _AUTOINCLUDE_FILE: Final = "terragrunt.autoinclude.hcl"
+_EXCLUDE: Final = "exclude_from_copy"
 _EARLY_COMMANDS: Final = {
     # A variable could hold any command. Of Terragrunt's command lists, only `…_need_input()` has `init`.
     "before_hook": re.compile(r'"init"|"init-from-module"|_need_input|\b(?:local|include|values)\.'),
@@ -82,6 +85,7 @@ class UnitReader:
         return TerragruntUnit(
             source=source,
             generated=tuple(filter(None, (*generated.values(), backend_file))),
+            exclusions=self._read_exclusions(scopes),
             early_hooks=tuple(hook for scope in scopes.merged for hook in self._iter_early_hooks(scope)),
             binary=binary,
             includes=tuple(included.path for included in scopes.unit.includes.values()),
@@ -189,6 +193,22 @@ class UnitReader:
                 part = replace(part, input_path=os.path.normpath(scopes.directory / name))
             yield part
 
+    def _read_exclusions(self, scopes: _Scopes) -> CopyExclusions | None:
+        blocks = [(scope, block) for scope in scopes.merged for block in scope.body.get_blocks("terraform")]
+        settings = [(scope, item) for scope, block in blocks if (item := block.body.get_attribute(_EXCLUDE))]
+        if not settings:
+            return None
+        lists = [_read_strings(attribute.expression) for _, attribute in settings]
+        patterns = None
+        if None not in lists:
+            patterns = expand_alternatives([pattern for strings in lists for pattern in strings or ()])
+        reason = f"Lockwarden cannot tell which files `{_EXCLUDE}` leaves out"
+        parts = [self._describe_unread(reason, scope, Body((item,)), item.line) for scope, item in settings]
+        # A shallow merge keeps only the setting of the first `terraform` block, and a deep merge keeps all.
+        is_only_in_first = len(settings) == 1 and blocks[0][1].body.get_attribute(_EXCLUDE) is not None
+        part = replace(parts[-1], origin="\n".join(part.origin for part in parts))
+        return CopyExclusions(patterns=patterns, may_not_apply=not is_only_in_first, part=part)
+
     def _iter_early_hooks(self, scope: Scope) -> Iterator[UnreadPart]:
         for block in scope.body.get_blocks("terraform"):
             for hook in block.body.get_blocks(*_EARLY_COMMANDS):
@@ -253,6 +273,17 @@ def _read_source(scopes: _Scopes, evaluation: Evaluation) -> TerragruntSource | 
     )
 
 
+def _read_strings(expression: str) -> list[str] | None:
+    """Return the elements of a list of constant strings, or None for any other expression."""
+    scanner, strings = ConfigScanner(expression), []
+    while (token := scanner.next()).kind is not ConfigTokenKind.END:
+        if token.kind is ConfigTokenKind.TEXT:
+            strings.append(token.value)
+        elif token.kind is not ConfigTokenKind.NEWLINE and token.value not in {"[", "]", ","}:
+            return None
+    return strings
+
+
 def _read_backend_file(scope: Scope) -> GeneratedFile | None:
     """Return the file that `remote_state` generates. It has no requirements, but can replace a file that has."""
     for block in scope.body.get_blocks("remote_state"):
@@ -272,17 +303,27 @@ def _build_generated_file(
     disabled = to_string(get_attribute(settings, "disable")) if "disable" in (settings.names or ()) else "false"
     # Evaluate the contents even if they are not used, to learn which files are snippets.
     contents = to_rendered(get_attribute(settings, "contents"))
-    if disabled == "true":
+    name = to_string(get_attribute(settings, "path"))
+    if_disabled: str | None = "skip"
+    if "if_disabled" in (settings.names or ()):
+        if_disabled = to_string(get_attribute(settings, "if_disabled"))
+    if disabled == "true" and if_disabled == "skip":
         return None
+    if disabled == "true" and if_disabled is not None:
+        # A file without contents has the same requirements as a removed one.
+        is_limited = if_disabled == "remove_terragrunt"
+        return GeneratedFile(
+            name=name, contents="", overwrites=True, only_if_generated=is_limited, path=path, line=line, trace=trace
+        )
     if_exists = to_string(get_attribute(settings, "if_exists"))
-    if disabled is None or if_exists is None:
+    if disabled != "false" or if_exists is None:
         contents = None
     if contents is not None and contents.path is not None:
         path, line = contents.path, contents.line
     return GeneratedFile(
-        name=to_string(get_attribute(settings, "path")),
+        name=name,
         contents=None if contents is None else contents.text,
-        overwrites=if_exists != "skip",
+        overwrites=if_exists != "skip" or (disabled != "false" and if_disabled != "skip"),
         path=path,
         line=line,
         trace=trace,

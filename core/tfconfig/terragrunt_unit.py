@@ -9,6 +9,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.tfconfig.copy_rules import CopyExclusions
 from lockwarden.core.tfconfig.expressions import TRUNCATED, UNKNOWN_TEXT
 from lockwarden.core.tfconfig.hosts import read_default_registry
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
@@ -34,6 +35,14 @@ class TerragruntSource(Struct, frozen=True, kw_only=True):
     local_directory: Path | None = None
     """The module's directory, or None if the source is remote or unknown."""
 
+    @property
+    def copied_directory(self) -> Path | None:
+        """The local directory that Terragrunt copies, which is the part of the source before `//`."""
+        if self.local_directory is None:
+            return None
+        subdirectory = Path((self.value or "").partition("//")[2])
+        return Path(*self.local_directory.parts[: len(self.local_directory.parts) - len(subdirectory.parts)])
+
     def find_registry_module(self, environ: Mapping[str, str]) -> tuple[str, str | None] | None:
         """Return the `source` and `version` of the `module` block that is equivalent to a `tfr://` source."""
         match = _REGISTRY_SOURCE.fullmatch(self.value or "")
@@ -55,6 +64,8 @@ class GeneratedFile(Struct, frozen=True, kw_only=True):
     """The file that holds the contents: a Terragrunt file, or a file that the block copies."""
     line: int
     """The number of lines before the contents in that file."""
+    only_if_generated: bool = False
+    """Whether it replaces only a file that Terragrunt has signed."""
     trace: Callable[[], str] = str
     """Returns the expressions and files that the block depends on, and records them as inputs of the unit."""
 
@@ -71,6 +82,7 @@ class TerragruntUnit(Struct, frozen=True, kw_only=True):
 
     source: TerragruntSource | None = None
     generated: tuple[GeneratedFile, ...] = ()
+    exclusions: CopyExclusions | None = None
     includes: tuple[Path, ...] = ()
     read_paths: frozenset[Path] = frozenset()
     """The files that `file`, `templatefile` and `read_terragrunt_config` read for the fields above."""

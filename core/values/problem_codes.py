@@ -46,6 +46,7 @@ class ProblemCode(StrEnum):
     PROVIDER_NOT_LOCKED = "provider-not-locked"
     PROVIDER_NOT_REQUIRED = "provider-not-required"
     CONSTRAINTS_STALE = "constraints-stale"
+    PROVIDER_TYPE_MISMATCH = "provider-type-mismatch"
     REQUIREMENT_INVALID = "requirement-invalid"
     REQUIREMENTS_INCOMPLETE = "requirements-incomplete"
     LOCK_FILE_UNUSED = "lock-file-unused"

@@ -15,6 +15,7 @@ from lockwarden.core.review.changes.registry_moves import iter_equivalent_addres
 from lockwarden.core.review.checks.configuration_rules import (
     check_configuration,
     find_backend_host,
+    report_client_of_entries,
     report_generic_hostname,
     report_leftover,
 )
@@ -158,12 +159,25 @@ class ConfigurationChecker:
             reported_calls=reported_calls,
         )
         yield from dict.fromkeys(call_problems)
+        if repository is not None and client is Client.OPENTOFU and self.model.fits_only_opentofu(lock_file):
+            changed_sides = [side for side in context.sides if self._fitted_terraform(side, use.roots, repository)]
+            if changed_sides and len(changed_sides) == len(context.sides):
+                yield report_client_of_entries(changed_sides[0].name)
         if host := find_backend_host(lock_file, required):
             at_base = []
             if repository is not None:
                 commits = [side.commit for side in context.sides]
                 at_base = [self._committed.read(root, client, repository, c) for root in roots for c in commits]
             yield report_generic_hostname(host, (side.backend_host for side in at_base))
+
+    def _fitted_terraform(self, side: BaseSide, roots: Sequence[Path], repository: "Repository") -> bool:
+        if side.lock_file is None:
+            return False
+        before = merge_requirements(
+            [self._committed.read(root, Client.TERRAFORM, repository, side.commit) for root in roots]
+        )
+        required = before.group_by_provider(Client.TERRAFORM)
+        return bool(required) and all(map(side.lock_file.provider, required))
 
     def _find_unread_changes(
         self, root: Path, client: Client, context: ReviewContext, repository: "Repository | None"

@@ -253,12 +253,14 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
 
         # 1. `--client` always wins.
         client = self.client
+        fits_only_opentofu = client is None and self.model is not None and self.model.fits_only_opentofu(lock_file)
 
         # 2. Next is the header at the base. A change could otherwise edit the header to choose laxer rules.
         if client is None and self.base:
             baseline = self.resolve_baselines(path, self.require_repository(path), self.base)[-1]
             client = self._caches.base_lock_files.detect_client(baseline, lock_file)
-            if client is Client.TERRAFORM and client_named_in(lock_file.data) is Client.OPENTOFU:
+            is_for_opentofu = fits_only_opentofu or client_named_in(lock_file.data) is Client.OPENTOFU
+            if client is Client.TERRAFORM and is_for_opentofu:
                 for_terraform = reinterpret_for_client(lock_file, self.second_reader, client=client)
                 return replace(for_terraform, is_moving_to_opentofu=True)
 
@@ -266,7 +268,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         if client is None and self.model is not None:
             client = self.model.find_declared_client(path)
 
-        # 4. If there is still no client, the file's own header decides.
+        # 4. If there is still no client, the file's entries decide, and else its header.
+        if client is None and fits_only_opentofu:
+            client = Client.OPENTOFU
         return reinterpret_for_client(lock_file, self.second_reader, client=client)
 
     def _locate_root(self, lock_file: LockFile) -> RootFacts:

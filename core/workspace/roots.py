@@ -291,7 +291,7 @@ class RepositoryModel:
             return None
         return self.downloads.files.get(source / LOCK_FILE_NAME)
 
-    # 3. Which client runs a root? The steps are numbered as in docs/rules.md.
+    # 3. Which client runs a root? The steps are numbered as in docs/roots.md.
 
     def get_client(self, lock_file: LockFile) -> Client:
         """Return the client that runs a lock file's roots now. The base revision may have used the other."""
@@ -302,6 +302,8 @@ class RepositoryModel:
         # 3. The lock file itself. `lock_file.client` is the client whose parsing rules were applied, which
         #    `ContextFinder.apply_client_rules` may have taken from the base. Keep it if the addresses confirm it.
         registries = {entry.address.hostname.ascii for entry in lock_file.providers} & DEFAULT_REGISTRIES
+        if self.fits_only_opentofu(lock_file):
+            return Client.OPENTOFU
         if registries == {lock_file.client.default_registry}:
             return lock_file.client
         # Otherwise the header comment decides, because either client can install from the other's registry.
@@ -311,6 +313,20 @@ class RepositoryModel:
         if registries == {TERRAFORM_REGISTRY}:
             return Client.TERRAFORM
         return lock_file.client
+
+    def fits_only_opentofu(self, lock_file: LockFile) -> bool:
+        """Return whether the entries outweigh Terraform's header, which `tofu init` keeps if nothing else changes.
+
+        The reverse does not occur, because OpenTofu accepts Terraform's entries.
+        """
+        registries = {entry.address.hostname.ascii for entry in lock_file.providers} & DEFAULT_REGISTRIES
+        if registries != {Client.OPENTOFU.default_registry} or client_named_in(lock_file.data) is not Client.TERRAFORM:
+            return False
+        path = Path(lock_file.path)
+        # A provider that is not locked yet must not change the client, so one locked provider is enough.
+        for_terraform = self.read_for_lock_file(path, Client.TERRAFORM).group_by_provider(Client.TERRAFORM)
+        for_opentofu = self.read_for_lock_file(path, Client.OPENTOFU).group_by_provider(Client.OPENTOFU)
+        return any(lock_file.provider(address) and address not in for_terraform for address in for_opentofu)
 
     def find_client(self, directory: Path, second_reader: SecondReader) -> Client | None:
         """Return the client that runs a root in the working tree, or None if only the guess of step 7 remains."""

@@ -33,6 +33,12 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "or a bad merge.",
         "Run `lockwarden fix` to update the lock file's `constraints` from the configuration.",
     ),
+    ProblemCode.PROVIDER_TYPE_MISMATCH: ProblemDescription(
+        "provider passed under another address",
+        "A `module` block passes a provider to a module that declares it with another `source`. `init` rejects that, "
+        "whatever the lock file has.",
+        "Give the provider the same `source` in both modules.",
+    ),
     ProblemCode.REQUIREMENT_INVALID: ProblemDescription(
         "invalid provider requirement",
         "`init` rejects a provider's `version` or `source`, such as `^2.0` or a URL. The lock file was not compared "

@@ -14,7 +14,12 @@ from lockwarden.core.review.checks.unread_modules import FETCH_HINT, INSTALL_HIN
 from lockwarden.core.review.constraint_conflicts import explain_conflict, locate_constraints
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.hosts import GENERIC_HOST
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement, UnreadCall
+from lockwarden.core.tfconfig.requirements import (
+    ConfigurationRequirements,
+    PassedProvider,
+    ProviderRequirement,
+    UnreadCall,
+)
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints
@@ -28,6 +33,7 @@ CONFIGURATION_CODES: Final = frozenset(
         ProblemCode.PROVIDER_NOT_REQUIRED,
         ProblemCode.CONSTRAINTS_STALE,
         ProblemCode.REQUIREMENT_INVALID,
+        ProblemCode.PROVIDER_TYPE_MISMATCH,
         ProblemCode.REQUIREMENTS_INCOMPLETE,
         ProblemCode.LOCK_FILE_UNUSED,
         ProblemCode.MODULE_CHANGE_UNCHECKED,
@@ -116,9 +122,34 @@ def check_configuration(
             path=format_path(invalid.path),
             line=invalid.line,
         )
+    yield from (_report_mismatch(passed, client, format_path) for passed in required.mismatched_providers)
     if not is_complete and not _has_only_invalid_parts(required):
         others = tuple(unread for unread in required.unread_calls if unread not in reported_calls)
         yield _report_incomplete(replace(required, unread_calls=others), format_path, can_fetch=can_fetch)
+
+
+def _report_mismatch(passed: PassedProvider, client: Client, format_path: Callable[[str], str]) -> Problem:
+    outer, inner = passed.outer.get_address(client), passed.inner.get_address(client)
+    return Problem(
+        code=ProblemCode.PROVIDER_TYPE_MISMATCH,
+        severity=Severity.WARNING,
+        message=f"`init` will fail, because this call passes {outer}, declared at "
+        f"{passed.outer.format_location(format_path)}, to a module that expects {inner}, declared at "
+        f"{passed.inner.format_location(format_path)}",
+        hint="give the provider the same `source` in both modules",
+        path=format_path(passed.path),
+        line=passed.line,
+    )
+
+
+def report_client_of_entries(base: str) -> Problem:
+    return Problem(
+        code=ProblemCode.LOCK_FILE_CLIENT_CHANGED,
+        severity=Severity.WARNING,
+        message=f"the lock file's header names Terraform, but its entries now fit only OpenTofu. At {base}, they fit "
+        "Terraform",
+        hint="if you still use Terraform, restore the providers' addresses, because its `init` will fail",
+    )
 
 
 def _has_only_invalid_parts(required: ConfigurationRequirements) -> bool:
@@ -300,9 +331,13 @@ def _report_incomplete(
         hint = FETCH_HINT
     elif UnreadCause.UNSUPPORTED in causes:
         hint = INSTALL_HINT
+    # `--fetch-known-modules` reads what it can, and must not warn more than a run that downloads nothing.
+    severity = Severity.NOTE
+    if download_failed and not can_fetch:
+        severity = Severity.WARNING
     return Problem(
         code=ProblemCode.REQUIREMENTS_INCOMPLETE,
-        severity=Severity.WARNING if download_failed else Severity.NOTE,
+        severity=severity,
         message=f"some provider requirements were not checked: {reason}",
         short_message=reason,
         hint=hint,
