@@ -8,7 +8,7 @@ inputs:
     description: >-
       Git revision to compare with, such as refs/remotes/origin/main or a full commit ID. It must be in the checkout, so
       set fetch-depth to 0 in actions/checkout or fetch it yourself. Default: the base of the pull request or merge queue.
-      Without a base, the policy and approvals are read from the checked-out files, and --changed-only and --affected-only are ignored.
+      Without a base, the policy and approvals are read from the checked-out files, and --changed-only, --affected-only and --fetch-known-modules are ignored.
     default: ${{ github.base_ref && format('refs/remotes/origin/{0}', github.base_ref) || github.event.merge_group.base_sha }}
   policy:
     description: Policy file to use instead of .lockwarden.hcl. Keep it where a pull request cannot modify it.

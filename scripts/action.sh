@@ -38,7 +38,7 @@ trap 'echo "::$token::"' EXIT
 arguments=()
 while IFS= read -r line; do
   # Events such as push have no base to compare with, so every entry is verified.
-  if [[ $line = --changed-only || $line = --affected-only ]] && [ -z "${CHECK_BASE:-}" ] && [[ $'\n'$CHECK_ARGUMENTS != *$'\n'--base* ]]; then
+  if [[ $line = --changed-only || $line = --affected-only || $line = --fetch-known-modules ]] && [ -z "${CHECK_BASE:-}" ] && [[ $'\n'$CHECK_ARGUMENTS != *$'\n'--base* ]]; then
     echo "There is no base revision, so $line is ignored and every provider is checked."
   elif [ -n "$line" ]; then
     arguments+=("$line")

@@ -148,7 +148,12 @@ class Network:
     def http_with_netrc(self) -> HttpClient:
         """Both clients use netrc credentials for modules. Only Terraform uses them to install providers."""
         configured = self._runtime.configured
-        return self.http if configured is None else self.http.with_logins(configured.netrc.find_login)
+        if configured is None:
+            return self.http
+        # A public registry can send us to a host that the base never logs in to.
+        if self._runtime.known_hosts is not None:
+            return self.http.with_logins(configured.netrc.without_default().find_login)
+        return self.http.with_logins(configured.netrc.find_login)
 
     def _select_http_client(self, method: Method | None, client: Client) -> HttpClient:
         http = self.http_with_netrc if client is Client.TERRAFORM else self.http
@@ -207,6 +212,8 @@ async def open_network(
         offline=options.offline or runtime.evidence is not None,
         proxies={} if runtime.evidence is not None else runtime.proxies(),
     )
+    if runtime.known_hosts is not None:
+        settings = replace(settings, allows_redirect=runtime.known_hosts.allows)
     tokens: CredentialsLookup = find_no_credentials
     if runtime.configured is not None:
         settings, tokens = runtime.configured.apply_http_settings(settings), runtime.configured.tokens

@@ -31,6 +31,7 @@ if TYPE_CHECKING:
     import httpx
 
     from lockwarden.core.audit.evidence_replay import OpenedEvidence
+    from lockwarden.core.audit.known_hosts import KnownHosts
     from lockwarden.core.audit.login_hosts import LoginHosts
     from lockwarden.core.bundles.recording import Recorder
     from lockwarden.core.cache.retained_packages import RetainingStore
@@ -79,6 +80,8 @@ class Runtime(Struct, frozen=True, kw_only=True):
     """Paths that the change under review can modify."""
     login_hosts: LoginHosts | None = None
     """The hosts that may receive a Git login that names no host. None without a base, when all may."""
+    known_hosts: KnownHosts | None = None
+    """Set while `--fetch-known-modules` limits the hosts that may be contacted."""
     report: EventCallback = ignore_event
     """Receives events for module requests. Provider audits have their own callback."""
     notes: tuple[str, ...] = ()

@@ -341,6 +341,7 @@ class HttpClient:
             secret_hosts=frozenset({get_url_host(initial_url)}) if secret_hosts is None else secret_hosts,
             max_redirects=max_redirects,
             insecure_hosts=self.settings.insecure_http_hosts,
+            allows_redirect=self.settings.allows_redirect,
             timeout=timeout,
             method=method,
             plain_secrets=plain_secrets,

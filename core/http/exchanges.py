@@ -3,7 +3,7 @@
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncGenerator, AsyncIterator, Mapping
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Mapping
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from typing import Final, Protocol
 
@@ -15,6 +15,7 @@ from lockwarden.core.http.redirect_policy import (
     REDIRECT_STATUSES,
     can_send_secrets,
     check_redirect_count,
+    check_redirect_host,
     filter_headers,
     get_redirect_target,
     make_invalid_redirect_error,
@@ -45,6 +46,7 @@ class HttpRequest(Struct, frozen=True, kw_only=True):
     max_redirects: int
     insecure_hosts: frozenset[str]
     timeout: httpx.Timeout
+    allows_redirect: Callable[[str], bool] | None = None
     method: str = "GET"
     """`GET` or `HEAD`. Redirects preserve it."""
     sent_to: set[str] | None = None
@@ -152,6 +154,7 @@ async def exchange(
                     target = get_redirect_target(
                         url, response, stage=spec.stage, insecure_hosts=spec.insecure_hosts, secrets=spec.secrets
                     )
+                    check_redirect_host(url, target, spec.allows_redirect, stage=spec.stage)
                     await drain(response, stopwatch)
                 finally:
                     await response.aclose()

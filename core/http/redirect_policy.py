@@ -9,11 +9,11 @@ A host allowlist (`rate_limits`) and Git, which follows a redirect only on its f
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 from lockwarden.core.http.server_messages import contains_secret
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.urls import (
     LONGEST_URL,
@@ -64,6 +64,20 @@ def check_redirect_count(redirects: Sequence[str], limit: int, *, stage: Stage) 
             code=ProblemCode.TOO_MANY_REDIRECTS,
             hint="ask the server's administrator to check for a redirect loop",
         )
+
+
+def check_redirect_host(
+    url: httpx.URL, target: httpx.URL, allows: Callable[[str], bool] | None, *, stage: Stage
+) -> None:
+    """Raise NoAnswerError if the redirect leaves its host for one that the run may not contact."""
+    if allows is None or get_url_host(target) == get_url_host(url) or allows(str(target)):
+        return
+    raise NoAnswerError(
+        f"{get_url_host(url)} redirects to {get_url_host(target)}, which this run may not contact",
+        stage=stage,
+        code=ProblemCode.REDIRECT_REFUSED,
+        hint=Hint("if you trust that host, check this change with `--fetch-modules`", Action.FETCH_MODULES),
+    )
 
 
 def get_redirect_target(

@@ -13,6 +13,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.audit.known_hosts import KnownHosts
 from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.audit.network import Network, open_network
 from lockwarden.core.audit.options import AuditOptions
@@ -26,6 +27,7 @@ from lockwarden.core.module_audit.fetch.configuration_files import iter_package_
 from lockwarden.core.module_audit.fetch.file_spool import FileSpool, SpooledFiles
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
 from lockwarden.core.module_audit.fetch.git_settings import UserGit
+from lockwarden.core.module_audit.fetch.hosts import refuse_unknown_host
 from lockwarden.core.module_audit.fetch.resolver import ModuleResolver, ResolvedSource, SourceResolution
 from lockwarden.core.module_audit.trees import PackageTrees
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
@@ -79,6 +81,8 @@ async def download_modules(
     The packages in `earlier` are not downloaded again.
     """
     selected = tuple(roots)
+    if options.fetch_known_modules and not options.fetch_modules:
+        runtime = _limit_to_known_hosts(runtime)
 
     def list_pending() -> list[RemoteCall]:
         calls = (unread for root, client in selected for unread in model.read(root, client).unread_calls)
@@ -95,6 +99,11 @@ async def download_modules(
         model.apply_downloads()
         await download()
     return fetched
+
+
+def _limit_to_known_hosts(runtime: Runtime) -> Runtime:
+    assert runtime.login_hosts is not None  # noqa: S101 - the option requires a base
+    return replace(runtime, known_hosts=KnownHosts(runtime.login_hosts))
 
 
 async def allow_indirect_hosts(fetched: FetchedModules, options: AuditOptions, runtime: Runtime) -> bool:
@@ -174,6 +183,7 @@ class _Downloader:
         self._resolvers = {
             client: ModuleResolver(network, store, remotes, self._trees.hosts, client, runtime) for client in Client
         }
+        self._known_hosts = runtime.known_hosts
         self._cache = _open_cache(options, runtime)
         self._reads_cache = not options.fresh
         self._report: Callable[[ModuleProgress], None] = runtime.report
@@ -248,6 +258,8 @@ class _Downloader:
             request = build_module_request(source, call.source)
         if isinstance(request, Unresolved):
             return request
+        if refusal := await refuse_unknown_host(request, self._known_hosts):
+            return refusal
         revision = extract_pinned_revision(source)
         if revision and isinstance(request, GitRepository | ArchiveUrl | OciModuleSource):
             # The download is verified against the pinned revision, and a cached one needs no request at all.

@@ -96,13 +96,15 @@ class Team:
             raise BrokenPromiseError(6, "a command wrote in another repository", arguments)
         return run
 
-    def run_ci(self, *, base: str = "", has_token: bool = True) -> Run:
+    def run_ci(self, *, base: str = "", has_token: bool = True, reads_modules: bool = True) -> Run:
         """Check the branch's last commit against main, unless another base is given."""
         self.in_ci = self.repository.check_out_in_ci()
         report = self.top.with_name("report.json")
         report.unlink(missing_ok=True)
         arguments = ["--recursive", "--affected-only", "--base", base or self.repository.main, *self.options]
         arguments.append("--report=json:../report.json")
+        if reads_modules:
+            arguments.append("--fetch-known-modules")
         run = self.run("check", *arguments, folder=self.repository.ci_top, has_cache=False, **_select_token(has_token))
         if not report.exists():
             return run

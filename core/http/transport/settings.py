@@ -1,6 +1,6 @@
 """HTTP settings, from Terraform's environment variables and Lockwarden's own limits."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Final, Self
 
 from msgspec import Struct
@@ -32,6 +32,8 @@ class HttpSettings(Struct, frozen=True, kw_only=True):
     """Maximum concurrent downloads."""
     insecure_http_hosts: frozenset[str] = frozenset()
     """Normalised `host` or `host:port` values for which the user allows plain HTTP."""
+    allows_redirect: Callable[[str], bool] | None = None
+    """Decides on each URL on another host that a redirect leads to. None allows all."""
     offline: bool = False
     """Whether network access is disabled."""
     jitter: float = 0.0

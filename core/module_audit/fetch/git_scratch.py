@@ -144,6 +144,8 @@ class ScratchRepository:
         variables |= _choose_certificates(environ, settings, self.url)
         variables |= _choose_ssh_command(environ, settings)
         variables |= _choose_protocols(environ, settings, self.url)
+        if not self._user.follows_redirects:
+            arguments = ("-c", "http.followRedirects=false", *arguments)
         result = self._run_as_clone(variables, arguments)
         if result.exit_code != 0:
             log_git_failure(result, self._operation, self._user.environ)

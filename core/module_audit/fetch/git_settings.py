@@ -123,11 +123,13 @@ class UserGit:
         checkouts: UntrustedPaths,
         is_under_review: bool,
         login_hosts: LoginHosts | None = None,
+        follows_redirects: bool = True,
     ) -> None:
         """`directory` is the one in which the user would run `init`."""
         self.directory = directory
         self.login_hosts = login_hosts
         """None if every host may receive every login."""
+        self.follows_redirects = follows_redirects
         self._original = environ
         self._checkouts = checkouts
         self._is_under_review = is_under_review
@@ -152,6 +154,7 @@ class UserGit:
             checkouts=checkouts,
             is_under_review=is_under_review,
             login_hosts=runtime.login_hosts,
+            follows_redirects=runtime.known_hosts is None,  # Git cannot limit them to some hosts.
         )
 
     def is_ignored(self, setting: GitSetting) -> bool:

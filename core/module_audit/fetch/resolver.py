@@ -16,7 +16,7 @@ from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.downloads import download
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
-from lockwarden.core.module_audit.fetch.hosts import ModuleHosts, get_request_host
+from lockwarden.core.module_audit.fetch.hosts import ModuleHosts, get_request_host, refuse_unknown_host
 from lockwarden.core.module_audit.fetch.oci_packages import OciPackages
 from lockwarden.core.module_audit.fetch.registries import ModuleRegistries
 from lockwarden.core.modules.model.indirection import (
@@ -87,6 +87,7 @@ class ModuleResolver:
         self._registries = ModuleRegistries(network.http, network.get_service_overrides(client), runtime)
         self._remotes = remotes
         self._hosts = hosts
+        self._known_hosts = runtime.known_hosts
         self._locks: dict[ModuleRequest, asyncio.Lock] = {}
         self._results: dict[ModuleRequest, SourceResolution] = {}
 
@@ -161,11 +162,12 @@ class ModuleResolver:
                 "downloads",
                 unsupported=True,
             )
+        registry = get_request_host(module)
         if location.direct:
-            archive = await self._resolve(ArchiveUrl(location.address), hops)
+            archive = await self._resolve_next(ArchiveUrl(location.address), hops, registry)
             result, subdirectory = _add_referrer(archive, f"version {version}", location.address), ""
         else:
-            result, subdirectory = await self._follow(location.address, f"version {version}", hops)
+            result, subdirectory = await self._follow(location.address, f"version {version}", hops, registry)
         return result if isinstance(result, Unresolved) else replace(result, version=version, subdirectory=subdirectory)
 
     async def _resolve_page(self, page: PageUrl, hops: int) -> SourceResolution:
@@ -200,7 +202,7 @@ class ModuleResolver:
         location = result.location
         return replace(result, location=replace(location, subdirectories=(*location.subdirectories, subdirectory)))
 
-    async def _follow(self, address: str, referrer: str, hops: int) -> tuple[SourceResolution, str]:
+    async def _follow(self, address: str, referrer: str, hops: int, registry: str = "") -> tuple[SourceResolution, str]:
         """Resolve an address returned by a registry or server, and also return its subdirectory."""
         if hops < 1:
             return Unresolved(reason=f"the module source redirected more than {MAX_HOPS} times", hint=_CONTACT_HINT), ""
@@ -211,8 +213,15 @@ class ModuleResolver:
             return Unresolved(
                 reason=f"{referrer} points to an invalid module source: {error.message}", hint=_CONTACT_HINT
             ), ""
-        result = request if isinstance(request, Unresolved) else await self._resolve(request, hops - 1)
+        if isinstance(request, Unresolved):
+            return _add_referrer(request, referrer, address), source.subdirectory
+        result = await self._resolve_next(request, hops - 1, registry)
         return _add_referrer(result, referrer, address), source.subdirectory
+
+    async def _resolve_next(self, request: ModuleRequest, hops: int, registry: str) -> SourceResolution:
+        """Resolve a request that a server has chosen."""
+        refusal = await refuse_unknown_host(request, self._known_hosts, registry)
+        return refusal or await self._resolve(request, hops)
 
 
 def _add_referrer(result: SourceResolution, referrer: str, address: str) -> SourceResolution:

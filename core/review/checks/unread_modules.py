@@ -88,11 +88,14 @@ def report_not_read(unread: UnreadCall, path: str, *, is_changed: bool) -> Probl
 
 
 def report_not_fetched(unread: UnreadCall, path: str) -> Problem:
-    """Warn about a changed call in a run that downloads no modules."""
+    """Warn about a changed call in a run that does not have to read every module."""
+    reason = ""
+    if unread.failure is not None and unread.cause is UnreadCause.DOWNLOAD_FAILED:
+        reason = f" ({unread.failure.reason})"
     return Problem(
         code=ProblemCode.MODULE_CHANGE_UNCHECKED,
         severity=Severity.WARNING,
-        message=f"the call to {unread.call} is new or changed, and the module was not read. It may need "
+        message=f"the call to {unread.call} is new or changed, and the module was not read{reason}. It may need "
         "provider versions that are not locked",
         hint=_suggest_for_call(unread),
         subject=str(unread.call),

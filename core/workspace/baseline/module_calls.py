@@ -46,7 +46,7 @@ class BaseModuleCalls:
             if isinstance(source, RemoteSource):
                 yield f"{source.url.scheme}://{source.url.host}"
             elif isinstance(source, RegistryModuleSource):
-                yield f"https://{source.host.ascii}"
+                yield f"https://{call.backend_host or source.host.ascii}"
 
     def iter_pending_calls(self, downloads: DownloadedModules) -> Iterator[RemoteCall]:
         """Yield the calls that `downloads` has no result for, including those inside the downloaded modules."""
