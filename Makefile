@@ -118,8 +118,8 @@ screenshots: $(VENV)/.installed ## regenerate the screenshots from the demo
 schemas: $(VENV)/.installed ## regenerate docs/*.schema.json
 	$(BIN)/python scripts/schemas.py docs
 
-problem-codes: $(VENV)/.installed ## regenerate docs/problem-codes.md
-	$(BIN)/python scripts/problem_codes.py docs/problem-codes.md
+problem-codes: $(VENV)/.installed ## regenerate docs/problem-codes.md and docs/problems/
+	$(BIN)/python scripts/problem_codes.py docs
 
 PIN := uv pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-header pyproject.toml
 

@@ -3,7 +3,7 @@
 Writes the source archive, a wheel built from it, a copy of build/sbom.json if present, and SHA256SUMS. The archive and
 wheel are reproducible: timestamps come from the commit, owners are cleared, and uncommitted files are ignored.
 
-With REPOSITORY_URL, relative links in the packaged README point to that commit, so they work outside the repository.
+With REPOSITORY_URL, relative links in the packaged README and SARIF's help links point to that commit.
 """
 
 from __future__ import annotations
@@ -37,6 +37,7 @@ def main(folder: Path, commit: str = "HEAD", repository_url: str = "") -> None:
         tree = _extract(_run_git("archive", "--format=tar", f"{commit}^{{commit}}"), work_dir / "tree")
         if repository_url:
             name = _run_git("rev-parse", f"{commit}^{{commit}}").decode("ascii").strip()
+            _set_manual_url(tree / "core/__init__.py", f"{repository_url.rstrip('/')}/blob/{name}/docs")
             (tree / "README.md").write_text(
                 make_links_absolute((tree / "README.md").read_text("utf-8"), repository_url, name), "utf-8"
             )
@@ -50,6 +51,10 @@ def main(folder: Path, commit: str = "HEAD", repository_url: str = "") -> None:
     if (ROOT / "build" / "sbom.json").exists():
         shutil.copyfile(ROOT / "build" / "sbom.json", folder / "sbom.json")
     (folder / "SHA256SUMS").write_text(digests(folder), encoding="ascii")
+
+
+def _set_manual_url(module: Path, url: str) -> None:
+    module.write_text(module.read_text("utf-8").replace('MANUAL_URL = ""', f"MANUAL_URL = {url!r}"), "utf-8")
 
 
 def make_links_absolute(text: str, repository_url: str, commit: str) -> str:

@@ -27,6 +27,7 @@ def collect_pages(folder: Path) -> None:
     """Delete and recreate `folder` with all pages, images and schemas."""
     shutil.rmtree(folder, ignore_errors=True)
     shutil.copytree(ROOT / "screenshots", folder / "screenshots")
+    shutil.copytree(ROOT / "docs/problems", folder / "problems")
     for name, site_name in ROOT_PAGES.items():
         _write(folder / site_name, (ROOT / name).read_text(encoding="utf-8"), at_root=True)
     for path in sorted((ROOT / "docs").iterdir()):

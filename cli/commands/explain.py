@@ -4,6 +4,7 @@ import difflib
 import textwrap
 
 from lockwarden.cli.shared.output import write_stdout
+from lockwarden.core.reports.catalog.examples import EXAMPLES
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import InputError
@@ -24,7 +25,14 @@ def run_explain(name: str | None) -> int:
         f"Severity: {description.severity}. {description.severity_note}",
     )
     wrapper = textwrap.TextWrapper(width=80, break_on_hyphens=False, break_long_words=False)
-    write_stdout("\n\n".join(map(wrapper.fill, paragraphs)) + "\n")
+    blocks = list(map(wrapper.fill, paragraphs))
+    if example := EXAMPLES.get(code):
+        # Commands and their output are not wrapped, so that they can be copied.
+        run = f"  $ lockwarden {example.command}\n  {example.finding}"
+        blocks += [wrapper.fill(f"Example: {example.situation}"), run, wrapper.fill(example.way_out)]
+        if example.way_out_command:
+            blocks.append(f"  $ lockwarden {example.way_out_command}")
+    write_stdout("\n\n".join(blocks) + "\n")
     return 0
 
 

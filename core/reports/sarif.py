@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.modules.rules.review import map_module_paths
-from lockwarden.core.reports.catalog.lookup import describe_problem_code
+from lockwarden.core.reports.catalog.lookup import describe_problem_code, get_help_path
 from lockwarden.core.reports.model.configuration_lines import ConfigurationJson
 from lockwarden.core.reports.model.failures import AffectedProvider, group_findings, list_affected_paths
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding, format_release
@@ -142,14 +142,14 @@ MAX_SIZE: Final = 6_000_000
 """The total number of message characters. Each may take six bytes once escaped."""
 
 
-def render_sarif(result: RunResult, *, version: str) -> str:
-    """Render an ASCII SARIF log with one run."""
+def render_sarif(result: RunResult, *, version: str, manual_url: str = "") -> str:
+    """Render an ASCII SARIF log with one run. With `manual_url`, each rule links to its heading in the manual."""
     module_findings = () if result.modules is None else collect_module_findings(result.modules)
     lock_findings: Sequence[Located] = group_findings(collect_findings_with_coverage(result), result.files).findings
     findings = _truncate_results(
         merge_findings(_sort_by_severity((*lock_findings, *module_findings)) if module_findings else lock_findings)
     )
-    rules = _build_rules(findings)
+    rules = _build_rules(findings, manual_url)
     max_length = min(MAX_TEXT, MAX_SIZE // max(1, len(findings)))
     rule_indexes = {rule["id"]: index for index, rule in enumerate(rules)}
     run: Json = {
@@ -241,18 +241,18 @@ def _truncate_results(findings: Sequence[Located]) -> Sequence[Located]:
     return (*included, LocatedModuleFinding(path=omitted[0].path, finding=notice))
 
 
-def _build_rules(findings: Iterable[Located]) -> list[Json]:
+def _build_rules(findings: Iterable[Located], manual_url: str) -> list[Json]:
     """Build a rule for each reported code, at the highest severity of its results."""
     severities: dict[ProblemCode, Severity] = {}
     for located in findings:
         code, severity = located.finding.code, located.finding.severity
         severities[code] = min(severities.get(code, severity), severity, key=list(Severity).index)
-    return [_build_rule(code, severities[code]) for code in sorted(severities)]
+    return [_build_rule(code, severities[code], manual_url) for code in sorted(severities)]
 
 
-def _build_rule(code: ProblemCode, severity: Severity) -> Json:
+def _build_rule(code: ProblemCode, severity: Severity, manual_url: str) -> Json:
     description = describe_problem_code(code)
-    return {
+    rule: Json = {
         "id": code,
         "shortDescription": build_sarif_message(f"{description.title[:1].upper()}{description.title[1:]}"),
         "fullDescription": build_sarif_message(description.help),
@@ -260,6 +260,9 @@ def _build_rule(code: ProblemCode, severity: Severity) -> Json:
         "defaultConfiguration": {"level": severity.value},
         "properties": {"tags": ["security", "supply-chain"]},
     }
+    if manual_url:
+        rule["helpUri"] = f"{manual_url}/{get_help_path(code)}"
+    return rule
 
 
 def _build_invocation(result: RunResult) -> Json:

@@ -1,5 +1,6 @@
 """Look up the title, description, action and severity of a problem code."""
 
+import re
 from collections.abc import Mapping
 from typing import Final
 
@@ -48,3 +49,13 @@ _DESCRIPTIONS: Final[Mapping[ProblemCode, ProblemDescription]] = {
 
 def describe_problem_code(code: ProblemCode) -> ProblemDescription:
     return _DESCRIPTIONS[code]
+
+
+def get_category_page(title: str) -> str:
+    """Return the path of a category's page, relative to the manual's directory."""
+    return f"problems/{'-'.join(re.findall(r'[a-z]+', title.lower()))}.md"
+
+
+def get_help_path(code: ProblemCode) -> str:
+    title = next(title for title, table in PROBLEM_CATEGORIES.items() if code in table)
+    return f"{get_category_page(title)}#{code}"

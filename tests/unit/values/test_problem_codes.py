@@ -13,14 +13,13 @@ import pytest
 
 from lockwarden.core.archives.oddities import OddityCode
 from lockwarden.core.lockfile.summaries import LockFileSummary
-from lockwarden.core.reports.catalog.lookup import describe_problem_code
+from lockwarden.core.reports.catalog.lookup import describe_problem_code, get_help_path
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.values.archive_faults import ArchiveFault, image_code, package_code
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
 ROOT: Final = Path(__file__).parents[3]
-PAGE: Final = ROOT / "docs" / "problem-codes.md"
 Nodes = tuple[ast.AST, ...]
 CATALOG: Final = ROOT / "core" / "reports" / "catalog"
 OTHER_CODE_CALLS: Final = frozenset({"GitError", "UnknownRevisionError", "RegistryError", "_build_error"})
@@ -146,7 +145,12 @@ def test_generated_page_is_up_to_date() -> None:
     assert spec.loader is not None
     script = module_from_spec(spec)
     spec.loader.exec_module(script)
-    assert PAGE.read_text(encoding="utf-8") == script.page(), "run make problem-codes"
+    paths = (ROOT / "docs/problem-codes.md", *ROOT.glob("docs/problems/*"))
+    pages = {str(path.relative_to(ROOT / "docs")): path.read_text(encoding="utf-8") for path in paths}
+    assert pages == script.pages(), "run make problem-codes"
+    for code in ProblemCode:
+        page, _, anchor = get_help_path(code).partition("#")
+        assert f"## `{anchor}`" in pages[page]
 
 
 def _name(call: ast.Call) -> str:
