@@ -17,8 +17,8 @@ def main() -> int:
         runs_as_hook = "--names-follow" in sys.argv
         if runs_as_hook:
             sys.stderr.write(
-                "hint: to commit from Windows, set the environment variable "
-                "SKIP=lockwarden,lockwarden-modules,lockwarden-fix. CI still checks your change.\n"
+                "hint: to commit from Windows without this check, run "
+                '`setx SKIP "lockwarden,lockwarden-modules,lockwarden-fix"`, then restart your terminal or editor.\n'
             )
         return 2
     sys.path[:] = [entry for entry in sys.path if not _depends_on_cwd(entry)]

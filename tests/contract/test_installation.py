@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import re
+import runpy
 import subprocess
 import sys
 import tomllib
@@ -150,4 +151,13 @@ def test_hook_on_windows_says_how_to_skip_every_hook(capsys: pytest.CaptureFixtu
             patch.setattr(sys, "platform", "win32")
             patch.setattr(sys, "argv", hook["entry"].split())
             assert main() == 2
-        assert f"SKIP={','.join(hook['id'] for hook in hooks)}" in capsys.readouterr().err
+        command = 'setx SKIP "{}"'.format(",".join(hook["id"] for hook in hooks))
+        assert command in capsys.readouterr().err
+        assert command in (ROOT / "docs/ci.md").read_text(encoding="utf-8")
+
+
+def test_api_on_windows_points_to_wsl() -> None:
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(sys, "platform", "win32")
+        with pytest.raises(ImportError, match="WSL"):
+            runpy.run_path(str(ROOT / "src/lockwarden/api/__init__.py"))

@@ -3,6 +3,12 @@
 The functions block and print nothing. From asynchronous code, call them with `asyncio.to_thread`.
 """
 
+import sys
+
+# The imports below would fail with an error about `fcntl`.
+if sys.platform == "win32":
+    raise ImportError("Lockwarden does not run natively on Windows. Install and run it in WSL.")
+
 import asyncio
 import os
 import tempfile
