@@ -22,7 +22,7 @@ from benchmarks.table import Row, format_table
 
 
 def main() -> int:
-    """Return 1 if a program failed or produced a wrong result. A missed goal is not a failure."""
+    """Return 1 if a program failed or produced a wrong result."""
     options = _parse_arguments()
     machine = describe_machine(options.baseline)
     rows: list[Row] = []

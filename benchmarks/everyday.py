@@ -17,7 +17,7 @@ _PROVIDERS_PER_ROOT: Final = 5
 _LOCKED_PLATFORMS: Final = PLATFORMS[:4]
 
 
-def _write_repository(runner: Runner) -> Path:
+def write_repository(runner: Runner) -> Path:
     """Spread the roots evenly over the versions, as if each had last been upgraded at a different time."""
     top = runner.create_directory("repository")
     versions = sorted({release.version for release in runner.releases})
@@ -33,7 +33,7 @@ def _write_repository(runner: Runner) -> Path:
 
 
 def measure_everyday_checks(runner: Runner) -> Iterator[Row]:
-    top = _write_repository(runner)
+    top = write_repository(runner)
     check_all = partial(runner.run, top, LOCKWARDEN, "check", "-r")
     check_all()  # fills the cache
     commands = {

@@ -8,16 +8,12 @@ from typing import Final
 
 from benchmarks.machine import find_clients
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
-from benchmarks.releases import PLATFORMS, ProviderSet
 from benchmarks.roots import write_tree
 from benchmarks.runner import Runner
-from benchmarks.table import Row, compute_ratio, format_goal
+from benchmarks.table import Row
 
 _MB: Final = 1_000_000
 _ROOTS: Final = 20
-_GOAL_RATIO: Final = 10
-_GOAL_BYTES: Final = 150 * _MB
-MIRRORED_PROVIDERS: Final = ProviderSet("mirror", 5, PLATFORMS[:3], 20 * _MB)
 
 
 def measure_fill_mirror(runner: Runner) -> Iterator[Row]:
@@ -38,13 +34,8 @@ def measure_fill_mirror(runner: Runner) -> Iterator[Row]:
     commands["lockwarden"] = partial(fill, LOCKWARDEN, "fill-mirror", "-r", f"--output={mirror}")
     runs = runner.measure(commands)
 
-    speed = f"{_GOAL_RATIO}x as fast as Terraform"
-    speed_goal = f"Goal not measured: {speed}."
-    if "terraform" in runs:
-        speed_goal = format_goal(speed, met=compute_ratio(runs, "terraform") >= _GOAL_RATIO)
-    memory_goal = format_goal("under 150 MB", met=all(usage.peak_bytes < _GOAL_BYTES for usage in runs["lockwarden"]))
     title = f"Cold `fill-mirror`, {_ROOTS} roots, {len(runner.releases)} releases, {len(platforms)} platforms (20 MB)"
-    yield Row(title, runs, f"{speed_goal} {memory_goal}")
+    yield Row(title, runs)
 
 
 def _verify_mirror(runner: Runner, mirror: Path) -> None:

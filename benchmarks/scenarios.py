@@ -15,8 +15,10 @@ from benchmarks.releases import HOST, OPENTOFU_HOST, PLATFORMS, TERRAFORM_HOST, 
 from benchmarks.roots import COMMIT_ALL, verify_lock_file, write_root, write_tree
 from benchmarks.runner import Runner
 from benchmarks.slow_link import LARGE_PACKAGES, SMALL_PACKAGES, measure_slow_link, measure_slow_link_start
-from benchmarks.table import Row, compute_median, compute_ratio, format_goal, format_speed_goal
+from benchmarks.start_up import measure_start_up
+from benchmarks.table import Row, compute_median, compute_ratio
 from benchmarks.tui import measure_tui
+from benchmarks.upgrade_one import MANY_PROVIDERS, measure_upgrade_of_one
 
 _MB: Final = 1_000_000
 _COMMON: Final = PLATFORMS[:3]
@@ -61,17 +63,9 @@ def _measure_pull_request(runner: Runner) -> Iterator[Row]:
     write_root(root, after, _COMMON)
     check = partial(runner.run, root, LOCKWARDEN, "check", "--base=main", cold=True)
     clients = {client: partial(_run_lock, runner, client, after, _COMMON) for client in find_clients()}
-    for title, commands, limit in (
-        (
-            "Cold `check --changed-only`, 1 of 20 providers upgraded",
-            {"lockwarden": partial(check, "--changed-only")},
-            5,
-        ),
-        ("Cold `check` of all 20 providers (2 MB)", {"lockwarden": check, **clients}, 80),
-    ):
-        runs = runner.measure(commands)
-        met = all(usage.downloads <= limit for usage in runs["lockwarden"])
-        yield Row(title, runs, format_goal(f"at most {limit} downloads", met=met))
+    changed_only = runner.measure({"lockwarden": partial(check, "--changed-only")})
+    yield Row("Cold `check --changed-only`, 1 of 20 providers upgraded", changed_only)
+    yield Row("Cold `check` of all 20 providers (2 MB)", runner.measure({"lockwarden": check, **clients}))
 
 
 def _measure_large_package(runner: Runner) -> Iterator[Row]:
@@ -81,9 +75,8 @@ def _measure_large_package(runner: Runner) -> Iterator[Row]:
     )
     zipped = runner.registry.files[runner.releases[0].get_file_name(f"{PLATFORMS[0]}.zip")].stat().st_size
     runs = _compare_lock(runner)
-    memory_goal = format_goal("under 150 MB", met=all(usage.peak_bytes < 150 * _MB for usage in runs["lockwarden"]))
     title = f"Cold `lock` of {name} ({size / _MB:,.0f} MB, {zipped / _MB:.0f} MB zipped)"
-    yield Row(title, runs, f"{format_speed_goal(runs, 2.5)} {memory_goal}")
+    yield Row(title, runs)
 
 
 def _measure_upgrade(runner: Runner) -> Iterator[Row]:
@@ -121,7 +114,7 @@ def _measure_configuration(runner: Runner) -> Iterator[Row]:
     runs = runner.measure({"lockwarden": check, "no-config": partial(check, "--no-config")})
     overhead = 1 / compute_ratio(runs, "no-config") - 1
     note = f"{overhead:+.0%} over `--no-config` ({compute_median(runs['no-config']):.2f} s)."
-    yield Row("Warm `check -r`, 100 roots", runs, f"{note} {format_goal('at most +30%', met=overhead <= 0.3)}")
+    yield Row("Warm `check -r`, 100 roots", runs, note)
 
 
 def _measure_large_tree(runner: Runner) -> Iterator[Row]:
@@ -179,6 +172,8 @@ _BUMPED: Final = ProviderSet("bump", 1, PLATFORMS, 300 * _MB, has_upgrade=True)
 SCENARIOS: Final = {
     "pull-request": Scenario(ProviderSet("pull", 20, PLATFORMS, 2 * _MB, has_upgrade=True), _measure_pull_request),
     "large": Scenario(ProviderSet("large", 1, PLATFORMS[:1], 1300 * _MB), _measure_large_package),
+    "start-up": Scenario(EVERYDAY_PROVIDERS, measure_start_up),
+    "upgrade-one": Scenario(MANY_PROVIDERS, measure_upgrade_of_one),
     "upgrade": Scenario(_UPGRADED, _measure_upgrade),
     "bump-small": Scenario(_UPGRADED, measure_small_bump, TERRAFORM_HOST),
     "bump-terraform": Scenario(_BUMPED, measure_terraform_bump, TERRAFORM_HOST),

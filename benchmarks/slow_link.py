@@ -9,7 +9,7 @@ from benchmarks.processes import LOCKWARDEN
 from benchmarks.releases import PLATFORMS, ProviderSet
 from benchmarks.roots import COMMIT_ALL, LOCK_FILE, write_root
 from benchmarks.runner import Runner
-from benchmarks.table import Row, compute_median, format_goal
+from benchmarks.table import Row, compute_median
 from benchmarks.terminal import measure_time_to_text
 
 _MB: Final = 1_000_000
@@ -22,7 +22,6 @@ _MEGABITS_PER_SECOND: Final = 20
 _BYTES_PER_SECOND: Final = _MEGABITS_PER_SECOND * _MB / 8
 _LATENCY: Final = 0.05
 _FINDING: Final = b"a hash is not in"
-_GOAL_SECONDS: Final = 5
 
 
 def measure_slow_link(runner: Runner) -> Iterator[Row]:
@@ -66,8 +65,7 @@ def _measure_first_finding(runner: Runner, tree: Path) -> Row:
 
     check = statistics.median(measure("check") for _ in range(runner.rounds))
     tui = statistics.median(measure() for _ in range(runner.rounds))
-    goal = format_goal(f"at most {_GOAL_SECONDS} s", met=max(check, tui) <= _GOAL_SECONDS)
-    return Row(f"First finding in {_describe(runner)}", {}, f"{check:.1f} s in `check`, {tui:.1f} s in the TUI. {goal}")
+    return Row(f"First finding in {_describe(runner)}", {}, f"{check:.1f} s in `check`, {tui:.1f} s in the TUI.")
 
 
 def _describe(runner: Runner) -> str:

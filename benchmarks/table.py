@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from benchmarks.machine import CLIENTS, PEERS
+from benchmarks.machine import PEERS
 from benchmarks.processes import Usage
 
 _COLUMNS: Final = ("Scenario", "Lockwarden", "Peak memory", "Downloads", "Terraform", "OpenTofu", "tfupdate", "Notes")
@@ -35,17 +35,6 @@ def format_change(pairs: Sequence[tuple[float, float]]) -> str:
     """
     ratio = statistics.median(seconds / baseline for seconds, baseline in pairs)
     return f"{ratio - 1:+.0%}"
-
-
-def format_goal(goal: str, *, met: bool) -> str:
-    return f"Goal {'met' if met else '**missed**'}: {goal}."
-
-
-def format_speed_goal(runs: Mapping[str, Sequence[Usage]], ratio: float) -> str:
-    goal = f"{ratio:g}x as fast as both"
-    if not runs.keys() >= set(CLIENTS):
-        return f"Goal not measured: {goal}."
-    return format_goal(goal, met=all(compute_ratio(runs, client) >= ratio for client in CLIENTS))
 
 
 def format_table(rows: Iterable[Row]) -> str:
