@@ -13,7 +13,19 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
-from lockwarden.cli.definitions import audit, check, config, listing, mirror, modules, packages, registry, review, write
+from lockwarden.cli.definitions import (
+    audit,
+    check,
+    config,
+    listing,
+    mirror,
+    modules,
+    packages,
+    registry,
+    review,
+    upgrade,
+    write,
+)
 from lockwarden.cli.definitions.base import write_examples, write_options
 from lockwarden.cli.definitions.short_help import note_help_flag, shorten_options, wants_short_help
 from lockwarden.cli.definitions.suggestions import ALIASES, suggest_command
@@ -29,15 +41,17 @@ _EVERYDAY: Final = "Everyday commands"
 COMMAND_GROUPS = {
     _EVERYDAY: (
         check.check,
+        upgrade.upgrade,
         write.fix,
         write.lock,
+        write.init,
         listing.list_,
         audit.keys,
         write.resolve,
         config.explain,
         review.demo,
     ),
-    "Policy and evidence": (write.init, write.approve_sign, audit.bundle),
+    "Approvals and evidence": (write.approve_sign, audit.bundle),
     "Modules and packages": (mirror.fill_mirror, modules.modules, modules.get, packages.hash_, packages.package_diff),
     "Organisations and registries": (audit.organisation, audit.compare_registries, registry.registry),
     "Other commands": (review.serve, config.config, config.settings, packages.cache, config.completion, config.help_),
@@ -68,6 +82,9 @@ class _PathOrCommand(click.Group):
         first, *rest = args
         is_path = os.path.lexists(first)
         name = first if is_path else ALIASES.get(first, first)
+        # `upgrade` is newer than the TUI, so a command line that opens a directory of that name must keep working.
+        if first == "upgrade" and is_path and _names_only_paths(rest):
+            return "", review.review_, args
         if name in self.commands:
             return super().resolve_command(ctx, [name, *rest])
         if first.startswith("-"):
@@ -75,11 +92,18 @@ class _PathOrCommand(click.Group):
                 rest.remove(misplaced)
                 corrected = shlex.join(["lockwarden", misplaced, first, *rest])
                 raise click.UsageError(f"options must follow the command: `{corrected}`", ctx)
-        elif not is_path and not ctx.resilient_parsing and (suggestion := suggest_command(first, self.commands)):
-            raise click.UsageError(
-                f"“{first}” is not a command or a path. Did you mean `lockwarden {suggestion}`?", ctx
-            )
+        elif not is_path and not ctx.resilient_parsing:
+            self._reject_unknown_command(ctx, first, rest)
         return "", review.review_, args
+
+    def _reject_unknown_command(self, ctx: click.Context, word: str, rest: Sequence[str]) -> None:
+        message = f"“{word}” is not a command or a path"
+        if suggestion := suggest_command(word, self.commands):
+            raise click.UsageError(f"{message}. Did you mean `lockwarden {suggestion}`?", ctx)
+        # With a base, the word may be a root that the change has deleted.
+        has_base = any(argument.partition("=")[0] == "--base" for argument in rest)
+        if re.fullmatch(r"[\w-]+", word) and not has_base:
+            raise click.UsageError(message, ctx)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         write_examples(formatter, review.review_.name)
@@ -107,6 +131,16 @@ class _PathOrCommand(click.Group):
 
         # Bash discards the candidates that precede a file item, so files must come first.
         return [CompletionItem(incomplete, type="file"), *super().shell_complete(ctx, incomplete)]
+
+
+def _names_only_paths(args: Sequence[str]) -> bool:
+    """Return whether the TUI accepts the arguments, and each of its paths exists."""
+    try:
+        values, _, _ = review.review_.make_parser(click.Context(review.review_)).parse_args(list(args))
+    except click.UsageError:
+        return False
+    paths = values.get("paths")
+    return not values.get("help") and (not isinstance(paths, tuple) or all(map(os.path.lexists, paths)))
 
 
 @click.group(

@@ -25,7 +25,7 @@ from textual.theme import Theme, ThemeProvider
 from textual.widget import AwaitMount
 from textual.worker import Worker, WorkerState
 
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.system.log import LOG
 from lockwarden.core.values.amounts import format_count

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.audits import run_with_progress
-from lockwarden.cli.shared.early_findings import EarlyFindings
 from lockwarden.cli.shared.evidence import apply_evidence
 from lockwarden.cli.shared.options import CHECK_REPORTS, SBOM_FORMAT
 from lockwarden.cli.shared.output import print_load_errors, print_skipped_paths, print_styled, write_stdout
@@ -19,10 +18,9 @@ from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.report_files import parse_report_option, warn_truncated
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
-from lockwarden.core import __version__
+from lockwarden.core import MANUAL_URL, __version__
 from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.commands.check import run_check
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.values import ProviderAddress
@@ -72,6 +70,10 @@ def run_check_command(
     options = replace(options, is_hook=is_hook)
 
     def check(selected: tuple[str, ...], options: AuditOptions) -> RunResult:
+        # Most commits affect no root, and the hook then needs neither.
+        from lockwarden.cli.shared.early_findings import EarlyFindings
+        from lockwarden.core.commands.check import run_check
+
         early_findings = EarlyFindings(has_cache=options.use_cache and runtime.cache_dir is not None)
         with early_findings.report_interruption():
             return run_check(
@@ -162,7 +164,7 @@ def render_report(
                 if root is None
                 else relativize_paths(result, os.path.realpath(root), os.path.realpath(cwd), _resolve_parent)
             )
-            return render_sarif(relative_result, version=__version__)
+            return render_sarif(relative_result, version=__version__, manual_url=MANUAL_URL)
         case "junit":
             from lockwarden.core.reports.junit import render_junit
 

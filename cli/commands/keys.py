@@ -13,7 +13,7 @@ from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.batch import collect_audits
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.model.policy_lines import format_context_lines

@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -18,17 +19,21 @@ from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.requested_platforms import UnlockedPlatform
 from lockwarden.core.commands.lock import LockedFile, add_hashes
-from lockwarden.core.reports.model.diffs import Sign, compute_diff
+from lockwarden.core.reports.model.edits import Edits, EntryEdit, FileEdit
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
+from lockwarden.core.reports.text.edit_diffs import format_diffs
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.editing.write_warnings import describe_signed_additions
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.recorded_sources import find_extra_hashes
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.workspace.lock_files import load_lock_files
+
+_MAX_PATHS: Final = 3
 
 
 def run_lock(
@@ -57,74 +62,60 @@ def run_lock(
                 loaded.files, options, runtime, report, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
             )
         )
-    result = replace(result, run=result.run.with_left_out(loaded.skipped))
-    if quiet:
-        _print_failed_updates(result.files)
-    else:
-        _print_updates(result.files, diff=diff)
-    print_styled(render_text_report(result.run, quiet=quiet, exit_code=result.exit_code, omit_load_problems=True))
-    if quiet:
-        write_stdout(f"{_describe_outcome(result.files, dry_run=dry_run)}\n")
+    edits = _summarize_edits(result.files, is_dry_run=dry_run)
+    run = replace(result.run.with_left_out(loaded.skipped), edits=edits)
     for file in result.files:
-        _print_missing_platforms(file, options.repeated)
+        if file.write_error is not None:
+            print_diagnostic(file.write_error.message, hint=file.write_error.hint)
+    if diff:
+        write_stdout(join_escaped(format_diffs(edits.files)))
+    print_styled(render_text_report(run, quiet=quiet, exit_code=result.exit_code, omit_load_problems=True))
+    _print_missing_platforms(result.files, options.repeated)
+    for file in result.files:
         _print_unmatched_mirrors(file)
     return int(result.exit_code)
 
 
-def _print_updates(files: Sequence[LockedFile], *, diff: bool) -> None:
-    complete_count = sum(map(_is_complete, files))
+def _summarize_edits(files: Sequence[LockedFile], *, is_dry_run: bool) -> Edits:
+    changed, entries = [], []
     for file in files:
-        if complete_count == 1 or not _is_complete(file):
-            _print_update(file, diff=diff)
-    if complete_count > 1:
-        write_stdout(f"{complete_count} lock files: nothing to add\n")
+        if file.update is None or file.result.review is None:
+            continue
+        old, new = file.update.review, file.result.review
+        changed.append(FileEdit(file.result.path, old.lock_file.data, file.update.content))
+        for address, added in file.added.items():
+            provider = old.get_provider(address)
+            details = (
+                *describe_signed_additions(provider, added),
+                *_describe_migration(provider),
+                *_describe_extra_methods(old, provider, added),
+            )
+            after = new.get_provider(address).entry
+            entries.append(EntryEdit(review=new, before=provider.entry, after=after, details=details))
+    return Edits(files=tuple(changed), entries=tuple(entries), is_dry_run=is_dry_run)
 
 
-def _print_failed_updates(files: Iterable[LockedFile]) -> None:
+def _print_missing_platforms(files: Iterable[LockedFile], options: RepeatedOptions) -> None:
+    """Print each reason once, with the files and the providers that it applies to."""
+    paths: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
     for file in files:
-        is_refused = file.update is None and file.refused
-        if is_refused or file.write_error is not None:
-            _print_update(file, diff=False)
+        addresses: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
+        for missing in file.missing:
+            addresses[_describe_missing(missing), missing.hint].append(str(missing.address))
+        for (message, hint), names in addresses.items():
+            paths[f"{', '.join(names)} {message}", hint].append(file.result.path)
+    for (message, hint), lock_files in paths.items():
+        location = summarize_names(lock_files, _MAX_PATHS)
+        print_diagnostic(f"{location}: {message}", hint=complete_commands(hint, lock_files, options))
 
 
-def _describe_outcome(files: Iterable[LockedFile], *, dry_run: bool) -> str:
-    count = sum(file.update is not None and file.write_error is None for file in files)
-    if not count:
-        return "No lock file was changed."
-    if dry_run:
-        return f"Would change {format_count(count, 'lock file')}. Nothing was written."
-    return f"Changed {format_count(count, 'lock file')}."
-
-
-def _is_complete(file: LockedFile) -> bool:
-    return file.update is None and file.write_error is None and file.result.review is not None and not file.refused
-
-
-def _print_update(file: LockedFile, *, diff: bool) -> None:
-    if file.write_error is not None:
-        print_diagnostic(file.write_error.message, hint=file.write_error.hint)
-    elif file.update is not None:
-        write_stdout(join_escaped(_format_signers(file.update.review)))
-        print_styled(
-            join_escaped(_format_changes(file.update.review, "written" if file.written else "would be written"))
-        )
-        if diff:
-            write_stdout(join_escaped(_format_diff(file.update.review, file.update.content)))
-    elif file.result.review is not None:
-        status = "no hashes added because of the problems below" if file.refused else "nothing to add"
-        print_styled(join_escaped([f"{file.result.path}: {status}"]))
-
-
-def _print_missing_platforms(file: LockedFile, options: RepeatedOptions) -> None:
-    groups: defaultdict[tuple[str, str], list[str]] = defaultdict(list)
-    for missing in file.missing:
-        message = f"{'is not' if missing.has_response else 'could not be'} locked for {missing.platform}"
-        groups[f"{message}{f': {missing.reason}' if missing.reason else ''}", missing.hint].append(str(missing.address))
-    for (message, hint), addresses in groups.items():
-        print_diagnostic(
-            f"{file.result.path}: {', '.join(addresses)} {message}",
-            hint=complete_commands(hint, [file.result.path], options),
-        )
+def _describe_missing(missing: UnlockedPlatform) -> str:
+    message = f"could not be locked for {missing.platform}"
+    if missing.has_response:
+        message = f"is not locked for {missing.platform}"
+    if missing.reason:
+        return f"{message}: {missing.reason}"
+    return message
 
 
 def _print_unmatched_mirrors(file: LockedFile) -> None:
@@ -138,37 +129,14 @@ def _print_unmatched_mirrors(file: LockedFile) -> None:
         )
 
 
-def _format_diff(review: Review, after: bytes) -> Iterator[str]:
-    for line in compute_diff(review.lock_file.data, after):
-        yield f"  {line.text}" if line.sign is Sign.HUNK else f"  {line.sign}{line.text}"
-
-
-def _format_signers(review: Review) -> Iterator[str]:
-    """Describe the non-GPG signatures that cover the added hashes."""
-    for address, change in review.changes.items():
-        provider = review.get_provider(address)
-        for description in describe_signed_additions(provider, change.add):
-            yield f"{review.lock_file.path}: {address} {provider.entry.version}: {description}"
-
-
-def _format_changes(review: Review, status: str) -> Iterator[str]:
-    yield f"{review.lock_file.path}: {status}"
-    for address, change in review.changes.items():
-        provider = review.get_provider(address)
-        yield f"  {address} {provider.entry.version}{_describe_migration(provider)}"
-        yield from (f"    + {row.hash}  {row.label}" for row in provider.rows if row.hash in change.add)
-        yield from _describe_extra_methods(review, provider, change.add)
-
-
-def _describe_migration(provider: ProviderReview) -> str:
+def _describe_migration(provider: ProviderReview) -> Iterator[str]:
     """Describe an entry that OpenTofu would migrate from another registry."""
     old = provider.entry.moved_from
     if old is None:
-        return ""
-    warning = (
-        ". Run `tofu init` to remove the old address from the lock file. Until then, `init -lockfile=readonly` fails"
-    )
-    return f", which OpenTofu installs instead of {old}{'' if provider.entry.beside_old else warning}"
+        return
+    yield f"OpenTofu installs it instead of {old}"
+    if not provider.entry.beside_old:
+        yield "run `tofu init` to remove the old address. Until then, `init -lockfile=readonly` fails"
 
 
 def _describe_extra_methods(review: Review, provider: ProviderReview, added: Iterable[Hash]) -> Iterator[str]:
@@ -178,6 +146,6 @@ def _describe_extra_methods(review: Review, provider: ProviderReview, added: Ite
     if beyond is not None:
         count = format_count(len(beyond.hashes), "hash", "hashes")
         yield (
-            f"    · `init` adds hashes only from {beyond.method}; this list includes {count} from other "
+            f"`init` adds hashes only from {beyond.method}; the new ones include {count} from other "
             "installation methods"
         )

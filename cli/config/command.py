@@ -14,8 +14,8 @@ from lockwarden.cli.shared.user_settings import load_settings
 from lockwarden.core.audit.client_configuration import ClientConfiguration
 from lockwarden.core.audit.options import AuditOptions, parse_insecure_hosts, parse_token_hosts
 from lockwarden.core.audit.process_runtime import build_process_runtime
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.cli_config.credentials.stores import find_helper
 from lockwarden.core.cli_config.describe import ResolvedConfig, describe_config, match_methods
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment

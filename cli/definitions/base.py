@@ -1,14 +1,15 @@
 """Click base classes that add grouped options, examples and suggestions."""
 
+import os
 from collections.abc import Iterable
+from itertools import takewhile
 from typing import Final
 
 import click
 
 from lockwarden.cli.definitions.examples import format_examples
 from lockwarden.cli.definitions.short_help import note_help_flag, select_everyday_options, wants_short_help
-from lockwarden.cli.definitions.suggestions import suggest_option
-from lockwarden.core.system.spelling import spell_as_on_disk
+from lockwarden.cli.definitions.suggestions import reject_bare_upgrade, reject_provider_as_path, suggest_option
 
 _OPTION_GROUPS: Final = {
     "Network and cache options": {"offline", "no_cache", "fresh", "jobs", "timeout", "insecure_http", "token_host"},
@@ -32,6 +33,11 @@ def write_examples(formatter: click.HelpFormatter, name: str | None) -> None:
     """Write a command's examples without wrapping, so that they can be pasted."""
     with formatter.section("Examples"):
         formatter.write("".join(f"  {line}\n" for line in format_examples(name)))
+
+
+def is_path_argument(argument: str) -> bool:
+    """Tell a path from a provider. A mistyped path that cannot be a provider is reported as a missing file."""
+    return os.path.lexists(argument) or argument.startswith((".", "/")) or argument.endswith(("/", ".hcl"))
 
 
 class Command(click.Command):
@@ -65,10 +71,12 @@ class Command(click.Command):
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         note_help_flag(ctx, args)
+        options = list(takewhile(lambda argument: argument != "--", args))
+        reject_bare_upgrade(ctx, options)
         try:
             return super().parse_args(ctx, list(args))  # Click consumes the list.
         except click.NoSuchOption:
-            for argument in args[: args.index("--")] if "--" in args else args:
+            for argument in options:
                 if suggestion := suggest_option(ctx, argument):
                     raise click.UsageError(f"unknown option “{argument}”. Did you mean `{suggestion}`?", ctx) from None
             raise
@@ -76,6 +84,9 @@ class Command(click.Command):
     def invoke(self, ctx: click.Context) -> object:
         # Commands compare the paths with those that a search finds, so both need the same spelling.
         if "paths" in ctx.params:
+            from lockwarden.core.system.spelling import spell_as_on_disk
+
+            reject_provider_as_path(ctx)
             ctx.params["paths"] = tuple(map(spell_as_on_disk, ctx.params["paths"]))
         if ctx.params.get("recursive") is False and self.implies_recursion(ctx):
             ctx.params.update(recursive=True, is_recursion_implied=True)

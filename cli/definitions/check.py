@@ -3,6 +3,7 @@
 import click
 
 from lockwarden.cli.definitions.hooks import HookCommand, is_hook_run
+from lockwarden.cli.shared.completion_values import complete_providers
 from lockwarden.cli.shared.options import (
     SBOM_FORMAT,
     audit_options,
@@ -23,6 +24,12 @@ from lockwarden.cli.shared.options import (
 @recursive_option
 @change_options
 @configuration_options
+@click.option(
+    "--fetch-known-modules",
+    is_flag=True,
+    help="Read the remote modules of the affected roots, but only from the hosts that `--base` already uses. Safe for "
+    "untrusted pull requests. A module that cannot be read does not change the exit code.",
+)
 @click.option(
     "--changed-only",
     is_flag=True,
@@ -46,6 +53,7 @@ from lockwarden.cli.shared.options import (
 @click.option(
     "--explain",
     metavar="ADDRESS",
+    shell_complete=complete_providers,
     help="Explain the result for one provider (hashicorp/aws) or, with `--modules`, one module call (module.network).",
 )
 @click.option(
@@ -99,7 +107,7 @@ def check(
         raw_options["base"] = base = select_hook_base(paths)
         if base is None:
             # Every entry of a first commit is new.
-            raw_options.update(changed_only=False, affected_only=False)
+            raw_options.update(changed_only=False, affected_only=False, fetch_known_modules=False)
     return run_check_command(
         paths,
         build_raw_options(raw_options),

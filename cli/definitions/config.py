@@ -6,6 +6,7 @@ from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.definitions.review import review_
 from lockwarden.cli.definitions.suggestions import ALIASES, suggest_command
 from lockwarden.cli.shared.completion import SHELLS, build_completion_script
+from lockwarden.cli.shared.completion_values import complete_problem_codes
 from lockwarden.cli.shared.options import format_option, host_options
 
 
@@ -101,7 +102,7 @@ def help_(ctx: click.Context, names: tuple[str, ...]) -> int:
 
 
 @click.command(cls=Command)
-@click.argument("code", required=False)
+@click.argument("code", required=False, shell_complete=complete_problem_codes)
 def explain(code: str | None) -> int:
     """Explain a problem code and how to fix it.
 

@@ -13,9 +13,13 @@ _EXAMPLES: Final = {
         "check -r --base origin/main": "Check a pull request",
         "check --report sarif:lockwarden.sarif": "Also write a SARIF report",
     },
+    "upgrade": {
+        "upgrade hashicorp/aws": "Upgrade one provider in every root that uses it",
+        "upgrade hashicorp/aws=6.1.0 envs/dev": "Lock one version in one root",
+        "upgrade --all --report markdown:body.md": "Upgrade everything, and write the body of a pull request",
+    },
     "fix": {
         "fix --dry-run": "Preview the repairs",
-        "fix -r --upgrade hashicorp/aws": "Upgrade one provider in every root module",
         "fix -r --affected-only --base origin/main": "Repair the roots that a bot's branch affects",
     },
     "lock": {

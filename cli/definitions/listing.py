@@ -1,10 +1,9 @@
 """Declaration of `list`."""
 
-import os
-
 import click
 
-from lockwarden.cli.definitions.base import Command
+from lockwarden.cli.definitions.base import Command, is_path_argument
+from lockwarden.cli.shared.completion_values import complete_providers
 from lockwarden.cli.shared.options import client_option, format_option, policy_option, recursive_option, source_options
 
 
@@ -13,18 +12,13 @@ class _List(Command):
 
     def invoke(self, ctx: click.Context) -> object:
         arguments = ctx.params["paths"]
-        ctx.params["paths"] = tuple(argument for argument in arguments if _is_path(argument))
-        ctx.params["providers"] = tuple(argument for argument in arguments if not _is_path(argument))
+        ctx.params["paths"] = tuple(argument for argument in arguments if is_path_argument(argument))
+        ctx.params["providers"] = tuple(argument for argument in arguments if not is_path_argument(argument))
         return super().invoke(ctx)
 
 
-def _is_path(argument: str) -> bool:
-    """A mistyped path that cannot be a provider is reported as a missing file."""
-    return os.path.lexists(argument) or argument.startswith((".", "/")) or argument.endswith(("/", ".hcl"))
-
-
 @click.command("list", cls=_List)
-@click.argument("paths", metavar="[PROVIDER[@VERSION] | PATH]...", nargs=-1, type=click.Path())
+@click.argument("paths", metavar="[PROVIDER[@VERSION] | PATH]...", nargs=-1, shell_complete=complete_providers)
 @recursive_option
 @click.option(
     "--key",
@@ -58,7 +52,7 @@ def list_(
     """List locked providers, signers and newer versions.
 
     Verifies each release's signature, but downloads no provider package and does not check the locked hashes. "Allowed"
-    is the version that `fix --upgrade` would choose.
+    is the version that `upgrade` would choose.
 
     With PROVIDER or `--key`, also names each root and the line that requires the provider. VERSION can be partial, as
     in aws@5. An argument that exists on disk is a PATH.

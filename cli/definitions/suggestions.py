@@ -1,7 +1,8 @@
 """Aliases, and corrections for typos and habits from other tools."""
 
+import os
 import shlex
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from typing import Final
 
 import click
@@ -9,8 +10,13 @@ import click
 ALIASES: Final = {"organization": "organisation"}
 _COMMAND_EQUIVALENTS: Final = {
     **dict.fromkeys(("audit", "scan", "validate", "verify"), "check"),
-    "approve": ".",
-    "review": ".",
+    **dict.fromkeys(("approve", "review", "tui", "ui"), "."),
+    **dict.fromkeys(("update", "bump"), "upgrade PROVIDER"),
+    "status": "check",
+    "mirror": "fill-mirror",
+    "pin": "init",
+    "sbom": "check --format cyclonedx",
+    "org": "organisation",
     "diff": "check --base HEAD",
     "backfill": "registry backfill",
     "providers": "lock",
@@ -23,6 +29,39 @@ _OPTION_EQUIVALENTS: Final = {
     "net-mirror": ("--source", ""),
     "fs-mirror": ("--source", ""),
 }
+
+
+_FOR_ONE_PROVIDER: Final = {"check": "check --explain", "keys": "list", "fix": "upgrade", "lock": "upgrade"}
+"""What to run instead of a command that takes only paths."""
+_UPGRADE_HINT: Final = (
+    "to upgrade every provider, run `lockwarden upgrade --all`. For one, run `lockwarden upgrade PROVIDER`"
+)
+
+
+def reject_provider_as_path(ctx: click.Context) -> None:
+    """Raise UsageError if a path does not exist but names a locked provider."""
+    instead = _FOR_ONE_PROVIDER.get(ctx.command.name or "")
+    # With a base, a missing path may be a deleted root. A program expects a report that names the missing path.
+    is_typed = not ctx.params.get("base") and ctx.params.get("output_format", "text") == "text"
+    if instead is None or not is_typed:
+        return
+    for argument in ctx.params["paths"]:
+        if os.path.lexists(argument):
+            continue
+        from lockwarden.cli.shared.locked_names import is_locked_provider
+
+        if is_locked_provider(argument):
+            command = f"lockwarden {instead} {shlex.quote(argument)}"
+            raise click.UsageError(f"“{argument}” is a provider, not a path. Did you mean `{command}`?", ctx)
+
+
+def reject_bare_upgrade(ctx: click.Context, args: Sequence[str]) -> None:
+    """Raise UsageError for `fix -upgrade` without a provider, which is how `init` upgrades all of them."""
+    if ctx.command.name not in {"fix", "lock", "init"} or ctx.resilient_parsing:
+        return
+    for argument, following in zip(args, [*args[1:], "-"], strict=False):
+        if argument in {"-upgrade", "--upgrade"} and following.startswith("-"):
+            raise click.UsageError(f"“{argument}” names no provider: {_UPGRADE_HINT}", ctx)
 
 
 def suggest_command(name: str, commands: Collection[str], *, top_level: bool = True) -> str:

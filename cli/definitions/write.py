@@ -5,15 +5,19 @@ from click.core import ParameterSource
 
 from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.definitions.hooks import HookCommand, is_hook_run
-from lockwarden.cli.shared.completion_values import complete_files, complete_platforms
+from lockwarden.cli.shared.completion_values import complete_files, complete_providers
 from lockwarden.cli.shared.options import (
     audit_options,
+    dry_run_option,
+    edit_report_options,
     format_option,
     lock_file_arguments,
     names_follow_option,
     policy_option,
+    policy_option_with_base,
     quiet_option,
     recursive_option,
+    version_change_options,
 )
 
 
@@ -25,10 +29,11 @@ from lockwarden.cli.shared.options import (
     "--upgrade",
     multiple=True,
     metavar="PROVIDER[=VERSION]",
-    help="Upgrade this provider to the newest version that its constraints allow, or to VERSION. PROVIDER@VERSION "
-    "works too. Repeatable, or separate providers with commas.",
+    shell_complete=complete_providers,
+    help="Also upgrade this provider, as `lockwarden upgrade` does. PROVIDER@VERSION works too. Repeatable, or "
+    "separate providers with commas.",
 )
-@click.option("--upgrade-all", is_flag=True, help="Upgrade every provider, like `init -upgrade`.")
+@click.option("--upgrade-all", is_flag=True, help="Also upgrade every provider, like `init -upgrade`.")
 @click.option(
     "--prune",
     is_flag=True,
@@ -46,25 +51,12 @@ from lockwarden.cli.shared.options import (
     metavar="REV",
     help="Git revision to compare with, such as origin/main. If given, its policy and approvals apply. Default: HEAD.",
 )
-@click.option(
-    "--drop-platform",
-    "drop_platforms",
-    multiple=True,
-    metavar="OS_ARCH",
-    shell_complete=complete_platforms,
-    help="Allow a new version to be locked without this platform, and do not restore its h1. Repeatable. `unknown` "
-    "removes the h1 hashes that match no build in a local plugin directory.",
-)
-@click.option(
-    "--fetch-modules/--no-fetch-modules",
-    default=True,
-    help="Download the remote modules that are not installed, to read their version constraints. Default: on. A "
-    "failed download gives exit code 3 if the call is new or changed, or if you pass `--fetch-modules`.",
-)
-@click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
+@version_change_options
+@dry_run_option
+@edit_report_options
 @quiet_option
-@click.option("-v", "--verbose", is_flag=True, help="Show the diff and the hashes of every lock file.")
-@policy_option
+@click.option("-v", "--verbose", is_flag=True, help="Also show the diff and every hash.")
+@policy_option_with_base
 @audit_options
 def fix(
     paths: tuple[str, ...],
@@ -76,22 +68,22 @@ def fix(
     changed_only: bool,
     drop_platforms: tuple[str, ...],
     dry_run: bool,
+    output_format: str,
+    reports: tuple[str, ...],
     quiet: bool,
     verbose: bool,
     **raw_options: object,
 ) -> int:
-    """Repair, create or upgrade lock files.
+    """Repair or create lock files.
 
     Updates each lock file to match its configuration and removes hashes that fail verification, without running `init`.
     A provider is left unchanged, with exit code 1, if its release may have been replaced or its signing key changed.
     With `--dry-run`, the exit code is the same as if the fixes had been written.
     """
-    from lockwarden.cli.commands.fix import run_fix
+    from lockwarden.cli.commands.fix import Output, run_fix
     from lockwarden.core.audit.options import build_raw_options
     from lockwarden.core.workspace.recursion import add_own_lock_files
 
-    if quiet and verbose:
-        raise click.UsageError("`--quiet` cannot be combined with `--verbose`")
     context = click.get_current_context()
     if raw_options.get("is_recursion_implied"):
         paths = add_own_lock_files(paths)
@@ -103,10 +95,9 @@ def fix(
     return run_fix(
         paths,
         build_raw_options(raw_options),
+        Output(output_format=output_format, reports=reports, quiet=quiet, verbose=verbose),
         recursive=recursive,
         dry_run=dry_run,
-        quiet=quiet,
-        verbose=verbose,
         changed_only=affected_only or changed_only,
         upgrade=upgrade,
         upgrade_all=upgrade_all,
@@ -122,9 +113,9 @@ def fix(
 @recursive_option
 @policy_option
 @audit_options
-@click.option("--dry-run", is_flag=True, help="Show what would change without writing.")
+@dry_run_option
 @quiet_option
-@click.option("--diff", is_flag=True, help="Also show a diff of each lock file.")
+@click.option("--diff", is_flag=True, help="Also show the diff.")
 @click.option(
     "--accept-unmatched-mirror",
     is_flag=True,

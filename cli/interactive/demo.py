@@ -15,8 +15,8 @@ from lockwarden.cli.shared.output import is_interactive, print_styled
 from lockwarden.cli.shared.user_settings import load_settings
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.policy.model import POLICY_FILE_NAME

@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.model import FixedFile, FixResult

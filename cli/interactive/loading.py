@@ -15,8 +15,8 @@ from lockwarden.cli.interactive.working_directory import WorkingDirectory, is_re
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice, plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import (
     LoadedState,

@@ -19,9 +19,9 @@ from lockwarden.core.audit.configured_sources import get_repository_template
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice, open_runners, plan_audit
 from lockwarden.core.audit.process_runtime import check_source, create_checking_loader
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.commands.loading import LoadedState

@@ -1,13 +1,11 @@
-"""Run audits with progress output and signal handling."""
+"""Run audits with progress output and signal handling. A hook that audits nothing imports none of that."""
 
 from collections.abc import Callable, Coroutine, Sequence
 from typing import Any, TypeVar
 
 from msgspec.structs import replace
 
-from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import run_interruptible
-from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.reports.model.result import RunResult
@@ -18,11 +16,16 @@ _Result = TypeVar("_Result")
 
 def run_audits(loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime) -> RunResult:
     """Audit the readable files and wait for the result. Raises ToolError if a required program is missing."""
+    from lockwarden.cli.shared.progress import show_progress
+    from lockwarden.core.audit.batch import audit_files
+
     with show_progress() as report:
         return run_interruptible(audit_files(loaded, options, runtime, report))
 
 
 def run_with_progress(work: Callable[[Runtime], Coroutine[Any, Any, _Result]], runtime: Runtime) -> _Result:
     """Run asynchronous work to completion, with progress on stderr."""
+    from lockwarden.cli.shared.progress import show_progress
+
     with show_progress() as report:
         return run_interruptible(work(replace(runtime, report=report)))

@@ -25,6 +25,24 @@ def complete_platforms(_context: Context, _parameter: Parameter, prefix: str) ->
     return _match_prefix(("auto", "all", *POPULARITY), prefix)
 
 
+def complete_providers(_context: Context, parameter: Parameter, prefix: str) -> list[CompletionItem]:
+    """Offer the locked providers or, if none matches an argument, paths."""
+    from lockwarden.cli.shared.locked_names import list_locked_names
+
+    names = list_locked_names()
+    types = [name.partition("/")[2] for name in names]
+    providers = _match_prefix(names, prefix) or _match_prefix(dict.fromkeys(types), prefix)
+    if not providers and parameter.name == "paths":
+        return _complete_paths(prefix, "file")
+    return providers
+
+
+def complete_problem_codes(_context: Context, _parameter: Parameter, prefix: str) -> list[CompletionItem]:
+    from lockwarden.core.values.problem_codes import ProblemCode
+
+    return _match_prefix(sorted(code.value for code in ProblemCode), prefix)
+
+
 def complete_themes(_context: Context, _parameter: Parameter, prefix: str) -> list[CompletionItem]:
     return _match_prefix(("auto", "dark", "light", "ansi-dark", "ansi-light"), prefix)
 

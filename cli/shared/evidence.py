@@ -37,6 +37,7 @@ def apply_evidence(
         ("--fresh", raw_options.fresh),
         ("--modules", with_modules),
         ("--fetch-modules", raw_options.fetch_modules),
+        ("--fetch-known-modules", raw_options.fetch_known_modules),
         ("--insecure-http", bool(raw_options.insecure_http) and not mirrors),
         ("--token-host", bool(raw_options.token_host) and not mirrors),
     )

@@ -7,10 +7,8 @@ from collections.abc import Callable, Iterator
 import click
 
 from lockwarden.cli.shared.output import configure_stream_errors, print_diagnostic
-from lockwarden.cli.shared.signals import exit_on_signals
-from lockwarden.core.review.exit_codes import SIGNAL_EXIT_BASE, ExitCode
+from lockwarden.cli.shared.signals import SIGNAL_EXIT_BASE, exit_on_signals
 from lockwarden.core.system.environment import get_environ
-from lockwarden.core.values.errors import CliConfigError, LockwardenError, OwnFileError
 
 
 def run_command(run: Callable[[], int | None]) -> int:
@@ -39,22 +37,30 @@ def _run_with_log(run: Callable[[], int | None]) -> int:
 def _run_and_report(run: Callable[[], int | None]) -> int:
     try:
         return run() or 0
-    except click.Abort:
-        return SIGNAL_EXIT_BASE + signal.SIGINT
     except click.exceptions.Exit as exit_request:
         return exit_request.exit_code
-    except click.exceptions.NoArgsIsHelpError as error:
-        error.show()
-        return int(ExitCode.UNUSABLE_INPUT)
-    except click.ClickException as error:
-        print_diagnostic(error.format_message().rstrip("."), hint=_build_usage_hint(error))
-        return int(ExitCode.UNUSABLE_INPUT)
     except Exception as error:  # Includes bugs: never show a traceback.
-        return _report_error(error)
+        return _handle_failure(error)
 
 
-def _report_error(error: Exception) -> int:
+def _handle_failure(error: Exception) -> int:
+    """The core is imported only here, so that `--help` and shell completion do not wait for it."""
+    from lockwarden.core.review.exit_codes import ExitCode
+
+    if isinstance(error, click.Abort):
+        return SIGNAL_EXIT_BASE + signal.SIGINT
+    if isinstance(error, click.exceptions.NoArgsIsHelpError):
+        error.show()
+    elif isinstance(error, click.ClickException):
+        print_diagnostic(error.format_message().rstrip("."), hint=_build_usage_hint(error))
+    else:
+        _report_error(error)
+    return int(ExitCode.UNUSABLE_INPUT)
+
+
+def _report_error(error: Exception) -> None:
     from lockwarden.core.system.log import LOG, suggest_bug_report
+    from lockwarden.core.values.errors import CliConfigError, LockwardenError, OwnFileError
 
     LOG.error("the command failed", exc_info=error)
     expected = next((leaf for leaf in _flatten_errors(error) if isinstance(leaf, LockwardenError)), None)
@@ -80,7 +86,6 @@ def _report_error(error: Exception) -> int:
             f"internal error: {_locate_error(first)}{type(first).__name__}: {first}",
             hint=suggest_bug_report(get_environ()),
         )
-    return int(ExitCode.UNUSABLE_INPUT)
 
 
 def _flatten_errors(error: BaseException) -> Iterator[BaseException]:

@@ -20,6 +20,7 @@ FORMATS: Final = ("text", "json")
 REPORTS: Final = (*FORMATS, "markdown", "sarif", "junit")
 SBOM_FORMAT: Final = "cyclonedx"
 CHECK_REPORTS: Final = (*REPORTS, SBOM_FORMAT)
+EDIT_REPORTS: Final = (*FORMATS, "markdown")
 ORGANISATION_REPORTS: Final = (*FORMATS, "markdown", "html")
 NAMES_FOLLOW: Final = "--names-follow"
 
@@ -101,12 +102,15 @@ _CLIENT: Final = click.option(
     type=click.Choice(("opentofu", "tofu", "terraform")),
     help="Apply Terraform's or OpenTofu's installation rules. Default: detected from the lock file header.",
 )
-_POLICY: Final = click.option(
+_POLICY_HELP: Final = (
+    "Policy file to enforce. Default: $LOCKWARDEN_POLICY or the nearest .lockwarden.hcl in the repository."
+)
+_POLICY: Final = click.option("--policy", metavar="FILE", type=click.Path(), help=_POLICY_HELP)
+_POLICY_WITH_BASE: Final = click.option(
     "--policy",
     metavar="FILE",
     type=click.Path(),
-    help="Policy file to enforce. Default: $LOCKWARDEN_POLICY or the nearest .lockwarden.hcl in the repository. "
-    "With `--base`, a policy inside the repository is read from the base revision.",
+    help=f"{_POLICY_HELP} With `--base`, a policy inside the repository is read from the base revision.",
 )
 _BASE: Final = click.option(
     "--base",
@@ -179,8 +183,35 @@ def policy_option(command: _Command) -> _Command:
     return _POLICY(command)
 
 
+def policy_option_with_base(command: _Command) -> _Command:
+    return _POLICY_WITH_BASE(command)
+
+
 def change_options(command: _Command) -> _Command:
-    return _add_options(command, (_BASE, _POLICY))
+    return _add_options(command, (_BASE, _POLICY_WITH_BASE))
+
+
+def version_change_options(command: _Command) -> _Command:
+    drop_platform = click.option(
+        "--drop-platform",
+        "drop_platforms",
+        multiple=True,
+        metavar="OS_ARCH",
+        shell_complete=complete_platforms,
+        help="Allow a new version to be locked without this platform, and do not restore its h1. Repeatable. `unknown` "
+        "removes the h1 hashes that match no build in a local plugin directory.",
+    )
+    fetch_modules = click.option(
+        "--fetch-modules/--no-fetch-modules",
+        default=True,
+        help="Download the remote modules that are not installed, to read their version constraints. Default: on. A "
+        "failed download gives exit code 3 if the call is new or changed, or if you pass `--fetch-modules`.",
+    )
+    return drop_platform(fetch_modules(command))
+
+
+def dry_run_option(command: _Command) -> _Command:
+    return click.option("--dry-run", is_flag=True, help="Show what would change without writing.")(command)
 
 
 def configuration_options(command: _Command) -> _Command:
@@ -269,6 +300,10 @@ def report_options(command: _Command) -> _Command:
 
 def check_report_options(command: _Command) -> _Command:
     return _add_options(command, _build_report_options(CHECK_REPORTS, "sarif:lockwarden.sarif"))
+
+
+def edit_report_options(command: _Command) -> _Command:
+    return _add_options(command, _build_report_options(EDIT_REPORTS, "markdown:body.md"))
 
 
 def organisation_report_options(command: _Command) -> _Command:

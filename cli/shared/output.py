@@ -11,8 +11,6 @@ from typing import TYPE_CHECKING, TextIO
 
 import click
 
-from lockwarden.core.values.printable import escape_log_line
-
 if TYPE_CHECKING:
     from lockwarden.core.audit.user_settings import UserSettings
     from lockwarden.core.evidence.source_answers import Problem
@@ -137,6 +135,7 @@ def _write(stream: TextIO | None, text: str) -> None:
 def print_diagnostic(message: str, *, hint: str = "", prefix: str = "lockwarden: error: ", excerpt: str = "") -> None:
     """Write a message, with an optional source excerpt and hint, to stderr."""
     from lockwarden.core.system.log import LOG
+    from lockwarden.core.values.printable import escape_log_line
     from lockwarden.core.values.terminals import GlyphSet, convert_to_ascii
 
     LOG.info("%s%s", prefix, message)

@@ -37,7 +37,7 @@ def parse_report_option(text: str, formats: Collection[str]) -> ReportFile:
 
 
 def _build_example(formats: Collection[str]) -> str:
-    output_format = "sarif" if "sarif" in formats else "html"
+    output_format = next(name for name in ("sarif", "html", "json") if name in formats)
     return f"{output_format}:report.{output_format}"
 
 

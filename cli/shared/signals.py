@@ -10,9 +10,9 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Any, Final, TypeVar
 
-from lockwarden.core.review.exit_codes import SIGNAL_EXIT_BASE
-
 _Result = TypeVar("_Result")
+SIGNAL_EXIT_BASE: Final = 128
+"""A process terminated by a signal exits with this value plus the signal number."""
 SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 

@@ -16,11 +16,12 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.other_releases import ConstraintReader, add_alternatives, list_entries_to_replace
 from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.registry_trust import decide_registry_trust
+from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust, ReleasePlan
 from lockwarden.core.audit.release_queue import ReleaseQueue
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import AuditPlan, OpenedOrigins, PlatformChoice, RegistryTrust, ReleasePlan
+from lockwarden.core.audit.scheduler import AuditPlan, OpenedOrigins
 from lockwarden.core.evidence.events import (
     AuditEvent,
     EarlierAudited,

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, assert_never
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.scheduler import ReleasePlan
+from lockwarden.core.audit.release_plans import ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.cli_config.method_selection import ContainsProvider, contains_provider, serves_provider
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment

@@ -6,8 +6,8 @@ from typing import Final
 
 from lockwarden.core.audit.configured_sources import get_repository_template
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.bundles.directories import RecordingDirectory
 from lockwarden.core.bundles.model import PlatformsRecord, ReleaseRecord, SourceRecord, hash_lock_file

@@ -10,7 +10,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.configured_sources import build_no_source_problem
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
+from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.scheduler import AuditPlan, run_audit
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.bundles.directories import ReplayedDirectory
 from lockwarden.core.bundles.model import DirectoryRecord, hash_lock_file

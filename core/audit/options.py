@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec import Struct, convert
 from msgspec.structs import replace
 
-from lockwarden.core.audit.scheduler import DEFAULT_JOBS, PlatformChoice
+from lockwarden.core.audit.release_plans import DEFAULT_JOBS, PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.evidence.platform_names import translate_platform
 from lockwarden.core.reports.model.result import UsedSettings
@@ -45,6 +45,8 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     read_configuration: bool = True
     fetch_modules: bool = False
     """Whether to download the remote modules that are not installed, to read their provider requirements."""
+    fetch_known_modules: bool = False
+    """Whether to do so for the affected roots and the hosts that the base uses. `fetch_modules` takes precedence."""
     allowed_removals: frozenset[ProviderAddress] = frozenset()
     offline: bool = False
     use_cache: bool = True
@@ -92,6 +94,7 @@ class RawOptions(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     is_recursion_implied: bool = False
     no_config: bool = False
     fetch_modules: bool = False
+    fetch_known_modules: bool = False
     allow_removal: tuple[str, ...] = ()
     no_cache: bool = False
     fresh: bool = False
@@ -126,6 +129,13 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         raise InputError("`--changed-only` requires `--base`", hint="add a revision, for example `--base origin/main`")
     if raw_options.fetch_modules and raw_options.no_config:
         raise InputError("`--fetch-modules` cannot be combined with `--no-config`", hint="remove one of the options")
+    if raw_options.fetch_known_modules and raw_options.base is None:
+        raise InputError(
+            "`--fetch-known-modules` requires `--base`",
+            hint="add a revision, for example `--base origin/main`. On a branch that you trust, use `--fetch-modules`",
+        )
+    if raw_options.fetch_known_modules and raw_options.no_config:
+        raise InputError("`--fetch-known-modules` cannot be combined with `--no-config`", hint="remove one of them")
     raw_options = replace(raw_options, platform=split_lists(raw_options.platform))
     hosts = parse_insecure_hosts(raw_options.insecure_http)
     specs = (parse_source_spec(text, directory=directory, insecure_hosts=hosts) for text in raw_options.source)
@@ -141,6 +151,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         named_platforms=frozenset(map(Platform.parse, set(raw_options.platform) - {AUTO, ALL_PLATFORMS})),
         read_configuration=not raw_options.no_config,
         fetch_modules=raw_options.fetch_modules,
+        fetch_known_modules=raw_options.fetch_known_modules,
         allowed_removals=frozenset(
             ProviderAddress.parse(text, default_registry=host)
             for text in raw_options.allow_removal

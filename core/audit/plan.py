@@ -9,9 +9,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef

@@ -1,6 +1,6 @@
 """Decide where the `h1` hashes that an origin registry reports may replace downloads. Performs no I/O."""
 
-from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
+from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values import ProviderAddress
 

@@ -1,19 +1,24 @@
 """Resolve the requested platforms and find those with no locked hash. Performs no I/O."""
 
+from __future__ import annotations
+
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.scheduler import PlatformChoice
-from lockwarden.core.evidence.platform_names import suggest_platform
+from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.evidence.platform_names import suggest_platform, translate_platform
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult, format_source
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform, ProviderAddress
+from lockwarden.core.values.errors import InvalidPlatformError
 from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.platforms import by_popularity
+
+if TYPE_CHECKING:
+    from lockwarden.core.review.review import Review
 
 _UNCHECKED_OUTCOMES: Final = frozenset({Outcome.NO_ANSWER, Outcome.NOT_ASKED})
 _RETRY_HINT: Final = "fix the problem reported for this platform, then try again"
@@ -31,6 +36,21 @@ def resolve_platforms(choice: PlatformChoice, audit: Audit) -> frozenset[Platfor
     if not choice.all_platforms:
         return choice.requested
     return choice.requested | {package.platform for result in audit.source_answers for package in result.packages}
+
+
+def reject_misspelled_platforms(choice: PlatformChoice, audits: Iterable[Audit]) -> None:
+    """Raise InvalidPlatformError for a name such as `macos_arm64`, once it is known that no release has it."""
+    misspelled = [item for item in choice.requested if translate_platform(str(item)) not in {"", str(item)}]
+    if not misspelled:
+        return
+    results = [result for audit in audits for result in audit.source_answers]
+    if not results or any(result.outcome in _UNCHECKED_OUTCOMES for result in results):
+        return
+    listed = {platform for result in results for platform in result.platforms or ()}
+    served = {item.platform for result in results for item in result.packages if item.outcome is Outcome.ANSWERED}
+    for platform in sorted(set(misspelled) - listed - served):
+        hint = f"did you mean {translate_platform(str(platform))}?"
+        raise InvalidPlatformError(f"invalid platform “{platform}”: no release has it", hint=hint)
 
 
 class UnlockedPlatform(Struct, frozen=True, kw_only=True):

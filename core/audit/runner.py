@@ -22,16 +22,10 @@ from lockwarden.core.audit.configured_sources import (
 )
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_history import CachedReleaseHistory
+from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust, ReleasePlan
 from lockwarden.core.audit.release_queue import ReleaseQueue
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import (
-    AuditPlan,
-    OpenedOrigins,
-    PlatformChoice,
-    RegistryTrust,
-    ReleasePlan,
-    run_audit,
-)
+from lockwarden.core.audit.scheduler import AuditPlan, OpenedOrigins, run_audit
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.cache.local_packages import StoreLimits
 from lockwarden.core.cache.package_files import RELEASES_DIRECTORY

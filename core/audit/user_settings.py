@@ -17,7 +17,7 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.audit.options import parse_platform_choice
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.cache.size_limit import parse_cache_size
 from lockwarden.core.values import Platform

@@ -10,8 +10,10 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 from msgspec.structs import replace
 
 from lockwarden.core.audit.audit_log import log_run_problems
+from lockwarden.core.audit.batch import collect_audits
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_checking_loader
+from lockwarden.core.audit.requested_platforms import reject_misspelled_platforms
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.loading import (
     LoadedState,
@@ -85,6 +87,7 @@ def run_check(
         state = mark_other_registries(state, finder)
     audit = WatchedAudit(state, finder, options, runtime, observer)
     result = run_step(audit.run, runtime)
+    reject_misspelled_platforms(options.platforms, collect_audits(*result.reviews).values())
 
     # 4. Compare each lock file with its configuration, and look for roots that have none.
     result = _add_configurations(result, audit.compare_configurations())
@@ -142,11 +145,13 @@ def _find_rule_edits(state: LoadedState, finder: ContextFinder, options: AuditOp
 def _download_modules(
     state: LoadedState, finder: ContextFinder, options: AuditOptions, runtime: Runtime, run_step: StepRunner
 ) -> FetchedModules | None:
-    if not options.fetch_modules or options.offline or finder.configurations is None:
+    is_requested = options.fetch_modules or options.fetch_known_modules
+    if not is_requested or options.offline or finder.configurations is None:
         return None
     from lockwarden.core.module_audit.downloads import download_modules
 
-    roots = list_roots_needing_modules(state, finder, changed_only=options.changed_only)
+    changed_only = options.changed_only or not options.fetch_modules
+    roots = list_roots_needing_modules(state, finder, changed_only=changed_only)
     return run_step(partial(download_modules, finder.configurations.model, roots, options), runtime)
 
 

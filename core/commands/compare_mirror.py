@@ -11,9 +11,9 @@ from lockwarden.core.audit.batch import LockedRelease, build_review, index_by_re
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.network import open_network
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.retained_packages import RetainingStore

@@ -18,9 +18,9 @@ from lockwarden.core.audit.batch import audit_files, plan_releases
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_checking_loader
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import build_store_settings
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.cache.retained_packages import RetainingStore
 from lockwarden.core.commands.mirror_filler import MirrorFiller
 from lockwarden.core.evidence.events import EventCallback, ignore_event

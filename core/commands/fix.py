@@ -1,4 +1,4 @@
-"""The `fix` command, shared by the CLI, the TUI and the public API.
+"""The `fix` and `upgrade` commands, shared by the CLI, the TUI and the public API.
 
 A fresh `init` may get a newer version of a module than the installed one, and that version may need a provider.
 `--prune` therefore downloads installed modules again, unless a commit ID or digest pins them.
@@ -16,7 +16,7 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.release_history import CachedReleaseHistory
-from lockwarden.core.audit.requested_platforms import add_policy_platforms
+from lockwarden.core.audit.requested_platforms import add_policy_platforms, reject_misspelled_platforms
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.fix_targets import load_with_modules
 from lockwarden.core.commands.pin_advice import PinAdvisor
@@ -35,7 +35,7 @@ from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.steps import FixJob, fix_entries, review_file, uses_any
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.targets import load_targets
-from lockwarden.core.fix.upgrades import match_upgrades
+from lockwarden.core.fix.upgrades import describe_unlocked_roots, is_upgradable, limit_to_upgrades, match_upgrades
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.context import FixRun
@@ -63,6 +63,7 @@ async def fix_lock_files(
     changed_only: bool = False,
     upgrade: Sequence[str] = (),
     upgrade_all: bool = False,
+    only_upgrades: bool = False,
     drop_platforms: Sequence[str] = (),
     prune: bool = False,
     requires_modules: bool = False,
@@ -71,6 +72,7 @@ async def fix_lock_files(
     """Repair or create the lock files at `paths`. An entry or file that cannot be fixed does not stop the others.
 
     `changed_only` selects the roots that the change since `options.base`, or else HEAD, affects.
+    With `only_upgrades`, no other provider is changed or verified, and no lock file is created.
     With `requires_modules`, any failed module download makes the result incomplete, not only that of a changed call.
     Raises InputError for an unusable policy, base or `upgrade`, and ToolError if gpg is missing.
     """
@@ -98,7 +100,11 @@ async def fix_lock_files(
     load = partial(load_targets, paths, finder, recursive=recursive, is_selected=is_selected)
 
     # 2. Add the remote modules.
-    targets, unreadable, skipped = await load_with_modules(load, checker, options, replace(runtime, report=report))
+    def needs_modules(target: FixTarget) -> bool:
+        return not only_upgrades or is_upgradable(target, upgrade, upgrade_all=upgrade_all)
+
+    runtime_with_progress = replace(runtime, report=report)
+    targets, unreadable, skipped = await load_with_modules(load, checker, options, runtime_with_progress, needs_modules)
 
     # 3. Apply the user's requests.
     upgrades = match_upgrades(upgrade, targets, upgrade_all=upgrade_all) if targets else {}
@@ -107,6 +113,9 @@ async def fix_lock_files(
         for target in targets
         if _is_in_scope(target, upgrades)
     ]
+    if only_upgrades:
+        skipped += tuple(describe_unlocked_roots(targets, upgrades))
+        targets = limit_to_upgrades(targets, upgrades)
 
     # 4. Repair the entries in memory, and check the result.
     groups = plan_audit(((target.lock_file, target.context) for target in targets), options, runtime)
@@ -124,13 +133,15 @@ async def fix_lock_files(
             platforms = add_policy_platforms(options.platforms, [target.context])
             jobs.append(FixJob(target=target, platforms=platforms, releases=releases, guard=guard))
         await fix_entries(jobs, upgrades, finder)
+        audits = (audit for releases in {job.releases for job in jobs} for audit in releases.audits.values())
+        reject_misspelled_platforms(options.platforms, audits)
         files = [FixedFile(result=result) for result in unreadable]
         files += [await _finish_file(job, finder, upgrades) for job in jobs]
 
     advisor = PinAdvisor(finder)
     files = [replace(file, result=advisor.advise(file.result)) for file in _warn_about_ignored(files, finder)]
     run = build_run_result(groups, (file.result for file in files), options, runtime)
-    if recursive:
+    if recursive and not only_upgrades:
         # `fix` creates no lock file that Git ignores, or for a possible module. It must not pass over them in silence.
         handled = [*(file.result.path for file in files), *map(str, (*affected.skipped, *unchanged.skipped))]
         unlocked = check_unlocked_roots(paths, handled, finder)
@@ -176,7 +187,7 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
             removed = superseded | {entry.address for entry in pruned}
             edited = write_entries(lock_file, [fix.after for fix in fixes], removed, finder.second_reader)
             lock_file = finder.with_base("").apply_client_rules(edited)
-            await releases.audit(map(job.request, lock_file.moved))
+            await releases.audit(job.request(entry) for entry in lock_file.moved if target.selects(entry.address))
     except LockwardenError as error:
         return _report_not_written(lock_file.path, error)
     review = review_file(job, lock_file, None if stays_missing else finder)
@@ -185,8 +196,8 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
         is_changed = bool(lock_file.providers) and not stays_missing
     else:
         is_changed = lock_file.data != target.original
-    outgoing = (entry.address for entry in target.lock_file.entries if not job.keeps_version(entry))
-    review = review.with_hint_facts(fix_run=FixRun(frozenset(upgrades), frozenset(outgoing)))
+    outgoing = (entry.address for entry in target.entries if not job.keeps_version(entry))
+    review = review.with_hint_facts(fix_run=FixRun(frozenset(upgrades), frozenset(outgoing), stays_missing))
     return FixedFile(
         result=FileResult(path=lock_file.path, review=review),
         before=target.original,
@@ -224,7 +235,9 @@ def save_fixes(result: FixResult, is_interrupted: Callable[[], bool] = lambda: F
     for file in result.files:
         try:
             if file.after is not None and is_interrupted():
-                raise SaveError("the lock file was not written, because `fix` was interrupted", hint="run it again")
+                raise SaveError(
+                    "the lock file was not written, because the command was interrupted", hint="run it again"
+                )
             save_fixed_file(file)
             files.append(file)
         except LockwardenError as error:

@@ -1,5 +1,7 @@
 """The steps of the pre-commit hooks. `names` are the hook's own path arguments and the files that pre-commit names."""
 
+from __future__ import annotations
+
 from collections.abc import Callable, Sequence
 from functools import partial
 from itertools import filterfalse
@@ -9,10 +11,8 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.plan import build_run_result
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.commands.check import StepRunner
 from lockwarden.core.commands.hook_checks import (
     find_missing_lock_files,
     names_only_changes,
@@ -41,6 +41,7 @@ from lockwarden.core.workspace.governing_files import GoverningFiles
 from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 
 if TYPE_CHECKING:
+    from lockwarden.core.commands.check import StepRunner
     from lockwarden.core.review.rule_comparison import RuleComparison
 
 
@@ -81,13 +82,13 @@ def run_check_hook(
     from lockwarden.core.commands.rule_comparison import add_outcomes
 
     if result is None:
-        result = build_run_result((), (), options, runtime)
+        result = _build_empty_result(options, runtime)
     return result.with_rules(run_step(partial(add_outcomes, rules, scope, finder, options), runtime))
 
 
 def _find_rule_edits(
     names: Sequence[str], result: RunResult | None, scope: Selection, changed: ChangedPaths, finder: ContextFinder
-) -> "RuleComparison | None":
+) -> RuleComparison | None:
     if not finder.base:
         return None
     # A key file that a policy names is in or below the policy's directory.
@@ -117,12 +118,18 @@ def _check_affected(
     elif paths:
         result = check(paths, options)
     elif missing:
-        result = build_run_result((), (), options, runtime)
+        result = _build_empty_result(options, runtime)
     else:
         return None
     # With `--recursive`, the check has already reported the roots in the directories among `names`.
     unlocked_roots = {root.path: root for root in (*result.unlocked_roots, *missing)}
     return replace(result, unlocked_roots=tuple(unlocked_roots.values()), is_partial=True)
+
+
+def _build_empty_result(options: AuditOptions, runtime: Runtime) -> RunResult:
+    from lockwarden.core.audit.plan import build_run_result  # Slow to import, and most commits report nothing.
+
+    return build_run_result((), (), options, runtime)
 
 
 class FixHook:
@@ -162,4 +169,4 @@ class FixHook:
         # The first loader has cached the directories as they were before the repair.
         finder = create_checking_loader(self._options, self._runtime).with_base(self._finder.base)
         missing = find_missing_lock_files(self._names, finder, policy_base=self._options.base)
-        return replace(build_run_result((), (), self._options, self._runtime), unlocked_roots=missing)
+        return replace(_build_empty_result(self._options, self._runtime), unlocked_roots=missing)

@@ -22,6 +22,7 @@ from lockwarden.core.audit.requested_platforms import (
     add_policy_platforms,
     find_unlocked_platforms,
     get_explicit_platforms,
+    reject_misspelled_platforms,
 )
 from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
@@ -109,6 +110,7 @@ async def add_hashes(
     # The requested platforms limit what is added. Existing hashes are verified whatever their platform.
     verifying = replace(options, platforms=replace(options.platforms, explain=True))
     run = await audit_files(loaded, verifying, runtime, report)
+    reject_misspelled_platforms(options.platforms, collect_audits(*run.reviews).values())
     audits = await _complete_audits([file.review for file in run.files if file.review], verifying, runtime, report)
     files = []
     written_paths: set[str] = set()

@@ -11,7 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import LockedRelease
-from lockwarden.core.audit.scheduler import ReleasePlan
+from lockwarden.core.audit.release_plans import ReleasePlan
 from lockwarden.core.cache.retained_packages import RetainingStore
 from lockwarden.core.evidence.events import EventCallback, PackageChecked
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem

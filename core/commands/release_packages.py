@@ -11,9 +11,9 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import build_store_settings
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.cache.retained_packages import RetainingStore
 from lockwarden.core.compare.package_builds import read_archive_build, read_directory_build
 from lockwarden.core.compare.package_trees import InspectedPackage, copy_archive, inspect_package_with_build

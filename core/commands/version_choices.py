@@ -1,4 +1,4 @@
-"""List the versions that `fix --upgrade` could lock for a provider, and why it would refuse some."""
+"""List the versions that `upgrade` could lock for a provider, and why it would refuse some."""
 
 import asyncio
 from collections.abc import Iterator, Sequence

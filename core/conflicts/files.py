@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.review.review import Review

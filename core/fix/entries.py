@@ -32,8 +32,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
 from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
-from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
 from lockwarden.core.fix.gate import check_current_entry, check_proposal, inspect_outgoing_entry
 from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases

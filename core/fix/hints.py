@@ -33,7 +33,7 @@ def suggest_key_review(entry: LockedProvider, signers: Collection[str], policy: 
     if releases.is_behind_mirror(entry.address) and not policy.adds_origin(entry.address):
         block = f'sources {{ providers = ["{entry.address}"] with_origin = true }}'
         pin += f". Add `{block}` with it, because your mirror serves no signatures"
-    hint = inspect + ". If the publisher confirms it, " + pin + ". Then update this branch, and run `fix` again"
+    hint = inspect + ". If the publisher confirms it, " + pin + ". Then update this branch, and try again"
     if policy.keys_for(entry.address):
         return hint
     return hint + ". A provider that has a pin accepts only pinned keys, so check the other roots that use it"

@@ -1,4 +1,4 @@
-"""Describe a locked release for `lockwarden list`, with the version that `fix --upgrade` would choose."""
+"""Describe a locked release for `lockwarden list`, with the version that `upgrade` would choose."""
 
 import asyncio
 from collections.abc import Collection

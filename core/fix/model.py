@@ -5,9 +5,10 @@ from pathlib import Path
 
 from msgspec import Struct
 
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.reports.model.edits import Hold
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.constraint_conflicts import LocatedConstraint, locate_constraints
@@ -48,6 +49,16 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     """Whether to remove the entries that are no longer required."""
     has_failed_download: bool = False
     """Whether a module should have been read but was not, so that it may have any constraints."""
+    only: frozenset[ProviderAddress] | None = None
+    """For `upgrade`, the providers to change and verify. None means all."""
+
+    def selects(self, address: ProviderAddress) -> bool:
+        return self.only is None or address in self.only
+
+    @property
+    def entries(self) -> tuple[LockedProvider, ...]:
+        """The locked entries that this run may change."""
+        return tuple(entry for entry in self.lock_file.entries if self.selects(entry.address))
 
     def list_requirements(self, address: ProviderAddress) -> list[ProviderRequirement]:
         """Return the places that are certain to require the provider."""
@@ -84,11 +95,12 @@ class FixTarget(Struct, frozen=True, kw_only=True):
             entry.address for entry in self.lock_file.entries if pruned.isdisjoint({entry.address, entry.moved_from})
         )
         required = self.requirements.group_by_provider(self.client)
-        return tuple(dict.fromkeys((*locked, *(address for address in required if address not in self.exempt))))
+        needed = (address for address in required if address not in self.exempt)
+        return tuple(filter(self.selects, dict.fromkeys((*locked, *needed))))
 
 
 class Upgrade(Struct, frozen=True):
-    """One `--upgrade` argument."""
+    """One argument of `upgrade` or `fix --upgrade`."""
 
     version: Version | None = None
     """None for the newest allowed version."""
@@ -154,17 +166,6 @@ class MirrorLag(Struct, frozen=True, kw_only=True):
     hint: str
     newest: Version | None = None
     """None if the origin registry was not asked, or did not respond."""
-
-
-class Hold(Struct, frozen=True, kw_only=True):
-    """A constraint that kept `--upgrade` from selecting a newer version."""
-
-    address: ProviderAddress
-    version: Version
-    newest: Version
-    constraint: str
-    location: str
-    """The file and line of the constraint."""
 
 
 class OutdatedRoot(Struct, frozen=True, kw_only=True):

@@ -9,8 +9,9 @@ from lockwarden.core.audit.batch import LockedRelease, index_by_release
 from lockwarden.core.audit.configured_sources import select_hiding_mirrors, select_serving_sources
 from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.other_releases import add_alternatives
+from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust, ReleasePlan
 from lockwarden.core.audit.runner import AuditRunner
-from lockwarden.core.audit.scheduler import OpenedOrigins, PlatformChoice, RegistryTrust, ReleasePlan
+from lockwarden.core.audit.scheduler import OpenedOrigins
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.source_answers import Audit, SourceKind
 from lockwarden.core.fix.model import FixIncompleteError

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import build_review
 from lockwarden.core.audit.registry_trust import decide_registry_trust
-from lockwarden.core.audit.scheduler import PlatformChoice, RegistryTrust
+from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.fix.entries import (
     complete_entry,
@@ -27,7 +27,6 @@ from lockwarden.core.fix.model import (
     EntryPlan,
     FixRefusedError,
     FixTarget,
-    Hold,
     MirrorLag,
     SignerRefusedError,
     Upgrade,
@@ -37,6 +36,7 @@ from lockwarden.core.fix.signers import find_refusal_elsewhere, list_signer_refu
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.versions import Selection, find_hold, select_version
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.reports.model.edits import Hold
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.other_releases import ReleaseSearch
@@ -110,7 +110,9 @@ async def fix_entries(
     for job in jobs:
         if not _is_bystander(job, upgrades, finder):
             await _plan_entries(job, upgrades)
-            job.plans = follow_other_entries(job.plans, job.target, job.releases)
+    await _audit(jobs, _request_followed_entries)
+    for job in jobs:
+        job.plans = follow_other_entries(job.plans, job.target, job.releases)
 
     # 4. Audit the selected releases for the planned platforms. The result shows whether more packages are needed.
     await _audit(jobs, lambda job: (job.request(plan.draft, plan.platforms) for plan in job.plans))
@@ -162,7 +164,7 @@ async def _compare_signers_across_roots(jobs: Sequence[FixJob], finder: ContextF
 
 
 def _request_signers(job: FixJob) -> Iterator[AuditRequest]:
-    for entry in job.target.lock_file.entries:
+    for entry in job.target.entries:
         if job.target.context.policy.denies_signers_of(entry.address, entry.version):
             yield AuditRequest.for_cached(entry)
 
@@ -211,7 +213,7 @@ def _list_known_entries(job: FixJob) -> list[LockedProvider]:
     committed = (
         find_committed_entry(address, target) or find_deleted_entry(address, target) for address in target.addresses
     )
-    return [*target.lock_file.entries, *filter(None, committed)]
+    return [*target.entries, *filter(None, committed)]
 
 
 def _request_known_entries(job: FixJob) -> Iterator[AuditRequest]:
@@ -240,6 +242,14 @@ def _request_outgoing(job: FixJob, in_full: AuditRequest) -> Iterator[AuditReque
         yield job.request(selection.create_draft(entry.address))  # Download both versions together.
 
 
+def _request_followed_entries(job: FixJob) -> Iterator[AuditRequest]:
+    """`upgrade` looks at the other providers only if nothing else shows which platforms an entry needs."""
+    if any(plan.follows_other_entries for plan in job.plans):
+        yield from (
+            AuditRequest(entry) for entry in job.target.lock_file.entries if not job.target.selects(entry.address)
+        )
+
+
 def _request_missing_packages(job: FixJob) -> Iterator[AuditRequest]:
     for plan in job.plans:
         yield request_missing_packages(plan, job.decide_trust(plan.draft.address), job.target, job.releases)
@@ -258,7 +268,7 @@ def _request_unfixed_entries(job: FixJob) -> Iterator[AuditRequest]:
 
 def _list_unfixed_entries(job: FixJob) -> list[LockedProvider]:
     fixed = {fix.after.address for fix in job.fixes}
-    return [entry for entry in job.target.lock_file.entries if entry.address not in fixed]
+    return [entry for entry in job.target.entries if entry.address not in fixed]
 
 
 def _is_bystander(job: FixJob, upgrades: Collection[ProviderAddress], finder: ContextFinder) -> bool:
@@ -306,9 +316,20 @@ def review_file(job: FixJob, lock_file: LockFile, finder: ContextFinder | None) 
     context = replace(context, problems=tuple(item for item in context.problems if not _is_restored(item, lock_file)))
     if finder is not None and finder.configurations is not None:
         context = finder.configurations.add_problems(lock_file, context)
-    context = replace(context, problems=(*job.problems, *context.problems))
+    # `upgrade` neither verifies the other providers nor fails because of them.
+    known = {entry.address for entry in lock_file.entries}.union(replace(job.target, only=None).addresses)
+    skipped = frozenset(address for address in known if not job.target.selects(address))
+    subjects = set(map(str, skipped))
+    problems = (problem for problem in context.problems if problem.subject not in subjects)
+    context = replace(context, problems=(*job.problems, *problems))
     return build_review(
-        lock_file, releases.audits, releases.settings, job.platforms, context, shared_evaluator=releases.evaluator
+        lock_file,
+        releases.audits,
+        releases.settings,
+        job.platforms,
+        context,
+        shared_evaluator=releases.evaluator,
+        skipped=skipped,
     )
 
 

@@ -5,17 +5,17 @@ from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
 from typing import Final
 
-from lockwarden.core.fix.model import EntryFix, FixedFile, Hold, MirrorLag
-from lockwarden.core.reports.model.grouping import ProviderNames
+from lockwarden.core.fix.model import FixedFile, FixResult, MirrorLag
+from lockwarden.core.reports.model.edits import EditKind, Edits, EntryEdit, FileEdit
+from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
 from lockwarden.core.reports.model.release_groups import summarize_roots
-from lockwarden.core.reports.model.suggested_commands import NO_OPTIONS, RepeatedOptions, complete_commands
+from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_EXAMPLES: Final = 3
-_MAX_HOLDS: Final = 5
-_PRUNED: Final = "removed, because the configuration does not require it"
+_MAX_PROVIDERS: Final = 5
 _STATE_NOT_READ: Final = (
     "the state was not read. If it still has resources of this provider, `init -lockfile=readonly` will fail. "
     "In that case, restore the entry and run `apply` first"
@@ -24,6 +24,7 @@ _STATE_NOT_READ: Final = (
 
 class _Outcome(StrEnum):
     UPGRADED = "upgraded"
+    DOWNGRADED = "downgraded"
     REPAIRED = "repaired"
     CREATED = "created"
     HELD = "held by a constraint"
@@ -34,83 +35,62 @@ class _Outcome(StrEnum):
     REVIEW = "need review"
 
 
-def describe_fixes(file: FixedFile, options: RepeatedOptions = NO_OPTIONS) -> Iterator[str]:
-    if _is_only_reformatted(file):
-        yield "reformatted the lock file; no versions or hashes changed"
+def summarize_edits(result: FixResult, *, is_dry_run: bool, is_limited_to_providers: bool) -> Edits:
+    names = abbreviate_providers(result.run)
+    remarks = (
+        *describe_skipped_versions(result.files, names),
+        *_describe_lags(result.files, names, result.run.options),
+    )
+    files = (FileEdit(file.result.path, file.before or b"", file.after or b"") for file in result.changed)
+    return Edits(
+        files=tuple(files),
+        entries=tuple(edit for file in result.changed for edit in _list_entry_edits(file)),
+        is_dry_run=is_dry_run,
+        is_limited_to_providers=is_limited_to_providers,
+        holds=tuple(hold for file in result.files for hold in file.holds),
+        remarks=remarks,
+        outcomes=_count_outcomes(result.files),
+    )
+
+
+def _list_entry_edits(file: FixedFile) -> Iterator[EntryEdit]:
+    review = file.result.review
+    assert review is not None  # noqa: S101 - a changed file has been reviewed
     for entry in file.pruned:
-        yield f"{entry.address}: {_PRUNED}"
-        yield f"  warning: {_STATE_NOT_READ}"
+        yield EntryEdit(review=review, before=entry, after=None, warnings=(_STATE_NOT_READ,))
+    audits = {(audit.address, audit.version): audit for audit in file.other_audits}
     for fix in file.fixes:
-        yield f"{fix.after.address}: {', '.join(_list_changes(fix))}"
-        yield from (f"  removed {hash_} ({reason})" for hash_, reason in fix.removed.items())
-        yield from (f"  warning: {complete_commands(note, [file.result.path], options)}" for note in fix.notes)
+        before, old_audit = fix.previous, None
+        if before is not None:
+            old_audit = audits.get((before.address, before.version))
+        # A deleted entry that returns at its committed version is new to the file.
+        if fix.before is None and before is not None and before.version == fix.after.version:
+            before = None
+        details = []
+        if fix.replaces:
+            details.append(f"replaces {fix.replaces}")
+        yield EntryEdit(
+            review=review,
+            before=before,
+            after=fix.after,
+            old_audit=old_audit,
+            removed=fix.removed,
+            details=tuple(details),
+            warnings=fix.notes,
+        )
 
 
-def summarize_fixes(files: Iterable[FixedFile], names: ProviderNames) -> Iterator[str]:
-    """Describe each distinct change once, with the roots that it applies to."""
-    paths: defaultdict[str, list[str]] = defaultdict(list)
-    old_versions: defaultdict[str, set[Version]] = defaultdict(set)
-    for file in files:
-        if _is_only_reformatted(file):
-            paths["reformatted"].append(file.result.path)
-        for entry in file.pruned:
-            paths[f"{entry.address}: {_PRUNED}"].append(file.result.path)
-        for fix in file.fixes:
-            name = names[fix.after.address]
-            if fix.previous is not None and _is_upgrade(fix) and not fix.replaces:
-                change = f"{name}: upgraded to {fix.after.version}{_mark_major(fix)}"
-                old_versions[change].add(fix.previous.version)
-            else:
-                change = f"{name}: {', '.join(_list_changes(fix))}"
-            removals = (f"{name}: removed {hash_} ({reason})" for hash_, reason in fix.removed.items())
-            for line in (change, *removals):
-                paths[line].append(file.result.path)
-    for line in paths:
-        old = f" from {summarize_names(sorted(old_versions[line]), _MAX_EXAMPLES)}" if line in old_versions else ""
-        yield f"{line}{old} ({_format_roots(paths[line])})"
-
-
-def summarize_warnings(files: Iterable[FixedFile], names: ProviderNames, options: RepeatedOptions) -> Iterator[str]:
-    """Give each distinct warning once, with the roots that it applies to."""
-    paths: defaultdict[str, list[str]] = defaultdict(list)
-    for file in files:
-        warnings = [f"{entry.address}: {_STATE_NOT_READ}" for entry in file.pruned]
-        warnings += (f"{names[fix.after.address]}: " + note for fix in file.fixes for note in fix.notes)
-        for warning in warnings:
-            paths[warning].append(file.result.path)
-    for warning, lock_files in paths.items():
-        yield f"warning: {complete_commands(warning, lock_files, options)} ({_format_roots(lock_files)})"
-
-
-def describe_lags(files: Iterable[FixedFile], names: ProviderNames, options: RepeatedOptions) -> Iterator[str]:
+def _describe_lags(files: Iterable[FixedFile], names: ProviderNames, options: RepeatedOptions) -> Iterator[str]:
     """Say which upgrades a mirror has held back, or may have."""
     uses: defaultdict[MirrorLag, list[tuple[ProviderAddress, str]]] = defaultdict(list)
     for file in files:
         for address, lag in file.lags:
             uses[lag].append((address, file.result.path))
     for lag, group in uses.items():
-        providers = summarize_names(dict.fromkeys(names.get(address, address) for address, _ in group), _MAX_HOLDS)
+        providers = summarize_names(dict.fromkeys(names.get(address, address) for address, _ in group), _MAX_PROVIDERS)
         yield f"{providers}: {lag.message}"
         if lag.hint:
             yield f"   = help: {complete_commands(lag.hint, (path for _, path in group), options)}"
-
-
-def describe_holds(files: Iterable[FixedFile], names: ProviderNames, *, verbose: bool = False) -> Iterator[str]:
-    """Point to the constraints that held an upgrade back, those that hold the most roots first."""
-    holds: defaultdict[tuple[ProviderAddress, str, Version], list[Hold]] = defaultdict(list)
-    for hold in (hold for file in files for hold in file.holds):
-        holds[hold.address, hold.constraint, hold.newest].append(hold)
-    ranked = sorted(holds.values(), key=len, reverse=True)
-    listed = ranked if verbose else ranked[:_MAX_HOLDS]
-    for group in listed:
-        hold = group[0]
-        locations = summarize_names(dict.fromkeys(item.location for item in group), None if verbose else 2)
-        yield (
-            f"{names[hold.address]}: `{hold.constraint}` holds {format_count(len(group), 'root')} below {hold.newest} "
-            f"({locations})"
-        )
-    if omitted := len(ranked) - len(listed):
-        yield f"{format_count(omitted, 'more constraint')} (`-v` lists them)"
 
 
 def describe_skipped_versions(files: Iterable[FixedFile], names: ProviderNames) -> Iterator[str]:
@@ -138,15 +118,15 @@ def describe_next_steps(files: Iterable[FixedFile], *, has_named_sources: bool =
         yield "If you install from a mirror, add the new releases to it first, as `fill-mirror` does."
 
 
-def count_outcomes(files: Iterable[FixedFile]) -> str:
-    """Return text such as "19 upgraded, 23 held by a constraint, 2 need review". Each file is counted once."""
+def _count_outcomes(files: Sequence[FixedFile]) -> str:
+    """Count each file once. Return nothing if the number of changed files says as much."""
     counts = Counter(map(_classify_outcome, files))
+    if len(files) <= 1 or counts.keys() <= {_Outcome.UPGRADED, _Outcome.UNCHANGED, _Outcome.HELD}:
+        return ""
     singular = {_Outcome.REVIEW: "needs review"}
-    return ", ".join(
-        format_count(counts[outcome], singular.get(outcome, outcome), outcome)
-        for outcome in _Outcome
-        if counts[outcome]
-    )
+    present = (outcome for outcome in _Outcome if counts[outcome])
+    listed = ", ".join(format_count(counts[outcome], singular.get(outcome, outcome), outcome) for outcome in present)
+    return f"Of the {len(files)} checked: {listed}"
 
 
 def _classify_outcome(file: FixedFile) -> _Outcome:
@@ -162,43 +142,14 @@ def _classify_outcome(file: FixedFile) -> _Outcome:
         return _Outcome.HELD if file.holds else _Outcome.UNCHANGED
     if file.before is None:
         return _Outcome.CREATED
-    if any(map(_is_upgrade, file.fixes)):
+    kinds = {edit.kind for edit in _list_entry_edits(file)}
+    if EditKind.DOWNGRADED in kinds:
+        return _Outcome.DOWNGRADED
+    if EditKind.UPGRADED in kinds:
         return _Outcome.UPGRADED
     return _Outcome.REPAIRED
-
-
-def _is_only_reformatted(file: FixedFile) -> bool:
-    return file.after is not None and not file.fixes and not file.pruned
-
-
-def _is_upgrade(fix: EntryFix) -> bool:
-    return fix.previous is not None and fix.previous.version < fix.after.version
-
-
-def _mark_major(fix: EntryFix) -> str:
-    if fix.is_major:
-        return " (major)"
-    return ""
 
 
 def _format_roots(paths: Sequence[str]) -> str:
     names = summarize_roots(paths, _MAX_EXAMPLES)
     return names if len(paths) <= _MAX_EXAMPLES else f"{len(paths)} roots: {names}"
-
-
-def _list_changes(fix: EntryFix) -> Iterator[str]:
-    before, after = fix.before, fix.after
-    if fix.previous is not None and fix.previous.version != after.version:
-        verb = "upgraded" if _is_upgrade(fix) else "downgraded"
-        yield f"{verb} {fix.previous.version} → {after.version}{_mark_major(fix)}"
-    elif before is None:
-        yield f"added at {after.version}"
-    else:
-        if added := after.hash_set - before.hash_set:
-            yield f"{format_count(len(added), 'hash', 'hashes')} added"
-        if fix.removed:
-            yield f"{format_count(len(fix.removed), 'hash', 'hashes')} removed"
-        if before.constraints != after.constraints:
-            yield "constraints updated"
-    if fix.replaces and before is None:
-        yield f"replacing {fix.replaces}"

@@ -1,11 +1,16 @@
-"""Resolve the arguments of `--upgrade` and `--upgrade-all`."""
+"""Resolve the providers that the user asks to upgrade, and select the lock files that have them."""
 
 import re
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.fix.model import FixTarget, Upgrade
+from lockwarden.core.reports.model.release_groups import summarize_roots
+from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.argument_lists import split_lists, split_release
 from lockwarden.core.values.errors import InputError, InvalidVersionError
 from lockwarden.core.workspace.named_releases import match_providers
@@ -13,6 +18,7 @@ from lockwarden.core.workspace.named_releases import match_providers
 _ALL: Final = "all"
 _SHORT_VERSION: Final = re.compile(r"\d+(\.\d+)?")
 _MAX_CHOICES: Final = 20
+_MAX_ROOTS: Final = 3
 
 
 def match_upgrades(
@@ -39,6 +45,35 @@ def match_upgrades(
     if upgrade_all:
         return dict.fromkeys(addresses, Upgrade()) | upgrades
     return upgrades
+
+
+def is_upgradable(target: FixTarget, arguments: Iterable[str], *, upgrade_all: bool) -> bool:
+    """Return whether the lock file may have a provider that the arguments name, before any module is downloaded."""
+    if not _has_lock_file(target):
+        return False
+    names = [split_release(argument)[0] for argument in split_lists(arguments)]
+    return upgrade_all or _ALL in names or any(match_providers(name, target.addresses) for name in names)
+
+
+def limit_to_upgrades(targets: Iterable[FixTarget], providers: Collection[ProviderAddress]) -> list[FixTarget]:
+    """Keep the existing lock files that use one of the providers. A new one would lack the other providers."""
+    selected = frozenset(providers)
+    limited = (replace(target, only=selected) for target in targets if _has_lock_file(target))
+    return [target for target in limited if target.addresses]
+
+
+def describe_unlocked_roots(
+    targets: Iterable[FixTarget], providers: Collection[ProviderAddress]
+) -> Iterator[SkippedPaths]:
+    unlocked = (target for target in targets if not _has_lock_file(target))
+    paths = [target.lock_file.path for target in unlocked if any(address in providers for address in target.addresses)]
+    if paths:
+        roots = f"{format_count(len(paths), 'root')} without a lock file ({summarize_roots(paths, _MAX_ROOTS)})"
+        yield SkippedPaths(count=len(paths), message=f"skipped {roots}. `fix` creates lock files")
+
+
+def _has_lock_file(target: FixTarget) -> bool:
+    return bool(target.original and target.original.strip())
 
 
 def _match_one_provider(name: str, addresses: Collection[ProviderAddress]) -> set[ProviderAddress]:

@@ -24,6 +24,6 @@ class VersionChoice(Struct, frozen=True, kw_only=True):
     is_latest: bool
     """Whether this is the newest version that is not a pre-release."""
     newest_allowed_in: tuple[str, ...]
-    """The lock files for which `fix --upgrade` would choose this version."""
+    """The lock files for which `upgrade` would choose this version."""
     obstacles: Mapping[Obstacle, Sequence[str]]
     """Each with the lock files that have it."""

@@ -21,9 +21,10 @@ from lockwarden.core.fix.missing_versions import (
     build_unavailable_error,
     name_hidden_directory,
 )
-from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Hold, Upgrade
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.reports.model.edits import Hold
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.repair_rules import may_allow

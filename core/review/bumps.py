@@ -36,6 +36,18 @@ class SignerChange(IntEnum):
     DIFFERENT = auto()
 
 
+def compare_signers(old: frozenset[str], new: frozenset[str]) -> SignerChange:
+    if not new:
+        return SignerChange.NEW_UNKNOWN
+    if not old:
+        return SignerChange.OLD_UNKNOWN
+    if new <= old:
+        return SignerChange.SAME
+    if new & old:
+        return SignerChange.ADDITIONAL
+    return SignerChange.DIFFERENT
+
+
 class Bump(Struct, frozen=True):
     old: LockedVersion
     new: LockedVersion
@@ -44,14 +56,7 @@ class Bump(Struct, frozen=True):
 
     @property
     def signer_change(self) -> SignerChange:
-        old, new = self.old.signers, self.new.signers
-        if not new:
-            return SignerChange.NEW_UNKNOWN
-        if not old:
-            return SignerChange.OLD_UNKNOWN
-        if new <= old:
-            return SignerChange.SAME
-        return SignerChange.ADDITIONAL if new & old else SignerChange.DIFFERENT
+        return compare_signers(self.old.signers, self.new.signers)
 
     @property
     def lost_platforms(self) -> frozenset[Platform]:

@@ -59,6 +59,8 @@ class FixRun(Struct, frozen=True):
     """The providers that the user asked to upgrade."""
     outgoing: frozenset[ProviderAddress]
     """The providers for which `fix` tried to lock another version."""
+    lacks_lock_file: bool = False
+    """Whether `fix` could not create the lock file."""
 
 
 class HintFacts(Struct, frozen=True, kw_only=True):

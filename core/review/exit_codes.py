@@ -17,9 +17,6 @@ class ExitCode(IntEnum):
 
 WORST_FIRST: Final = (ExitCode.UNUSABLE_INPUT, ExitCode.FINDINGS, ExitCode.INCOMPLETE, ExitCode.OK)
 
-SIGNAL_EXIT_BASE: Final = 128
-"""A process terminated by a signal exits with this value plus the signal number."""
-
 
 def combine_exit_codes(codes: Iterable[ExitCode]) -> ExitCode:
     """Return the most severe code: unusable input, then findings, then incomplete."""

@@ -27,10 +27,12 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode
 from lockwarden.core.values.hints import (
     LOCK_ACTIONS,
+    Command,
     find_remedy,
     get_offer,
     join_sentences,
     list_platforms,
+    map_commands,
     merge_platforms,
     record_plan,
     suggest_fix,
@@ -84,6 +86,7 @@ def plan_cells(cells: Iterable[_Cell], provider: ProviderReview, context: Review
 def plan_file_problem(problem: Problem, providers: Sequence[ProviderReview], context: ReviewContext) -> Problem:
     """Plan the hint of a problem that the context has, such as a version that a constraint excludes."""
     offer = problem.hint
+    run = context.hints.fix_run
 
     # 1. The refusal of `fix` says why this requirement is still unmet.
     if problem.code in _UNMET_REQUIREMENTS and _is_refused(problem.subject, context):
@@ -101,7 +104,16 @@ def plan_file_problem(problem: Problem, providers: Sequence[ProviderReview], con
     if (selection := find_remedy(offer, SelectVersion)) and _has_unseen_ban(selection, context):
         update = UpdateBranch(context.sides[0].name).offer()
         return _with_plan(problem, update + ", which has a new ban for this provider. Then " + offer)
+    # 5. `upgrade` creates no lock file, because it would lack the other providers.
+    if run is not None and run.lacks_lock_file and suggests(offer, Action.UPGRADE):
+        return _with_plan(problem, map_commands(offer, _upgrade_with_fix))
     return _with_plan(problem, _skip_repeated_fix(offer, problem.subject, context))
+
+
+def _upgrade_with_fix(command: Command) -> Command:
+    if command.name != "upgrade":
+        return command
+    return replace(command, name="fix", options=("--upgrade", *command.options))
 
 
 def plan_first_lock_file(problem: Problem, obstacle: str) -> Problem:

@@ -3,17 +3,18 @@
 Lower layers receive these values as arguments.
 """
 
-import os
-import shutil
-from collections.abc import Callable, Mapping
-from datetime import UTC, datetime
-from pathlib import Path
-from typing import Final
+from __future__ import annotations
 
-import platformdirs
+import os
+from collections.abc import Mapping
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from pathlib import Path
 
 _NAME: Final = "lockwarden"
-_NO_HOME: Final = Path("/nonexistent")
+_NO_HOME: Final = "/nonexistent"
 """The conventional home of an account that has none. Containers often run with such a user ID."""
 
 
@@ -23,6 +24,8 @@ def get_environ() -> Mapping[str, str]:
 
 
 def is_on_path(program: str) -> bool:
+    import shutil
+
     return shutil.which(program, path=os.environ.get("PATH", "")) is not None
 
 
@@ -39,26 +42,38 @@ def get_proxies() -> Mapping[str, str]:
     }
 
 
-def _find_directory(find: Callable[[str], Path]) -> Path:
+def _find_directory(kind: str) -> Path:
     """Return one of the user's directories. Without a home directory, return one that cannot be created."""
+    # Even `--help` reads the environment, and these imports would double its time.
+    from pathlib import Path
+
+    import platformdirs
+
+    finders = {
+        "cache": platformdirs.user_cache_path,
+        "state": platformdirs.user_state_path,
+        "config": platformdirs.user_config_path,
+    }
     try:
-        directory = find(_NAME)
+        directory = finders[kind](_NAME)
     except RuntimeError:
-        return _NO_HOME / _NAME
+        return Path(_NO_HOME, _NAME)
     # Older versions of platformdirs leave `~` unexpanded, which would put the directory into the checkout.
-    return _NO_HOME / _NAME if directory.parts[0] == "~" else directory
+    if directory.parts[0] == "~":
+        return Path(_NO_HOME, _NAME)
+    return directory
 
 
 def get_cache_dir() -> Path:
     """Return the user's directory for cached packages and metadata."""
-    return _find_directory(platformdirs.user_cache_path)
+    return _find_directory("cache")
 
 
 def get_state_dir() -> Path:
     """Return the directory that stores the user's cache authentication key."""
-    return _find_directory(platformdirs.user_state_path)
+    return _find_directory("state")
 
 
 def get_settings_path() -> Path:
     """Return the path of the user's settings file, which may not exist."""
-    return _find_directory(platformdirs.user_config_path) / "settings.toml"
+    return _find_directory("config") / "settings.toml"

@@ -45,7 +45,7 @@ class LockVersion(Remedy, frozen=True):
         name = argument = f"{self.address.namespace}/{self.address.type}"
         if self.version is not None:
             argument += f"={self.version}"
-        command = quote_command("fix", "--upgrade", argument, names_each_root=self.version is not None)
+        command = quote_command("upgrade", argument, names_each_root=self.version is not None)
         return Hint("run " + command, Action.UPGRADE, name=name, version=self.version or "another version")
 
 

@@ -22,8 +22,8 @@ from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.evidence_recording import build_evidence_bundle, create_recorder
 from lockwarden.core.audit.evidence_replay import OpenedEvidence
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.bundles.archive import encode_bundle, read_bundle
 from lockwarden.core.bundles.model import Bundle, BundleRecord

@@ -101,6 +101,7 @@ WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
     "adopt.md": _neglect_lock_files,
     "air-gap.md": _commit_upgrade,
     "ci.md": _upgrade,
+    "fill-mirror.md": _commit_upgrade,
     "fix.md": _raise_constraints,
     "incidents.md": _allow_older_versions,
     "keys.md": _commit_upgrade,
@@ -110,6 +111,7 @@ WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
     "policy.md": _commit_upgrade,
     "requirements.md": _raise_constraints,
     "review.md": _upgrade,
+    "upgrade.md": _raise_constraints,
 }
 """The pages whose commands run in order, each with what the reader has done before the first command."""
 

@@ -202,6 +202,6 @@ def list_hints(output: str) -> list[str]:
     return re.findall(r"^ *(?:= help|hint): (.*)", output, re.MULTILINE)
 
 
-def list_commands(output: str, names: str = "fix|lock|fill-mirror") -> list[list[str]]:
+def list_commands(output: str, names: str = "upgrade|fix|lock|fill-mirror") -> list[list[str]]:
     """Return the arguments of the suggested commands."""
     return [shlex.split(command) for command in re.findall(rf"`lockwarden ((?:{names})\b[^`]*)`", output)]

@@ -64,5 +64,5 @@ def list_problems(project: Project, *arguments: str, expected: int) -> dict[str,
 
 
 def find_named_versions(output: str) -> set[str]:
-    """Return the versions that the suggested `fix --upgrade` commands name."""
-    return {command[2].partition("=")[2] for command in list_commands(output, "fix --upgrade")}
+    """Return the versions that the suggested `upgrade` commands name."""
+    return {command[1].partition("=")[2] for command in list_commands(output, "upgrade")}

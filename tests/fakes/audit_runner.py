@@ -15,7 +15,7 @@ from fakes.loading import MemoryLoader
 from fakes.lock_files import World
 from fakes.releases import DIRECT, MIRROR
 from fakes.store import MemoryStore
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import (
     AuditEvent,

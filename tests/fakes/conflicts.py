@@ -12,7 +12,7 @@ from fakes.audit_runner import LINUX, Disk, PreparedAudit, app_of
 from fakes.lock_files import HEADER, HOST, World, block, signed
 from fakes.releases import DIRECT, audit, h1, origin, release, silent
 from fakes.store import MemoryStore
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.conflicts.merge import MergeChoices
 from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict

@@ -15,8 +15,8 @@ from msgspec.structs import replace
 from fakes.store import MemoryStore
 from lockwarden.cli.interactive.loading import StateLoader
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.commands.loading import LoadedState, Selection
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.values.errors import LockwardenError

@@ -24,12 +24,13 @@ class AbandonedError(Exception):
 
 
 def run_command(team: Team, arguments: Sequence[str], *, has_cache: bool = True) -> Run:
-    if arguments[0] == "fix":
+    is_fix = arguments[0] in {"fix", "upgrade"}
+    if is_fix:
         team.last_fix = arguments
     before = team.read()
     run = team.run(*arguments, has_cache=has_cache)
     after = team.read()
-    if arguments[0] == "fix" and after != before:
+    if is_fix and after != before:
         judge_fix(team, before, run)
         team.run(*arguments, has_cache=has_cache)
         if team.read() != after:
@@ -63,11 +64,11 @@ class Engineer:
     def _understand(self, text: str) -> tuple[Callable, re.Match] | None:
         """Of several alternatives, take the first."""
         actions = {
-            r"`lockwarden ((?:fix|lock|fill-mirror)\b[^`]*)`": self._run_lockwarden,
+            r"`lockwarden ((?:upgrade|fix|lock|fill-mirror)\b[^`]*)`": self._run_lockwarden,
             r"If you do not have it yet, run `lockwarden (fix[^`]*)`": self._create_lock_file,
             r"`git ((?:mv|restore|rm) [^`]*)`": self._run_git,
             r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|[^,`]*\.hcl)': self._pin,
-            r"update this branch(?: from [\w/]+)?(, and run `fix` again)?": self._update_branch,
+            r"update this branch(?: from [\w/]+)?(, and try again)?": self._update_branch,
             r"merge the (?:pin|policy|approval).* of (?:its|their) own": self._split_off_rules,
             r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
             r"change the rule `[^`]+` at (\S+):(\d+), or add `([^`]+)` after it": self._add_ignore_exception,

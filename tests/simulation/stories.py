@@ -42,7 +42,6 @@ _STORIES = (
         promise=1,
         setup=SetUp(layout="remote module"),
         steps=[Step("module bump", needs_new_provider=True)],
-        known_failure="the lock file does not match a root with a remote module",
     ),
     # 2. It is the publisher's.
     Story(
@@ -174,13 +173,13 @@ _STORIES = (
         "fix stays out of an ignored clone",
         promise=6,
         setup=SetUp(layout="ignored clone"),
-        steps=[Step("bump by fix")],
+        steps=[Step("bump by upgrade")],
     ),
     Story(
         "a second fix changes nothing",
         promise=6,
         setup=SetUp(source="network mirror", layout="top is a root"),
-        steps=[Step("release"), Step("bump by fix", is_bot=True), Step("revert")],
+        steps=[Step("release"), Step("bump by upgrade", is_bot=True), Step("revert")],
     ),
     # 7. An honest change is left alone.
     Story(

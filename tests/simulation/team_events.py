@@ -83,13 +83,22 @@ def raise_constraint(team: Team, choices: Choices) -> None:
     _replace_requirement(team, _choose_widget_root(team, choices), WIDGET, constraint)
 
 
-@change("bump by fix", weight=4)
+@change("bump by upgrade", weight=3)
+def upgrade_one_provider(team: Team, choices: Choices) -> Run:
+    return _run_upgrade(team, choices, "upgrade")
+
+
+@change("bump by fix", weight=2)
 def upgrade_with_fix(team: Team, choices: Choices) -> Run:
+    return _run_upgrade(team, choices, "fix", "--upgrade")
+
+
+def _run_upgrade(team: Team, choices: Choices, *command: str) -> Run:
     require(team.read().list_locked_versions(team.setup.qualify(WIDGET)))
     paths = team.all_roots
     if choices.flip("in_one_root"):
         paths = [_choose_widget_root(team, choices)]
-    return run_command(team, ["fix", "--upgrade", WIDGET, *team.options, *paths], has_cache=not choices.flip("is_bot"))
+    return run_command(team, [*command, WIDGET, *team.options, *paths], has_cache=not choices.flip("is_bot"))
 
 
 @change("bump by init -upgrade", weight=4)

@@ -7,7 +7,7 @@ from typing import Any, Protocol, cast
 
 from textual.screen import Screen
 
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.conflicts.merge import ResolvedProvider
 from lockwarden.core.evidence.pulse import ProgressSnapshot

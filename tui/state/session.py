@@ -7,8 +7,8 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.reports.model.file_results import build_file_result

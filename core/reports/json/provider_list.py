@@ -82,7 +82,7 @@ class ReleaseJson(Struct, frozen=True, kw_only=True):
     provider: str
     version: str
     allowed: str | None
-    """The version that `lockwarden fix --upgrade` would choose. If null, `notes` says why."""
+    """The version that `lockwarden upgrade` would choose. If null, `notes` says why."""
     latest: str | None
     """The newest version that the sources list, not counting pre-releases unless there is nothing else."""
     latest_denied: bool

@@ -10,6 +10,7 @@ from msgspec import UNSET, Struct, UnsetType
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.json.context import BaseJson, LoudestJson, StandardsJson
+from lockwarden.core.reports.json.edits import EditsJson
 from lockwarden.core.reports.json.provider import CoverageCache, ProviderJson
 from lockwarden.core.reports.json.rereleases import RereleaseJson
 from lockwarden.core.reports.json.rules import RuleComparisonJson, index_rule_problems
@@ -48,7 +49,7 @@ class LockFileJson(Struct, frozen=True, kw_only=True):
     problems: list[ProblemJson]
     providers: list[ProviderJson]
     skipped_providers: list[str] | UnsetType = UNSET
-    """Addresses of the unchanged providers that --changed-only skipped, and of those with merged-entry-skipped.
+    """The unchanged providers that --changed-only or `upgrade` skipped, and those with merged-entry-skipped.
 
     They were not verified and are not in `providers`. Absent if there are none.
     """
@@ -147,7 +148,7 @@ class LeftOutJson(Struct, frozen=True, kw_only=True):
 
 
 class ReportJson(Struct, frozen=True, kw_only=True):
-    """Output of `lockwarden check --format json`.
+    """Output of `check`, `upgrade` and `fix` with `--format json`.
 
     Version 1 may gain fields, but existing fields are never removed or redefined.
     """
@@ -185,6 +186,8 @@ class ReportJson(Struct, frozen=True, kw_only=True):
     """A summary of each change of version since --base. Absent if there is none."""
     rules: RuleComparisonJson | UnsetType = UNSET
     """The comparison of the old and the new rules. Absent unless the change edits a policy or the approvals."""
+    edits: EditsJson | UnsetType = UNSET
+    """What `upgrade` or `fix` has changed. Absent for `check`."""
     skipped_entries: int | UnsetType = UNSET
     """The number of unchanged `provider` blocks that --changed-only skipped without verifying them. Absent if zero."""
     skipped_roots: int | UnsetType = UNSET
@@ -232,6 +235,9 @@ def _render(
     upgrades = remaining.take("upgrades", iter_upgrades(result))
     rules = RuleComparisonJson.from_run(result, remaining)
     omitted = shares.omitted + sum(remaining.omitted.values())
+    edits: EditsJson | UnsetType = UNSET
+    if result.edits is not None:
+        edits = EditsJson.from_model(result.edits)
     document = ReportJson(
         answer=get_run_status(result),
         loudest=LoudestJson.from_model(find_top_run_finding(result)),
@@ -249,6 +255,7 @@ def _render(
         rereleases=included_rereleases or UNSET,
         upgrades=upgrades or UNSET,
         rules=rules,
+        edits=edits,
         skipped_entries=result.skipped_entries or UNSET,
         skipped_roots=result.skipped_roots or UNSET,
         omitted=omitted or UNSET,

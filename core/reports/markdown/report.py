@@ -41,6 +41,8 @@ def render_markdown(report: Report) -> str:
     if report.headline:
         headline = escape_markdown(report.headline)
         page.add_section([f"### {conclusion.mark} {conclusion.label}: {headline}"], rank=Rank.HIGH)
+    if report.edits is not None and report.edits.items:
+        _add_section(page, report.edits, Rank.HIGH, _OVERVIEW_SHARE)
     _add_diagnostics(page, report, Severity.ERROR)
     for section in report.overview:
         _add_section(page, section, Rank.UNCHANGED if section.collapsed else Rank.HIGH, _OVERVIEW_SHARE)

@@ -98,6 +98,8 @@ class Report(Struct, frozen=True, kw_only=True):
 
     headline: str = ""
     """The most urgent problem, or what was confirmed. It is the title of a Markdown or HTML report."""
+    edits: Section | None = None
+    """What a command that writes has changed."""
     overview: tuple[Section, ...] = ()
     diagnostics: tuple[ReportDiagnostic, ...]
     details: tuple[Section, ...] = ()

@@ -21,13 +21,14 @@ from lockwarden.core.review.checks.drift import (
     sort_drift_by_severity,
 )
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
-from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_METADATA_CODES
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.origins import UsedFile
 
 if TYPE_CHECKING:
     from lockwarden.core.modules.rules.review import ModuleReview
+    from lockwarden.core.reports.model.edits import Edits
+    from lockwarden.core.review.review import Review
     from lockwarden.core.review.rule_comparison import RuleComparison
 
 NO_LOCK_FILE: Final = "no lock file"
@@ -135,6 +136,8 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     options: RepeatedOptions = NO_OPTIONS
     rules: RuleComparison | None = None
     """None unless the change since the base edits a policy or the approvals."""
+    edits: Edits | None = None
+    """Set by a command that writes. The rest of the result describes the files after these changes."""
 
     def with_left_out(self, left_out: tuple[SkippedPaths, ...]) -> RunResult:
         # `-r` in a suggested command would write in the repositories that this run has skipped.

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
+
 from lockwarden.core.reports.model.configuration_lines import describe_configuration
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_providers
@@ -49,8 +51,35 @@ def build_report(
     the command's exit code depends on more than the audit.
     """
     names = abbreviate_providers(result)
-    diagnostics = build_diagnostics(result, names, verbose=verbose)
     summarizer = EntrySummarizer(folds=not verbose)
+    if result.edits is None:
+        return _build_check_report(result, names, summarizer, rereleases, exit_code, verbose=verbose, quiet=quiet)
+    from lockwarden.core.reports.text.edit_rows import EditRows, build_title
+
+    # After a command that writes, the rows of the check would bury the changes.
+    report = _build_check_report(result, names, summarizer, (), exit_code, verbose=verbose, quiet=not verbose)
+    rows = EditRows(result, result.edits, names, summarizer, verbose=verbose)
+    report = replace(report, diagnostics=(*rows.list_warnings(), *report.diagnostics))
+    if quiet:
+        return report
+    headline = report.headline
+    if result.exit_code is ExitCode.OK:
+        headline = build_title(result.edits, names) or headline
+    context = tuple(_describe_inputs(result, verbose=verbose))
+    return replace(report, headline=headline, edits=rows.build_section(), context=context)
+
+
+def _build_check_report(
+    result: RunResult,
+    names: ProviderNames,
+    summarizer: EntrySummarizer,
+    rereleases: Sequence[Rerelease],
+    exit_code: ExitCode | None,
+    *,
+    verbose: bool,
+    quiet: bool,
+) -> Report:
+    diagnostics = build_diagnostics(result, names, verbose=verbose)
     summary = summarize_run(result, summarizer)
     headline = build_headline(result, summary, diagnostics)
     conclusion = build_conclusion(result, summary, result.exit_code if exit_code is None else exit_code)
@@ -188,8 +217,8 @@ def _describe_inputs(result: RunResult, *, verbose: bool) -> Iterator[str]:
 
 
 def _is_worth_naming(configuration: UsedConfiguration, result: RunResult) -> bool:
-    """The review of a change names the CLI configuration only if the result line does not show its effect."""
-    if not _is_comparison(result):
+    """The report of a change names the CLI configuration only if the result line does not show its effect."""
+    if not _is_comparison(result) and result.edits is None:
         return configuration != UsedConfiguration()
     is_from_base = any(file.revision for file in configuration.files)
     return is_from_base or bool(configuration.replaced_hosts) or configuration.settings is not None

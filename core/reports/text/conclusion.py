@@ -23,6 +23,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import Action, suggests
 
 if TYPE_CHECKING:
+    from lockwarden.core.reports.model.edits import Edits
     from lockwarden.core.review.rule_comparison import RuleComparison
 
 
@@ -58,6 +59,8 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
     """Yield the sentences of the result line, without full stops."""
     if summary.tally:
         yield summary.tally
+    if result.edits is not None:
+        yield from _describe_edits(result.edits)
     ignored = list_ignored_problems((*result.files, *result.unlocked_roots))
     if ignored:
         yield f"{format_count(len(ignored), 'finding')} ignored by the policy"
@@ -81,14 +84,16 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         yield "No providers are locked"
     elif not result.files and not result.skipped_roots and not _list_compared(result):
         yield "No lock files were checked"
-    if skipped := _count_unverified(result):
+    if result.edits is not None and result.edits.is_limited_to_providers:
+        yield "Other providers were not checked"
+    elif skipped := _count_unverified(result):
         yield f"{describe_skipped_entries(skipped)} (`{result.skipping_option}`)"
     if result.rules is not None and result.rules.has_effect:
         yield _describe_comparison(result.rules)
     if result.skipped_roots:
         yield f"Skipped {format_count(result.skipped_roots, 'root')} that the change does not affect"
     if partly_read := [review for review in result.reviews if _list_incomplete(review)]:
-        yield _describe_partly_read(partly_read)
+        yield _describe_partly_read(partly_read, is_edited=result.edits is not None)
     if result.files and result.files[0].checked:  # A metadata audit puts its totals first.
         yield f"Checked {result.files[0].checked}"
     if result.modules is not None:
@@ -99,17 +104,27 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         yield f"Based on an evidence bundle{queries}"
 
 
+def _describe_edits(edits: "Edits") -> Iterator[str]:
+    from lockwarden.core.reports.text.edit_rows import describe_outcome
+
+    yield describe_outcome(edits)
+    if edits.outcomes:
+        yield edits.outcomes
+
+
 def _list_incomplete(review: Review) -> list[Problem]:
     return [problem for problem in review.context.problems if problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE]
 
 
-def _describe_partly_read(reviews: Sequence[Review]) -> str:
+def _describe_partly_read(reviews: Sequence[Review], *, is_edited: bool) -> str:
     """The short report of a change has no note for these roots, so this sentence gives the advice."""
     roots: set[str] = set()
     for review in reviews:
         # A file with an unknown name was not compared with any root, and stands for one.
         roots.update(review.context.root.partly_read or [review.lock_file.path])
     text = f"{format_count(len(roots), 'root was', 'roots were')} only partly read"
+    if is_edited:
+        return f"{text} (`-v` says why)"
     if not any(review.context.change.can_compare for review in reviews):
         return text
     hints = (problem.hint for review in reviews for problem in _list_incomplete(review))

@@ -86,6 +86,7 @@ def _truncate(blocks: Iterator[Line | Table]) -> Iterator[Line | Table]:
 
 def _render_body(report: Report) -> Iterator[Line | Table]:
     paragraphs = [
+        *(_render_section(section) for section in [report.edits] if section is not None and section.items),
         *map(_render_diagnostic, report.select_diagnostics(Severity.ERROR)),
         *map(_render_section, report.overview),
         *map(_render_diagnostic, report.select_diagnostics(Severity.WARNING, Severity.NOTE)),

@@ -57,13 +57,13 @@ def describe_signer_change(entries: Entries) -> str:
             age = age or describe_age(provider.audit, review.context.now)
             if keys:
                 old_keys = list_signer_fingerprints(side.find_audit(old))
-                versions_by_comparison[_compare_keys(keys, old_keys)].add(old.version)
+                versions_by_comparison[compare_keys(keys, old_keys)].add(old.version)
 
     comparisons = [template.format(_name_versions(versions)) for template, versions in versions_by_comparison.items()]
     return ", ".join(filter(None, [describe_signers(entries), *comparisons, age]))
 
 
-def _compare_keys(keys: frozenset[str], old_keys: frozenset[str]) -> str:
+def compare_keys(keys: frozenset[str], old_keys: frozenset[str]) -> str:
     """Return a template that takes the old versions."""
     if not old_keys:
         return "not compared with the key of {} (no verified signature on that version)"

@@ -5,7 +5,7 @@ A new root is a deleted one that has moved if:
 1. both have the same state address, and no other root has it, or
 2. they share most of their configuration, and no root that still exists explains the new one better.
 
-A deleted root has at most one successor. `docs/rules.md` states the same rule.
+A deleted root has at most one successor. `docs/changes.md` states the same rule.
 """
 
 import posixpath

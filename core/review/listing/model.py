@@ -69,7 +69,7 @@ class ListedRelease(Struct, frozen=True, kw_only=True):
     provider: ProviderAddress
     version: Version
     allowed: Version | None = None
-    """The version that `fix --upgrade` would choose. If None, `notes` says why."""
+    """The version that `upgrade` would choose. If None, `notes` says why."""
     latest: Version | None = None
     """The newest version that the sources list, not counting pre-releases unless there is nothing else."""
     is_latest_denied: bool = False

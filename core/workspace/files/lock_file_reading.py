@@ -49,10 +49,13 @@ def has_configuration_files(directory: Path) -> bool:
 
 
 def _build_missing_hint(path: Path) -> str:
-    nested = find_nested_lock_file(path.parent) if path.name == LOCK_FILE_NAME and path.parent.is_dir() else None
+    if path.name != LOCK_FILE_NAME or not path.parent.is_dir():
+        return "check the path. It must be a lock file, or a directory that has one"
+    nested = find_nested_lock_file(path.parent)
     if nested is None:
-        has_configuration = path.name == LOCK_FILE_NAME and has_configuration_files(path.parent)
-        return suggest_fix("create the lock file") if has_configuration else _INIT_HINT
+        if has_configuration_files(path.parent):
+            return suggest_fix("create the lock file")
+        return _INIT_HINT
     return Hint(
         f"use `--recursive` to include lock files in subdirectories, such as {nested}. Otherwise, {_INIT_HINT}",
         Action.SEARCH_RECURSIVELY,

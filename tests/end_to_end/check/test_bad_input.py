@@ -85,12 +85,14 @@ def test_oversized_file_error_names_limit(lockwarden: Lockwarden, folder: Path) 
     assert "limit of 33554432 bytes" in result.err
 
 
-@pytest.mark.parametrize("path", [".", "nothing-here", "nothing-here/.terraform.lock.hcl"])
-def test_missing_lock_file_suggests_init(lockwarden: Lockwarden, folder: Path, path: str) -> None:
+@pytest.mark.parametrize(
+    ("path", "hint"), [(".", "init"), ("./nothing-here", "the path"), ("nothing-here/.terraform.lock.hcl", "the path")]
+)
+def test_missing_lock_file_has_a_hint(lockwarden: Lockwarden, folder: Path, path: str, hint: str) -> None:
     for command in (["check"], ["lock"], ["keys"], []):
         result = lockwarden.run(*command, path, folder=folder, expected=2)
         assert "not found" in result.err
-        assert "init" in result.err.splitlines()[1]
+        assert hint in result.err.splitlines()[1]
     assert list(folder.iterdir()) == []
 
 

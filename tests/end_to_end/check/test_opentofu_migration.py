@@ -67,8 +67,8 @@ def test_terraform_entry_is_migrated_for_opentofu(lockwarden: Lockwarden, worksp
 
     result = run(lockwarden, "lock", "--client", "opentofu", *ON_LINUX, folder=workspace)
     assert result.code == 0
-    (migrated,) = (line for line in result.out.splitlines() if NEW in line and OLD in line)
-    assert readonly in migrated
+    assert f"instead of {OLD}" in result.out
+    assert readonly in result.out.partition("\n\n")[0]
     after = lock_file.read_text()
     head, blocks = before.split("\n\n", 1)
     new_block, old_block = after.removeprefix(head + "\n\n").split("\n\n", 1)

@@ -40,7 +40,7 @@ def run(project: Project, *arguments: str, expected: int | None = None):
 
 def follow_hint(project: Project, output: str) -> None:
     """Run the first suggested command. Each unreadable file has its own."""
-    commands = re.findall(r"`lockwarden ((?:fix|lock)\b[^`]*)`", output)
+    commands = re.findall(r"`lockwarden ((?:upgrade|fix|lock)\b[^`]*)`", output)
     for command in commands if "cannot be read" in output else commands[:1]:
         run(project, *shlex.split(command), expected=0)
 
@@ -61,11 +61,11 @@ def test_reports_for_100_roots_are_short(project: Project) -> None:
     project.write({"envs/r 99/main.tf": require_widget(">= 9.0")})
     fixed = run(project, "fix", "-r", *UPGRADE, expected=1).out.splitlines()
     assert len(fixed) <= 60
-    assert re.findall(r"\d+ [a-z]+", fixed[-1])[-3:] == ["79 upgraded", "20 held", "1 needs"]
+    assert "79 upgraded, 20 held by a constraint, 1 needs review" in fixed[-1]
     assert any("`1.0.0`" in line and "envs/r 0/main.tf:" in line for line in fixed)
 
 
-@pytest.mark.parametrize(("options", "has_diffs"), [((), False), (("-v",), True), (("--dry-run",), True)])
+@pytest.mark.parametrize(("options", "has_diffs"), [((), False), (("-v",), True), (("--dry-run",), False)])
 def test_fix_prints_diffs_of_several_files_on_request(project: Project, options, *, has_diffs: bool) -> None:
     write_roots(project, 2, project.render("old"))
     assert ('+  version = "1.1.0"' in run(project, "fix", "-r", *UPGRADE, *options, expected=0).out) is has_diffs

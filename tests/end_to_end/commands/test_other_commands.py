@@ -360,18 +360,18 @@ class TestLockDryRun:
         arguments = ("lock", "--platform", "linux_amd64", "--platform", "darwin_arm64")
         dry_run = lockwarden.run(*arguments, "--dry-run", "--diff", folder=workspace.folder, expected=0)
         assert workspace.lock_file.read_bytes() == before
-        assert ".terraform.lock.hcl: would be written" in dry_run.out
-        diff = dry_run.out[dry_run.out.index("  @@ ") : dry_run.out.index("✓ ")]
-        (tmp_path / "patch").write_text("".join(f"{line[2:]}\n" for line in diff.splitlines()))
+        assert "Would change 1 lock file" in dry_run.out
+        diff = dry_run.out[dry_run.out.index("@@ ") : dry_run.out.index("✓ ")]
+        (tmp_path / "patch").write_text(diff)
         result = lockwarden.run(*arguments, folder=workspace.folder, expected=0)
-        assert result.out.splitlines()[0] == ".terraform.lock.hcl: written"
+        assert "Changed 1 lock file" in result.out
         after = workspace.lock_file.read_bytes()
         assert after != before
         (tmp_path / ".terraform.lock.hcl").write_bytes(before)
         subprocess.run(["patch", "-s", ".terraform.lock.hcl", "patch"], cwd=tmp_path, check=True)
         assert (tmp_path / ".terraform.lock.hcl").read_bytes() == after
         rerun = lockwarden.run(*arguments, "--diff", folder=workspace.folder, expected=0)
-        assert rerun.out.splitlines()[0] == ".terraform.lock.hcl: nothing to add"
+        assert rerun.out.splitlines()[0].startswith("3 releases unchanged")
 
 
 def _has_printed(lines: int) -> Callable[[bytearray], bool]:

@@ -19,8 +19,8 @@ from servers.https import make_world_handler
 
 from lockwarden.core.audit.batch import audit_files
 from lockwarden.core.audit.options import RawOptions, parse_audit_options
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.audit.source_specs import parse_source_spec
 from lockwarden.core.commands.compare_builds import compare_upgrade_builds
 from lockwarden.core.commands.compare_mirror import MirrorComparer

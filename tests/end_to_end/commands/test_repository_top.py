@@ -19,6 +19,7 @@ ARGUMENTS = {
     "lock": [("lock", "--dry-run")],
     "list": [("list",), ("list", "acme/widget@1.0.0")],
     "keys": [("keys",), ("keys", "--release=widget=1.1.0")],
+    "upgrade": [("upgrade", "widget", "--dry-run")],
     "resolve": [("resolve",)],
     "init": [("init",)],
     "bundle": [("bundle", "--output=../evidence.tar")],
@@ -132,9 +133,8 @@ class TestSharedOptions:
 
     @pytest.mark.parametrize("arguments", [("fix", *UPGRADE), ("lock", "--platform=all")], ids=" ".join)
     def test_quiet_prints_only_the_result(self, repository: Project, arguments: tuple[str, ...]) -> None:
-        result, outcome = run(repository, *arguments, "-q").out.splitlines()
-        assert result.startswith("Passed")
-        assert outcome.startswith("Changed 2 lock files")
+        (result,) = run(repository, *arguments, "-q").out.splitlines()
+        assert result.startswith(("Passed: Changed 2 lock files", "Passed: Upgraded 2 lock files"))
 
     @pytest.mark.parametrize("arguments", [("fix", "-v"), ("lock", "--diff")], ids=" ".join)
     def test_quiet_excludes_details(self, repository: Project, arguments: tuple[str, ...]) -> None:

@@ -74,7 +74,7 @@ def test_mirror_that_is_down_is_incomplete_and_its_bypass_is_whole(project: Proj
 
 def test_directory_with_only_a_newer_version_names_it_if_it_is_allowed(project: Project) -> None:
     use_directory(project, "new")
-    assert list_commands(project.check(expected=1).out)[0][:3] == ["fix", "--upgrade", "acme/widget=1.1.0"]
+    assert list_commands(project.check(expected=1).out)[0][:2] == ["upgrade", "acme/widget=1.1.0"]
     assert list_commands(project.check("--with-origin", expected=1).out)[0][0] == "fill-mirror"
     project.require("< 1.1.0")
     assert list_commands(project.check(expected=1).out)[0][0] == "fill-mirror"

@@ -151,7 +151,7 @@ class TestPrune:
     def test_summary_names_the_removed_provider(self, project: Project) -> None:
         project.write({"a/main.tf": require_widget(), f"a/{LOCK_FILE}": project.lock_file.read_text()})
         output = project.run("fix", "-r", "--prune").out
-        assert output.count("acme/gadget: removed") == 1
+        assert output.count("acme/gadget  1.0.0 (removed)") == 1
         assert output.count("acme/gadget: the state") == 1
 
     def test_provider_of_a_removed_block_is_kept(self, project: Project) -> None:

@@ -86,7 +86,7 @@ def test_hint_leads_to_a_working_release_with_the_same_platforms(project: Projec
     assert "signing_key" not in output
     assert not any("/1.1.0/" in path for path in project.list_downloads())
 
-    command = list_commands(output, "fix --upgrade")[0]
+    command = list_commands(output, "upgrade")[0]
     fixed = project.lockwarden.run(*command, folder=project.directory, expected=0).out
     assert project.lock_file.read_text() == project.render("new", platforms=PLATFORMS)
     # `fix` does not download the packages of an outgoing release if its checksums show the platforms.

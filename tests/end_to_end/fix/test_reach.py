@@ -126,7 +126,7 @@ def test_leaving_a_ban_names_the_major_step_and_the_way_to_avoid_it(two_roots: T
     two_roots.project.publish("old", "new", "newest")
     two_roots.merge({POLICY: deny_versions("1.0.0")})
     output = two_roots.run("fix").out
-    assert "(major)" in output
+    assert "2.0.0  major" in output
     (command,) = list_commands(output)
     two_roots.run(*command)
     assert two_roots.project.read_lock("prod/app") == two_roots.project.render("new")

@@ -49,8 +49,8 @@ from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 
-def test_dry_run_prints_the_diff(project: Project) -> None:
-    assert '\n+  version = "1.1.0"\n' in project.assert_unchanged("--dry-run", *UPGRADE, expected=0)
+def test_verbose_dry_run_prints_the_diff(project: Project) -> None:
+    assert '\n+  version = "1.1.0"\n' in project.assert_unchanged("--dry-run", "-v", *UPGRADE, expected=0)
 
 
 @pytest.mark.parametrize(("before", "after"), [("1.0.0", "1.1.0"), ("1.0.0", ""), ("", "1.1.0")])

@@ -7,7 +7,7 @@ def test_reformatted_files_share_one_line(project: Project) -> None:
     untidy = project.render("old", constraints=">=1.0")
     for root in ("a", "b"):
         project.write({f"{root}/main.tf": require_widget(">= 1.0"), f"{root}/{LOCK_FILE}": untidy})
-    assert "reformatted (a, b)" in project.run("fix", "-r").out
+    assert "Reformatted, with the same versions and hashes (a, b)" in project.run("fix", "-r").out
     assert project.read_lock("a") == project.render("old", constraints=">= 1.0.0")
 
 
@@ -26,6 +26,6 @@ def test_only_the_first_holds_are_listed(project: Project) -> None:
         project.write({f"r{patch}/main.tf": require_widget(constraint)})
         project.write({f"r{patch}/{LOCK_FILE}": project.render("old", constraints=constraint)})
     output = project.run("fix", "-r", *UPGRADE).out
-    assert output.count(" holds 1 root ") == 5
-    assert "2 more constraints" in output
-    assert project.run("fix", "-r", "-v", *UPGRADE).out.count(" holds 1 root ") == 7
+    assert output.count("1 root stays on") == 3
+    assert "4 more constraints" in output
+    assert project.run("fix", "-r", "-v", *UPGRADE).out.count("1 root stays on") == 7

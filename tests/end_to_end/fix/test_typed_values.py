@@ -40,7 +40,8 @@ def test_platform_lists(project: Project) -> None:
 
 
 @pytest.mark.parametrize(
-    ("typed", "meant", "expected"), [("macos_arm64", DARWIN, 1), ("linux_x86_64", "linux_amd64", 2)]
+    ("typed", "meant", "expected"),
+    [("macos_arm64", DARWIN, 2), ("LINUX_amd64", "linux_amd64", 2), ("linux_x86_64", "linux_amd64", 2)],
 )
 def test_platform_in_another_spelling_gets_a_suggestion(project: Project, typed, meant, expected) -> None:
     result = project.check(f"--platform={typed}", expected=expected)

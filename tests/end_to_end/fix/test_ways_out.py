@@ -32,8 +32,8 @@ def call(name: str) -> str:
 
 
 def find_versions(output: str) -> set[str]:
-    """Return the arguments of the suggested `--upgrade` options."""
-    return {command[2] for command in list_commands(output, "fix --upgrade")}
+    """Return the arguments of the suggested `upgrade` commands."""
+    return {command[1] for command in list_commands(output, "upgrade")}
 
 
 @pytest.fixture

@@ -51,7 +51,9 @@ def test_root_initialises_after_the_recipe_and_after_a_later_prune(project: Proj
     git(project.directory, "update-ref", "refs/remotes/origin/main", "HEAD")
 
     project.write({"main.tf": backend + render_call(REGISTRY_MODULE, "2.0.0")})
-    commands = re.findall(r'(?:^|\[")lockwarden ([^"\n]+)', (ROOT / "docs/renovate.md").read_text(), re.MULTILINE)
+    commands = re.findall(
+        r'(?:^|\[")lockwarden ((?:fix|check) [^"\n]+)', (ROOT / "docs/renovate.md").read_text(), re.MULTILINE
+    )
     assert len(commands) == 3
     for command in commands:
         project.lockwarden.run(*shlex.split(command), folder=project.directory, expected=0)

@@ -9,7 +9,8 @@ from builders.audits import LINUX, MIRROR, ORIGIN, VERSION, h1
 from builders.sources import ScriptedSource
 from msgspec.structs import replace
 
-from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
+from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.scheduler import AuditPlan, run_audit
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values.addresses import ProviderAddress

@@ -6,7 +6,8 @@ import pytest
 from builders.audits import ADDRESS, DARWIN, LINUX, MIRROR, ORIGIN, VERSION, WINDOWS, h1, zh
 from builders.sources import ScriptedSource
 
-from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
+from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.scheduler import AuditPlan, run_audit
 from lockwarden.core.values import Platform
 
 FREEBSD = Platform("freebsd", "amd64")

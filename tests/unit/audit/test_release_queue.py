@@ -11,8 +11,9 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit import release_queue
 from lockwarden.core.audit.ranked_slots import RankedSlots
+from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust, ReleasePlan
 from lockwarden.core.audit.release_queue import ReleaseQueue
-from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, RegistryTrust, ReleasePlan, run_audit
+from lockwarden.core.audit.scheduler import AuditPlan, run_audit
 from lockwarden.core.audit.suspicion import is_suspicious
 from lockwarden.core.evidence.events import AuditPlanned, ProviderAudited, ProviderPartlyAudited, ignore_event
 from lockwarden.core.evidence.source_answers import Outcome, Problem

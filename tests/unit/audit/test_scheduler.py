@@ -10,7 +10,8 @@ from builders.audits import ADDRESS, DARWIN, LINUX, MIRROR, ORIGIN, VERSION, WIN
 from builders.sources import ScriptedRelease, ScriptedSource
 from msgspec.structs import replace
 
-from lockwarden.core.audit.scheduler import AuditPlan, PlatformChoice, ReleasePlan, run_audit
+from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.scheduler import AuditPlan, run_audit
 from lockwarden.core.evidence.events import AuditEvent, AuditFinished, AuditPlanned, EventCallback, ProviderAudited
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider

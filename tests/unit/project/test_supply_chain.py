@@ -79,7 +79,9 @@ def test_installs_are_hash_pinned_or_local() -> None:
 
 def test_no_text_suggests_installing_by_package_name() -> None:
     modules = (path for part in PARTS for path in ROOT.glob(f"{part}/**/*.py"))
-    pages = {path: path.read_text(encoding="utf-8") for path in (*ROOT.glob("*.md"), *ROOT.glob("docs/*"), *modules)}
+    pages = {
+        path: path.read_text(encoding="utf-8") for path in (*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.*"), *modules)
+    }
     matches = [(path.name, match) for path, text in pages.items() for match in BY_NAME.findall(text)]
 
     assert matches == []

@@ -15,8 +15,8 @@ from builders.stored_packages import receive
 
 from lockwarden.core.audit.network import open_network
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import PlatformChoice
 from lockwarden.core.cache.fresh_packages import FreshPackageStore
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import ignore_event

@@ -148,7 +148,7 @@ class TestVersions:
         publisher.publish(responses={publisher.release().versions_path: empty})
         empty_result = registry.query(ADDRESS)
         assert "No versions" in empty_result.detail
-        assert "--upgrade acme/widget=1.2.3" in problem.hint
+        assert "upgrade acme/widget=1.2.3" in problem.hint
         assert "choose" not in empty_result.hint
 
     def test_unknown_provider_is_not_found(self, registry: Registry, publisher: Publisher) -> None:

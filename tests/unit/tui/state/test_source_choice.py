@@ -7,7 +7,7 @@ from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import every_verdict
 from msgspec.structs import replace
 
-from lockwarden.core.audit.scheduler import PlatformChoice
+from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.cli_config.parser.settings import FilesystemMirror
 from lockwarden.core.evidence.source_answers import SourceKind

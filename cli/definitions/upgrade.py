@@ -1,0 +1,82 @@
+"""Declaration of `upgrade`."""
+
+import click
+from click.core import ParameterSource
+
+from lockwarden.cli.definitions.base import Command, is_path_argument
+from lockwarden.cli.shared.completion_values import complete_providers
+from lockwarden.cli.shared.options import (
+    audit_options,
+    dry_run_option,
+    edit_report_options,
+    policy_option,
+    quiet_option,
+    recursive_option,
+    version_change_options,
+)
+
+
+class _Upgrade(Command):
+    """Separates the providers from the paths, before the paths decide whether to search subdirectories."""
+
+    def invoke(self, ctx: click.Context) -> object:
+        arguments = list(ctx.params["paths"])
+        providers = []
+        # A repository can have a directory that is named after a provider, such as `aws`.
+        if arguments and not ctx.params["upgrade_all"]:
+            providers.append(arguments.pop(0))
+        providers += (argument for argument in arguments if not is_path_argument(argument))
+        ctx.params.update(providers=tuple(providers), paths=tuple(filter(is_path_argument, arguments)))
+        return super().invoke(ctx)
+
+
+@click.command(cls=_Upgrade)
+@click.argument("paths", metavar="PROVIDER[=VERSION]... [PATH]...", nargs=-1, shell_complete=complete_providers)
+@click.option("--all", "upgrade_all", is_flag=True, help="Upgrade every provider, like `init -upgrade`.")
+@recursive_option
+@version_change_options
+@dry_run_option
+@edit_report_options
+@quiet_option
+@click.option("-v", "--verbose", is_flag=True, help="Also show the diff and every hash.")
+@policy_option
+@audit_options
+def upgrade(
+    paths: tuple[str, ...],
+    providers: tuple[str, ...],
+    upgrade_all: bool,
+    recursive: bool,
+    drop_platforms: tuple[str, ...],
+    dry_run: bool,
+    output_format: str,
+    reports: tuple[str, ...],
+    quiet: bool,
+    verbose: bool,
+    **raw_options: object,
+) -> int:
+    """Upgrade providers in the roots that use them.
+
+    Locks the newest version that each root's constraints allow, or VERSION. Other providers are neither changed nor
+    checked. After the first PROVIDER, an argument that exists on disk is a PATH, which limits the roots.
+
+    A root keeps its version, with exit code 1, if `fix` would refuse the new one, for example because its signing key
+    changed or the policy denies it.
+    """
+    from lockwarden.cli.commands.fix import Output, run_fix
+    from lockwarden.core.audit.options import build_raw_options
+
+    context = click.get_current_context()
+    if not providers and not upgrade_all:
+        raise click.UsageError("name a provider, as in `lockwarden upgrade hashicorp/aws`, or add `--all`", context)
+    return run_fix(
+        paths,
+        build_raw_options(raw_options),
+        Output(output_format=output_format, reports=reports, quiet=quiet, verbose=verbose),
+        recursive=recursive,
+        dry_run=dry_run,
+        upgrade=providers,
+        upgrade_all=upgrade_all,
+        only_upgrades=True,
+        drop_platforms=drop_platforms,
+        requires_modules=context.get_parameter_source("fetch_modules") is not ParameterSource.DEFAULT,
+    )

@@ -1,0 +1,151 @@
+"""What `upgrade`, `fix` or `lock` has changed, grouped by release. Every format starts from this."""
+
+from collections import defaultdict
+from collections.abc import Mapping
+from enum import StrEnum
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.bumps import SignerChange, compare_signers
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.signers.key_use import list_signer_fingerprints
+from lockwarden.core.values import Hash, ProviderAddress, Version
+
+
+class EditKind(StrEnum):
+    """What happened to an entry. An edited entry keeps its version."""
+
+    UPGRADED = "upgraded"
+    DOWNGRADED = "downgraded"
+    ADDED = "added"
+    REMOVED = "removed"
+    EDITED = "edited"
+
+
+class EntryEdit(Struct, frozen=True, kw_only=True):
+    """The change to one provider in one lock file."""
+
+    review: Review
+    """The review of the lock file after the change."""
+    before: LockedProvider | None
+    """It may be the entry for the other default registry."""
+    after: LockedProvider | None
+    old_audit: Audit | None = None
+    removed: Mapping[Hash, str] = {}
+    """The bad hashes, each with the reason for its removal."""
+    details: tuple[str, ...] = ()
+    warnings: tuple[str, ...] = ()
+
+    @property
+    def path(self) -> str:
+        return self.review.lock_file.path
+
+    @property
+    def entry(self) -> LockedProvider:
+        entry = self.after or self.before
+        assert entry is not None  # noqa: S101 - at least one side exists
+        return entry
+
+    @property
+    def kind(self) -> EditKind:
+        if self.after is None:
+            return EditKind.REMOVED
+        if self.before is None:
+            return EditKind.ADDED
+        if self.before.version < self.after.version:
+            return EditKind.UPGRADED
+        if self.before.version != self.after.version:
+            return EditKind.DOWNGRADED
+        if self.before.address != self.after.address:
+            return EditKind.ADDED
+        return EditKind.EDITED
+
+    @property
+    def added(self) -> frozenset[Hash]:
+        if self.after is None:
+            return frozenset()
+        if self.before is None:
+            return self.after.hash_set
+        return self.after.hash_set - self.before.hash_set
+
+
+class ReleaseEdit(Struct, frozen=True):
+    """The entries that had the same kind of change, and now lock the same release or no longer do."""
+
+    kind: EditKind
+    address: ProviderAddress
+    version: Version
+    entries: tuple[EntryEdit, ...]
+
+    @property
+    def paths(self) -> list[str]:
+        return [edit.path for edit in self.entries]
+
+    @property
+    def old_versions(self) -> list[Version]:
+        versions = {edit.before.version for edit in self.entries if edit.before is not None}
+        return sorted(versions - {self.version})
+
+    @property
+    def is_major(self) -> bool:
+        return any(old.major != self.version.major for old in self.old_versions)
+
+    @property
+    def providers(self) -> list[tuple[Review, ProviderReview]]:
+        """The reviewed entries. Empty if they were removed."""
+        if self.kind is EditKind.REMOVED:
+            return []
+        return [(edit.review, edit.review.get_provider(self.address)) for edit in self.entries]
+
+    @property
+    def signers(self) -> frozenset[str]:
+        return frozenset[str]().union(*(list_signer_fingerprints(provider.audit) for _, provider in self.providers))
+
+    @property
+    def signer_change(self) -> SignerChange | None:
+        """The least reassuring comparison with an old version, or None if the version is the same."""
+        if not self.old_versions:
+            return None
+        signers = self.signers
+        return max(compare_signers(list_signer_fingerprints(edit.old_audit), signers) for edit in self.entries)
+
+
+class Hold(Struct, frozen=True, kw_only=True):
+    """A constraint that kept an upgrade from selecting a newer version."""
+
+    address: ProviderAddress
+    version: Version
+    newest: Version
+    constraint: str
+    location: str
+    """The file and line of the constraint."""
+
+
+class FileEdit(Struct, frozen=True):
+    path: str
+    before: bytes
+    after: bytes
+
+
+class Edits(Struct, frozen=True, kw_only=True):
+    files: tuple[FileEdit, ...]
+    """The files that were written, or that a dry run would write."""
+    entries: tuple[EntryEdit, ...]
+    is_dry_run: bool
+    is_limited_to_providers: bool = False
+    """Whether the run left out the providers that the user did not name."""
+    holds: tuple[Hold, ...] = ()
+    remarks: tuple[str, ...] = ()
+    """Other reasons why a newer version was not selected."""
+    outcomes: str = ""
+    """Text such as "19 upgraded, 2 need review", which counts each lock file once."""
+
+    def group_by_release(self) -> list[ReleaseEdit]:
+        groups: defaultdict[tuple[EditKind, ProviderAddress, Version], list[EntryEdit]] = defaultdict(list)
+        for edit in self.entries:
+            groups[edit.kind, edit.entry.address, edit.entry.version].append(edit)
+        releases = [ReleaseEdit(*key, tuple(entries)) for key, entries in groups.items()]
+        return sorted(releases, key=lambda item: (list(EditKind).index(item.kind), str(item.address), item.version))
