@@ -23,6 +23,7 @@ markdown_extensions:
   - tables
   - toc:
       permalink: true
+not_in_nav: problems/*.md
 validation:
   nav:
     omitted_files: warn
@@ -41,12 +42,14 @@ nav:
       - Terms: terms.md
   - Everyday:
       - Review a change: review.md
+      - Upgrade a provider: upgrade.md
       - Provider requirements: requirements.md
       - Keys: keys.md
-      - Mirrors: mirrors.md
+      - Check and approve a mirror: mirrors.md
+      - Fill a mirror: fill-mirror.md
       - Macs and Linux CI: platforms.md
       - Inside a package: package-contents.md
-      - Repair and upgrade: fix.md
+      - Repair lock files: fix.md
       - Respond to an incident: incidents.md
       - Merge conflicts: conflicts.md
       - Move to OpenTofu: opentofu.md
@@ -56,7 +59,10 @@ nav:
       - Renovate and Dependabot: renovate.md
       - Untrusted pull requests: untrusted-changes.md
   - Advanced:
-      - Private registries and proxies: configuration.md
+      - Sources: configuration.md
+      - Private hosts: credentials.md
+      - Proxies: proxies.md
+      - Cache: cache.md
       - OCI: oci.md
       - Air gaps: air-gap.md
       - Modules: modules.md
@@ -71,7 +77,9 @@ nav:
       - Commands: reference.md
       - Policy: policy.md
       - Signature settings: signatures.md
-      - Rules in detail: rules.md
+      - How roots are read: roots.md
+      - How a change is judged: changes.md
+      - Module reference: module-rules.md
       - TUI and settings: tui.md
       - Reports and exit codes: reports.md
       - Problem codes: problem-codes.md
