@@ -7,7 +7,7 @@ from builders.versioned_releases import LINUX
 from end_to_end.fix_project import DARWIN, Project, require_widget
 from end_to_end.organisations import LOCK, Clones
 
-UPGRADE = "lockwarden upgrade"
+UPGRADE = "upgrade acme/widget=1.1.0"
 
 
 def test_upgrade_is_advised_only_where_the_constraint_allows_it(project: Project, tmp_path) -> None:
