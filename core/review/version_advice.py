@@ -41,10 +41,8 @@ def explain_missing_version(audit: Audit, context: ReviewContext) -> str:
 def suggest_mirrored_version(provider: ProviderReview, context: ReviewContext) -> str:
     """If a directory has replaced the locked version with a newer one, it may hold builds that cannot be copied."""
     audit, address = provider.audit, provider.address
-    if audit is None:
-        return ""
     # `fill-mirror` can copy a confirmed package. Without the configuration, no version is known to be allowed.
-    if provider.counts.get(Verdict.CONFIRMED) or not context.hints.constraints.required.requirements:
+    if audit is None or provider.counts.get(Verdict.CONFIRMED) or not context.hints.constraints.required.requirements:
         return ""
     lacking = (result for result in audit.source_answers if result.outcome is Outcome.NOT_THERE)
     listed = (version for result in lacking if not result.source.is_origin for version, _ in result.versions or ())

@@ -12,8 +12,5 @@ _PAIR: Final = re.compile(r"(?<![\w.-])([\w-]+)(?:\.[\w-]+)?[ \t]*[=:][ \t]*([\w
 
 def iter_passed_names(call: ChildModule) -> Iterator[tuple[str, str]]:
     """Yield each provider's local name in the module and in its caller. The parser keeps no key such as `aws.west`."""
-    attribute = call.arguments.get("providers")
-    if attribute is None or call.is_test:
-        return
-    for inner, outer in _PAIR.findall(_COMMENT.sub("", attribute.expression)):
+    for inner, outer in _PAIR.findall(_COMMENT.sub("", call.arguments["providers"].expression)):
         yield inner.lower(), outer.lower()

@@ -156,7 +156,7 @@ class RootReader:
 
     def find_excluded_module_file(self, files: Iterable[Path | GeneratedFile]) -> UnreadPart | None:
         """Roots share their parsed child modules, so a file cannot be left out of one. Report that instead."""
-        if self._unit.exclusions is None or not any(map(self._is_excluded, files)):
+        if not any(map(self._is_excluded, files)) or self._unit.exclusions is None:
             return None
         self._reader.is_certain = False
         return self._unit.exclusions.part
@@ -164,9 +164,10 @@ class RootReader:
     def _is_signed_by_terragrunt(self, entry: Path | GeneratedFile | None) -> bool:
         if not isinstance(entry, Path):
             return entry is not None
+        data = None
         with suppress(UnreadableProblem):
-            return _SIGNATURE in (self._reader.files.read(entry) or b"").partition(b"\n")[0]
-        return False
+            data = self._reader.files.read(entry)
+        return _SIGNATURE in (data or b"").partition(b"\n")[0]
 
     def _record_unit(self, unit: TerragruntUnit, *, is_unit: bool) -> None:
         # Other files, such as a list of versions, do not show that their directory is not a root.

@@ -20,6 +20,7 @@ from lockwarden.core.review.verdicts.reasons import Reason
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.hints import get_offer
 
 
 class RepositoryLocation(Struct, frozen=True):
@@ -171,8 +172,11 @@ def is_reportable(finding: Finding) -> bool:
 
 def _build_key(entry: LockedProvider | None, finding: Finding) -> Hashable:
     release = None if entry is None else (entry.address, entry.version)
-    # The facts tell apart the advice for roots with different constraints.
-    return release, finding.key, finding.facts
+    # The facts and the planner's hint tell apart the advice for roots with different constraints.
+    plan = ""
+    if finding.hint != get_offer(finding.hint):
+        plan = finding.hint
+    return release, finding.key, finding.facts, plan
 
 
 def _find_line(occurrence: _KeyedFinding, provider: ProviderReview) -> int | None:

@@ -50,6 +50,7 @@ def render_terraform(patterns: str, source: str = "../modules/app") -> str:
         (render_terraform('["next.tf"]'), "modules/app/child/next.tf", [EXCLUDED]),
         (render_terraform('["**/next.tf"]'), "modules/app/child/next.tf", [PARTLY_READ]),
         (render_terraform("local.files"), "modules/app/next_override.tf", [PARTLY_READ]),
+        (render_terraform('["' + "{a,b}" * 10 + '"]'), "modules/app/next_override.tf", [PARTLY_READ]),
     ],
 )
 def test_exclude_from_copy(project: Project, unit: str, newer: str, codes: list[str]) -> None:
@@ -60,6 +61,12 @@ def test_exclude_from_copy(project: Project, unit: str, newer: str, codes: list[
 def test_exclusion_that_a_merge_may_drop_leaves_the_root_partly_read(project: Project) -> None:
     include = 'include {\n path = "../root.hcl"\n}\n'
     write_unit(project, include + render_terraform('["*_override.tf"]'), root="terraform {\n}\n")
+    assert list_problems(project, "unit") == [PARTLY_READ]
+
+
+def test_exclusion_applies_to_the_own_files_of_a_unit_with_a_remote_source(project: Project) -> None:
+    unit = render_terraform('["next.tf"]', "git::https://modules.example.test/app.git")
+    write_unit(project, unit, newer="unit/next.tf")
     assert list_problems(project, "unit") == [PARTLY_READ]
 
 
@@ -85,6 +92,14 @@ def test_disabled_generate_block(project: Project, disable: str, if_disabled: st
     )
     write_unit(project, render_terraform("[]") + f'generate "a" {{\n {settings}\n}}\n', newer=f"modules/app/{name}")
     assert list_problems(project, "unit") == codes
+
+
+@pytest.mark.parametrize(("name", "is_directory"), [("missing.tf", False), ("child", True)])
+def test_removal_of_something_that_is_no_generated_file_changes_nothing(project: Project, name, is_directory) -> None:
+    settings = f'path = "{name}"\n contents = ""\n disable = true\n if_disabled = "remove_terragrunt"'
+    write_unit(project, render_terraform("[]") + f'generate "a" {{\n {settings}\n}}\n')
+    assert (project.directory / "modules/app" / name).is_dir() is is_directory
+    assert list_problems(project, "unit") == [EXCLUDED]
 
 
 @pytest.mark.parametrize(

@@ -81,3 +81,8 @@ def test_each_deleted_root_has_one_successor() -> None:
 def test_new_root_succeeds_only_the_closest_of_two_deleted_ones() -> None:
     deleted = [root("twin", *"abcd"), root("cousin", *"abce")]
     assert match_moved_roots([root("new", *"abcd")], deleted, []) == {"new": "twin"}
+
+
+def test_unclosed_backend_block_still_shows_its_state() -> None:
+    text = b'terraform {\n  backend "s3" {\n    key = "app"\n'
+    assert moves(RootContent.parse("new", [text], ""), RootContent.parse("old", [text], ""))
