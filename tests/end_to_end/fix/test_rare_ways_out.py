@@ -1,5 +1,7 @@
 """Warnings and hints for the cases in which a comparison or a search has little to go on."""
 
+from dataclasses import replace
+
 from builders.versioned_releases import LINUX, list_hashes, make_key, make_release, render_entry
 from end_to_end.fix.test_behind_mirror import configure
 from end_to_end.fix_project import ADDRESS, Project, list_codes, list_commands, list_hints, require_widget
@@ -13,6 +15,17 @@ def test_new_root_is_warned_about_if_the_other_roots_have_no_verified_signer(two
     two_roots.project.publish("new")
     two_roots.lock("staging", "new")
     assert "change-signer-unknown" in list_codes(two_roots.review().out)
+
+
+def test_new_root_is_warned_about_if_only_its_release_is_unsigned(two_roots: Team) -> None:
+    project = two_roots.project
+    project.releases["unsigned"] = replace(project.releases["new for tofu"], offered=())
+    project.publish("old for tofu", "unsigned")
+    for root, name in (("dev", "old for tofu"), ("prod/app", "old for tofu"), ("staging", "unsigned")):
+        two_roots.merge()
+        text = project.render(name).replace("terraform init", "tofu init")
+        project.write({f"{root}/main.tf": require_widget(), f"{root}/{LOCK_FILE}": text})
+    assert "[change-new-signer]" in two_roots.review("-v", expected=None).out
 
 
 def test_possible_root_is_warned_about_if_its_versions_cannot_be_listed(two_roots: Team) -> None:
