@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from builders.versioned_releases import LINUX, list_hashes, make_key, make_release, render_entry
+from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, make_key, make_release, render_entry
 from end_to_end.fix.test_behind_mirror import configure
 from end_to_end.fix_project import ADDRESS, Project, list_codes, list_commands, list_hints, require_widget
 from end_to_end.incidents import POLICY, deny_key, deny_versions
@@ -22,7 +22,8 @@ def test_new_root_is_warned_about_if_only_its_release_is_unsigned(two_roots: Tea
     project.releases["unsigned"] = replace(project.releases["new for tofu"], offered=())
     project.publish("old for tofu", "unsigned")
     for root, name in (("dev", "old for tofu"), ("prod/app", "old for tofu"), ("staging", "unsigned")):
-        two_roots.merge()
+        if root == "staging":
+            two_roots.merge()
         text = project.render(name).replace("terraform init", "tofu init")
         project.write({f"{root}/main.tf": require_widget(), f"{root}/{LOCK_FILE}": text})
     assert "[change-new-signer]" in two_roots.review("-v", expected=None).out
