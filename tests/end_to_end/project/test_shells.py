@@ -10,6 +10,7 @@ import pytest
 from end_to_end.doc_examples import PAGES, ROOT
 
 from lockwarden.core.reports.model.suggested_commands import complete_commands
+from lockwarden.core.values.hints import quote_command
 
 BASH = ("bash", "--norc", "-i")
 ZSH = ("zsh", "-f", "-i")
@@ -79,6 +80,6 @@ def test_difference_between_the_shells_is_detected(command: str, tmp_path: Path)
 @pytest.mark.integration
 @pytest.mark.parametrize("root", ["=prod", "env[1]", "a b", "it's", "~prod", "#1", "a!b", "*"])
 def test_path_in_a_hint_reaches_the_command(root: str, tmp_path: Path) -> None:
-    command = complete_commands("`lockwarden fix`", [f"{root}/.terraform.lock.hcl"]).strip("`")
+    command = complete_commands(quote_command("fix"), [f"{root}/.terraform.lock.hcl"]).strip("`")
     for shell in (BASH, ZSH):
         assert paste(command, shell, tmp_path) == [f"lockwarden <fix> <{root}>"]

@@ -26,7 +26,7 @@ async def write_preview(driver: Driver) -> None:
 
 
 async def fix_upgrade(driver: Driver) -> None:
-    await expect(driver, "Cannot commit", "3 errors", ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, "Press f")
+    await expect(driver, "Cannot commit: a hash", ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, "Press f")
     await driver.press("f")
     await write_preview(driver)
     await expect(driver, "Cannot commit: signing key")
