@@ -29,7 +29,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
-from simulation.files import Block, Tree, parse_version
+from simulation.files import LOCK_FILE, Block, Tree, join, parse_version
 from simulation.reports import Alert, Run
 from simulation.setups import THIS_PLATFORM
 from simulation.team import BrokenPromiseError, Team
@@ -219,17 +219,23 @@ def _require_same_reach(tree: Tree, base: Tree, root: str, ci: Run) -> None:
 
 
 def brings_bad_entry(team: Team, before: Tree) -> bool:
-    """Return whether a root that a merge has changed fails a full check, or breaks a ban from before the merge."""
+    """Return whether what a merge has changed fails a full check, or breaks a ban from before the merge."""
     merged = team.read()
     roots = merged.list_touched_roots(before)
     under_old_bans = replace(merged, files=merged.files | {path: before.files[path] for path in before.policies})
     if any(_list_broken_bans(team, under_old_bans, root) for root in roots):
         return True
-    locked = list(filter(merged.has_lock_file, roots))
-    if not locked:
+    # A lock file may have outlived its root.
+    changed = {
+        path for path, text in merged.files.items() if path.endswith(LOCK_FILE) and text != before.files.get(path)
+    }
+    changed.update(join(root, LOCK_FILE) for root in roots if merged.has_lock_file(root))
+    if not changed:
         return False
-    check = team.run("check", *team.options, *locked)
-    return check.code == 1 or "denied-key-unchecked" in check.codes
+    check = team.run("check", *team.options, *sorted(changed))
+    # Behind a mirror alone, a swapped package looks like a planted hash, and leaves the check incomplete.
+    is_swapped = team.is_attacked and "install-fails" in check.codes
+    return check.code == 1 or is_swapped or "denied-key-unchecked" in check.codes
 
 
 def list_usable_versions(team: Team, address: str) -> list[str]:
