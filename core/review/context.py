@@ -66,7 +66,7 @@ class FixRun(Struct, frozen=True):
 class HintFacts(Struct, frozen=True, kw_only=True):
     """The facts of a run that only `planner.py` and other hints use. None of it changes a verdict."""
 
-    is_behind_base: bool = False
+    base_has_newer_policy: bool = False
     """Whether the base has added, edited or removed a policy since this branch left it."""
     is_new_root: bool = False
     """Whether the change adds the root, so that it has no state yet."""

@@ -74,7 +74,10 @@ def plan_entry(provider: ProviderReview, context: ReviewContext) -> ProviderRevi
     pairs = zip((*problems, *rows), (*provider.problems, *provider.rows), strict=True)
     if all(new is old for new, old in pairs):
         return provider
-    return replace(provider, problems=problems, rows=rows, way_out=planner.way_out)
+    # Each change is also one of the problems. Reports show both, so they must have the same hint.
+    plans = {old: new.hint for old, new in zip(provider.problems, problems, strict=True)}
+    changes = tuple(replace(change, hint=plans.get(change.problem, change.hint)) for change in provider.changes)
+    return replace(provider, changes=changes, problems=problems, rows=rows, way_out=planner.way_out)
 
 
 def plan_cells(cells: Iterable[_Cell], provider: ProviderReview, context: ReviewContext) -> tuple[_Cell, ...]:
@@ -244,7 +247,7 @@ class _EntryPlanner:
         context, provider = self._context, self._provider
         hint = offer
         if context.has_base and not self._is_denied_on_disk():
-            on_disk, is_behind = context.rules.editable_policy, context.hints.is_behind_base
+            on_disk, is_behind = context.rules.editable_policy, context.hints.base_has_newer_policy
             is_moved = any(side.renamed_from or side.lock_file is None for side in context.sides)
             release = provider.address, provider.entry.version
             files = {layer.file_name: None for layer in context.policy.layers if layer.denials_for(*release)}
@@ -341,7 +344,7 @@ def _skip_pin(pin: PinKey, context: ReviewContext) -> str:
 
 
 def _has_unseen_ban(selection: SelectVersion, context: ReviewContext) -> bool:
-    if not context.hints.is_behind_base:
+    if not context.hints.base_has_newer_policy:
         return False
     on_disk = {ban.without_location() for layer in context.rules.editable_policy.layers for ban in layer.denials}
     bans = (ban for layer in context.policy.layers if not layer.superseded_on for ban in layer.denials)

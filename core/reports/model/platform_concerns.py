@@ -12,7 +12,7 @@ from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.values import Action, Platform, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import H1
-from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.hints import get_offer, suggests
 from lockwarden.core.values.platforms import by_popularity
 
 _MAX_NAMED_PLATFORMS: Final = 2
@@ -46,7 +46,7 @@ def find_lost_platforms(provider: ProviderReview, bumps: Sequence[Bump]) -> Lost
         without_h1.update(bump.lost_h1)
 
     # Without a version change, the rows say which hashes were removed.
-    has_removed_hashes = any(suggests(change.hint, Action.RESTORE_PLATFORMS) for change in provider.changes)
+    has_removed_hashes = any(suggests(get_offer(change.hint), Action.RESTORE_PLATFORMS) for change in provider.changes)
     if has_removed_hashes:
         h1_rows = [row for row in provider.rows if row.hash.scheme == H1]
         dropped |= _find_removed_platforms(provider.rows)
@@ -86,7 +86,7 @@ def describe_lost_platforms(
     provider: ProviderReview, lost: LostPlatforms, bumps: Sequence[Bump], findings: Sequence[KeyedFinding]
 ) -> Iterator[Concern]:
     """Yield a warning for each kind of loss. They stand for the findings that report the same platforms."""
-    hints = (change.hint for change in provider.changes if change.kind is ChangeKind.PROTECTION_REMOVED)
+    hints = (get_offer(change.hint) for change in provider.changes if change.kind is ChangeKind.PROTECTION_REMOVED)
     hint = next(hints, "")
 
     def warn(platforms: frozenset[Platform], phrase: str, sentence: str, consequence: str, hint: str = hint) -> Concern:

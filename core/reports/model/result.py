@@ -170,7 +170,9 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
         from lockwarden.core.reports.model.rule_problems import list_rule_problems
 
         by_path: dict[str, list[Problem]] = {}
-        is_behind = any(file.review.context.hints.is_behind_base for file in self.files if file.review is not None)
+        is_behind = any(
+            file.review.context.hints.base_has_newer_policy for file in self.files if file.review is not None
+        )
         for problem in list_rule_problems(self.rules, self.edited_results, is_behind=is_behind):
             by_path.setdefault(problem.path, []).append(problem)
         checked = f"compared with {self.rules.base}"

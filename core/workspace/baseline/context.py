@@ -35,7 +35,7 @@ class _Policies(Struct, frozen=True, kw_only=True):
     policy: Policy
     files: tuple[ContextFile, ...]
     differs: bool
-    is_behind_base: bool = False
+    base_has_newer_policy: bool = False
     unreadable: tuple[InputError, ...] = ()
     """Errors for base policies that could not be applied."""
 
@@ -84,7 +84,7 @@ def load_base_context(
     return ReviewContext(
         rules=rules,
         proposed_rules=proposed,
-        hints=HintFacts(is_behind_base=policies.is_behind_base),
+        hints=HintFacts(base_has_newer_policy=policies.base_has_newer_policy),
         problems=(
             *disk.problems,
             *_report_unreadable(unreadable, baseline),
@@ -167,7 +167,7 @@ def _load_policies(
         files=tuple(file.to_report_entry() for file, _ in parsed),
         differs=disk.policy_key not in base_versions,
         unreadable=tuple(unreadable),
-        is_behind_base=has_newer_file or any(policy.superseded_on for _, policy in parsed),
+        base_has_newer_policy=has_newer_file or any(policy.superseded_on for _, policy in parsed),
     )
 
 

@@ -59,3 +59,13 @@ def test_hidden_directory_is_not_named_if_the_registry_has_the_release(project: 
     configure(project, "direct {}")
     project.lock_file.write_text(project.render("old", "zh:" + "f" * 64))
     assert "terraform.d/plugins" not in project.check(expected=1).out
+
+
+def test_change_has_the_planned_hint_of_its_problem(two_roots: Team) -> None:
+    two_roots.project.publish("old", "new, other key")
+    two_roots.merge({POLICY: deny_versions("1.1.0")})
+    two_roots.lock("dev", "new, other key")
+    (provider,) = two_roots.review("--format=json", expected=1).report["lock_files"][0]["providers"]
+    (problem,) = (item for item in provider["problems"] if item["code"] == "change-new-signer")
+    (change,) = (item for item in provider["changes"] if item["message"] == problem["message"])
+    assert change["hint"] == problem["hint"]
