@@ -1,6 +1,7 @@
 """`lockwarden init`: generate a starter policy from the current lock files."""
 
 import os
+from collections import defaultdict
 from collections.abc import Collection, Iterable
 from datetime import UTC, datetime
 from pathlib import Path
@@ -20,12 +21,13 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.edit import parse_generated_policy, with_sources
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.review.checks.official_signers import find_unofficial_signers
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.policy_proposal import explain_unofficial_signers, propose_policy
+from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
 from lockwarden.core.system.project_files import save_project_file
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -88,11 +90,19 @@ def _save_origin_check(content: bytes, audits: Collection[Audit]) -> bytes:
 
 
 def _warn_about_unofficial_keys(audits: Iterable[Audit]) -> None:
-    for address, reason in explain_unofficial_signers(audits).items():
+    """Warn once for each key, because a proxy signs every provider with the same one."""
+    providers: defaultdict[str, set[str]] = defaultdict(set)
+    for audit in audits:
+        for fingerprint in find_unofficial_signers(audit):
+            providers[fingerprint].add(str(audit.address))
+    for fingerprint, addresses in providers.items():
+        names = sorted(addresses)
+        quoted = ", ".join(f'"{name}"' for name in names)
         print_diagnostic(
-            f"no key is pinned for {address}: {reason}",
+            f"no key is pinned for {summarize_names(names, 3)}, because the signer {fingerprint} is not the "
+            "publisher's official key",
             hint="if the publisher's website lists this fingerprint, or your own proxy signs with it, "
-            "add a `signing_key` block for it",
+            f'add `signing_key "{fingerprint}" {{ providers = [{quoted}] }}` to the policy',
             prefix="lockwarden: warning: ",
         )
 

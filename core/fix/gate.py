@@ -284,7 +284,7 @@ def _check_lost_platforms(plan: EntryPlan, proposed: ProviderReview) -> Iterator
     discontinued = {item.platform for item in losses}
     if discontinued:
         names = format_platforms(discontinued)
-        yield f"{names}: no longer locked, because the publisher does not build version {version} for it"
+        yield f"{names}: no longer locked, because the publisher builds no such package of version {version}"
     if not_added := plan.optional - find_h1_platforms(proposed) - discontinued:
         names = format_platforms(not_added)
         yield f"{names}: no h1 was added, because version {version} has no verified package for it"

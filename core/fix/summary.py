@@ -126,7 +126,7 @@ def _count_outcomes(files: Sequence[FixedFile]) -> str:
     singular = {_Outcome.REVIEW: "needs review"}
     present = (outcome for outcome in _Outcome if counts[outcome])
     listed = ", ".join(format_count(counts[outcome], singular.get(outcome, outcome), outcome) for outcome in present)
-    return f"Of the {len(files)} checked: {listed}"
+    return f"Of {len(files)} lock files: {listed}"
 
 
 def _classify_outcome(file: FixedFile) -> _Outcome:

@@ -233,7 +233,8 @@ def _find_excluding_constraint(entry: LockedProvider, target: FixTarget, version
     for requirement in (*target.list_requirements(entry.address), *target.requirements.requirements):
         excludes_version = not _allow(_collect_terms([requirement]), version)
         if entry.address in requirement.addresses and excludes_version:
-            return str(requirement.parse_constraints()), f"{target.format_path(requirement.path)}:{requirement.line}"
+            location = requirement.format_location(target.format_path, at_version=True)
+            return str(requirement.parse_constraints()), location
     # No readable requirement does, so it was the lock file's record of the unread ones.
     return entry.constraints, f"{target.lock_file.path}:{entry.line}"
 

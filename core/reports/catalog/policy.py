@@ -279,11 +279,11 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.FIX_REFUSED: ProblemDescription(
         "entry not fixed",
-        "`lockwarden fix` refused to update a provider in the lock file. For example, the version was "
+        "`upgrade` or `fix` refused to update a provider in the lock file. For example, the version was "
         "republished with different packages, its signing key changed, it violates the policy, or no "
         "release satisfies the version constraints.",
-        "Run `lockwarden` to review the provider's hashes and signing key in the TUI. If no release "
-        "satisfies its version constraints, correct them in the configuration.",
+        "If a version constraint is in the way, edit it and run the command again. For a new key or different "
+        "packages, run `lockwarden` to review the provider in the TUI.",
         severity=Severity.ERROR,
     ),
     ProblemCode.FIX_INCOMPLETE: ProblemDescription(

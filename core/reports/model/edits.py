@@ -143,6 +143,10 @@ class Edits(Struct, frozen=True, kw_only=True):
     outcomes: str = ""
     """Text such as "19 upgraded, 2 need review", which counts each lock file once."""
 
+    def count_warnings(self) -> int:
+        """A warning that several roots share counts once."""
+        return len({(edit.entry.address, warning) for edit in self.entries for warning in edit.warnings})
+
     def group_by_release(self) -> list[ReleaseEdit]:
         groups: defaultdict[tuple[EditKind, ProviderAddress, Version], list[EntryEdit]] = defaultdict(list)
         for edit in self.entries:

@@ -115,9 +115,10 @@ def apply_folds(findings: Iterable[KeyedFinding], folded: Mapping[ProblemKey, Fo
             yield KeyedFinding(problem.key, finding)
 
 
-def format_tally(problems: Iterable[ProblemKey]) -> str:
+def format_tally(problems: Iterable[ProblemKey], *, other_warnings: int = 0) -> str:
     """Return text such as "2 errors, 1 warning". Notes are not counted."""
     counts = Counter(problem.severity for problem in set(problems))
+    counts[Severity.WARNING] += other_warnings
     severities = [severity for severity in (Severity.ERROR, Severity.WARNING) if counts[severity]]
     return ", ".join(format_count(counts[severity], severity) for severity in severities)
 

@@ -8,7 +8,7 @@ from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
 from lockwarden.core.reports.model.coverage_findings import iter_coverage_findings
 from lockwarden.core.reports.model.headline import describe_skipped_entries
-from lockwarden.core.reports.model.problems import list_ignored_problems
+from lockwarden.core.reports.model.problems import format_tally, list_ignored_problems
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.summary import Summary
@@ -34,7 +34,7 @@ def conclude(attention: Attention, text: str) -> Conclusion:
 def build_conclusion(result: RunResult, summary: Summary, exit_code: ExitCode) -> Conclusion:
     """`exit_code` is the command's, which can depend on more than the audit. The label always agrees with it."""
     attention = ATTENTION_BY_EXIT_CODE[exit_code]
-    has_warnings = bool(summary.tally) or summary.attention is not Attention.PASSED
+    has_warnings = bool(_count_findings(result, summary)) or summary.attention is not Attention.PASSED
     if attention is Attention.PASSED and has_warnings:
         attention = Attention.WARNING
     return conclude(attention, " ".join(f"{sentence}." for sentence in _iter_sentences(result, summary)))
@@ -57,8 +57,8 @@ def build_headline(result: RunResult, summary: Summary, diagnostics: Sequence[Re
 
 def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
     """Yield the sentences of the result line, without full stops."""
-    if summary.tally:
-        yield summary.tally
+    if tally := _count_findings(result, summary):
+        yield tally
     if result.edits is not None:
         yield from _describe_edits(result.edits)
     ignored = list_ignored_problems((*result.files, *result.unlocked_roots))
@@ -102,6 +102,13 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         live = " and ".join(result.evidence.live_sources)
         queries = f" and live queries to {live}" if live else ", without querying any source"
         yield f"Based on an evidence bundle{queries}"
+
+
+def _count_findings(result: RunResult, summary: Summary) -> str:
+    """A command that writes also warns about its own edits."""
+    if result.edits is None:
+        return summary.tally
+    return format_tally(summary.counted, other_warnings=result.edits.count_warnings())
 
 
 def _describe_edits(edits: "Edits") -> Iterator[str]:

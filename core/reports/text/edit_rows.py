@@ -139,7 +139,8 @@ class EditRows:
         for holds in listed:
             address, newest = holds[0].address, holds[0].newest
             if address not in last_rows:
-                yield Item(f"{self._name(address)}: {newest} is available, but {self._describe_holds(holds)}")
+                summary = f"{self._name(address)} {newest} is available. To upgrade, edit the version constraint."
+                yield Item(summary, details=(self._describe_holds(holds),))
         if omitted := len(ranked) - len(listed):
             yield Item(f"{omitted} more constraints hold an upgrade back (`-v` lists them)")
 

@@ -78,7 +78,7 @@ def _unpin_partly_signed(entries: Iterable[EntrySigners], audits: Iterable[Audit
     return result
 
 
-def explain_unofficial_signers(audits: Iterable[Audit]) -> dict[ProviderAddress, str]:
+def _explain_unofficial_signers(audits: Iterable[Audit]) -> dict[ProviderAddress, str]:
     """Return why the proposal pins no key, for each provider with a release that its official key did not sign."""
     reasons = {}
     for audit in audits:
@@ -94,7 +94,7 @@ def explain_unofficial_signers(audits: Iterable[Audit]) -> dict[ProviderAddress,
 
 def _unpin_unofficial(entries: Iterable[EntrySigners], audits: Iterable[Audit]) -> list[EntrySigners]:
     """Leave out keys that are not a provider's official key, because a pin would silence `unofficial-key`."""
-    reasons = explain_unofficial_signers(audits)
+    reasons = _explain_unofficial_signers(audits)
     result = []
     for entry in entries:
         address = entry.entry.address

@@ -1,6 +1,7 @@
 """Behaviour of the real registries that a simple test registry does not have."""
 
 import json
+import re
 import tarfile
 from datetime import UTC, datetime, timedelta
 from urllib.parse import urlsplit
@@ -59,6 +60,10 @@ class TestGeneratedPolicy:
         assert self.list_pins(project, null) == [official.fingerprint]
         assert self.list_pins(project, ADDRESS) == [other.fingerprint]
         assert list_codes(project.check().out) == ["unofficial-key"]
+
+        (block,) = re.findall("`(signing_key .*)`", result.err)
+        project.write({".lockwarden.hcl": block})
+        assert list_codes(project.check().out) == []
 
     def test_key_of_a_redirected_provider_is_not_pinned_for_the_namespace(self, project: Project, key_maker, keys):
         github = "registry.opentofu.org/hashicorp/github"

@@ -72,6 +72,21 @@ def test_only_the_named_provider_is_changed_and_requested(team: Team) -> None:
     assert result.endswith("Other providers were not checked.")
 
 
+def test_hold_names_the_line_of_the_constraint(project: Project) -> None:
+    project.publish("old", "new")
+    requirement = 'widget = {\nsource = "acme/widget"\nversion = "1.0.0"\n}'
+    project.write({"main.tf": f"terraform {{\nrequired_providers {{\n{requirement}\n}}\n}}\n"})
+    project.lock_file.write_text(project.render("old", constraints="1.0.0"))
+    assert "`1.0.0` at main.tf:5" in project.run("upgrade", "widget").out
+
+
+def test_result_line_counts_a_warning_about_the_edit_once(two_roots: Team) -> None:
+    two_roots.project.publish("old", "linux only")
+    lines = two_roots.run("upgrade", "widget").out.splitlines()
+    assert sum(line.startswith("warning") for line in lines) == 1
+    assert lines[-1].startswith("Passed: 1 warning.")
+
+
 def test_paths_limit_the_roots_and_a_dry_run_writes_nothing(team: Team) -> None:
     team.project.write({"widget/README.md": "A directory with the provider's name."})
     assert "Would change 1 lock file" in team.run("upgrade", "widget", "dev", "--dry-run").out
