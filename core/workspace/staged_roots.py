@@ -53,14 +53,15 @@ class StagedRoots:
         self._model = finder.get_model()
         self._repository = repository
         self._staged = ChangedPaths(repository, [], staged)
+        self._staged_directories = {path.parent for path in staged}
         self._reached = AffectedRoots(finder, finder.base, edited_files=staged)
         self._unstaged = UnstagedPaths(repository)
         self._committed = CommittedRoots(self._model, finder.environ)
 
     def compare(self, lock_file: Path) -> RootStaging:
         """`lock_file` need not exist."""
-        # 1. The hook does not look at a root that reads no staged file.
-        if not self._reached.affects_lock_file(lock_file):
+        # 1. The hook does not look at a root that reads no staged file, or that is not in Git yet.
+        if not self._reached.affects_lock_file(lock_file) or self._is_draft(lock_file):
             return RootStaging(Staged.NOTHING)
 
         # 2. An unstaged edit matters only if it changes the lock file or what a root requires.
@@ -82,6 +83,13 @@ class StagedRoots:
         if not is_any_staged:
             return RootStaging(Staged.NOTHING)
         return RootStaging(Staged.PART, tuple(dict.fromkeys(missing)))
+
+    def _is_draft(self, lock_file: Path) -> bool:
+        """Return whether Git tracks nothing in the directories of the lock file and its roots."""
+        directories = set(map(resolve_path, (lock_file.parent, *self._model.find_use(lock_file).roots)))
+        has_tracked_file = any(self._unstaged.list_tracked(str(directory)) for directory in directories)
+        # A staged deletion may have left no tracked file.
+        return not has_tracked_file and directories.isdisjoint(self._staged_directories)
 
     def _read_hidden_files(self, required: ConfigurationRequirements) -> dict[Path, bytes]:
         """Return the index's version of each input that has unstaged edits, or was deleted."""

@@ -237,6 +237,22 @@ def test_untracked_lock_file_of_a_staged_root_is_named(two_roots: Team) -> None:
     assert read_header(two_roots) == f"Partly staged: git add stage/{LOCK_FILE}"
 
 
+@pytest.mark.parametrize("has_lock_file", [False, True])
+def test_untracked_root_is_no_part_of_what_is_staged(two_roots: Team, has_lock_file: bool) -> None:
+    upgrade(two_roots)
+    two_roots.git("add", "--all")
+    two_roots.lock("stage", "old", PLANTED_ZH)
+    if not has_lock_file:
+        (two_roots.project.directory / "stage" / LOCK_FILE).unlink()
+    assert ask(two_roots).startswith("Ready to commit")
+    two_roots.run_hook(expected=0)
+
+
+def test_root_that_is_only_removed_from_the_index_is_not_ready(two_roots: Team) -> None:
+    two_roots.git("rm", "-r", "--cached", "dev")
+    assert not ask(two_roots).startswith("Ready to commit")
+
+
 def test_unstaged_edit_of_a_resource_does_not_matter(two_roots: Team) -> None:
     upgrade_with_constraint(two_roots)
     two_roots.git("add", "--all")
