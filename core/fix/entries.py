@@ -40,6 +40,7 @@ from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.versions import Selection, find_equivalent_entry
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
+from lockwarden.core.review.approved_builds import iter_approved_builds
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.outgoing_entries import count_unknown_h1, find_outgoing_h1_platforms
 from lockwarden.core.review.provider_review import ProviderReview
@@ -295,8 +296,9 @@ def _select_additions(plan: EntryPlan, draft_review: ProviderReview) -> list[Has
 
 
 def propose_entry(plan: EntryPlan, target: FixTarget, releases: Releases) -> LockedProvider:
-    """Return the draft with the authenticated hashes added."""
-    additions = _select_additions(plan, _review_draft(plan, target, releases))
+    """Return the draft with the authenticated and the approved hashes added."""
+    review = _review_draft(plan, target, releases)
+    additions = (*_select_additions(plan, review), *iter_approved_builds(review, target.context))
     # A package that could not be downloaded leaves its `h1` unverified, and an unverified hash is never locked.
     verified = (LockedHash(hash=row.hash, line=0) for row in additions if not row.needs_download)
     return replace(plan.draft, hashes=(*plan.draft.hashes, *verified))

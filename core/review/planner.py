@@ -11,9 +11,10 @@ from typing import Final, TypeVar
 from msgspec.structs import replace
 
 from lockwarden.core.coverage.chain import ChainVerdict
-from lockwarden.core.coverage.outcomes import Coverage
+from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review import version_advice
+from lockwarden.core.review.approved_builds import iter_approved_builds
 from lockwarden.core.review.broken_releases import list_release_faults, may_be_republished
 from lockwarden.core.review.checks.denials import DENIAL_CODES, check_denied_release, check_denied_signers
 from lockwarden.core.review.context import ReviewContext
@@ -83,7 +84,7 @@ def plan_entry(provider: ProviderReview, context: ReviewContext) -> ProviderRevi
 def plan_cells(cells: Iterable[_Cell], provider: ProviderReview, context: ReviewContext) -> tuple[_Cell, ...]:
     """Plan the hints of the platforms on which `init` may fail."""
     planner = _EntryPlanner(provider, context)
-    return tuple(replace(cell, hint=planner.plan(cell.hint)) for cell in cells)
+    return tuple(replace(cell, hint=planner.plan_cell(cell)) for cell in cells)
 
 
 def plan_file_problem(problem: Problem, providers: Sequence[ProviderReview], context: ReviewContext) -> Problem:
@@ -164,30 +165,55 @@ class _EntryPlanner:
         # 2. No source has the provider, because the CLI configuration hides its directory.
         if self._hidden_directory and (problem.source or problem.code is ProblemCode.INSTALL_FAILS):
             return self._hidden_directory
-        # 3. The release was not built for a platform. No hash and no mirror can help.
+        # 3. The team has already reviewed the package that `init` rejects.
+        if problem.code is ProblemCode.INSTALL_FAILS and (approved := self._lock_approved_build(problem.subject)):
+            return approved
+        # 4. The release was not built for a platform. No hash and no mirror can help.
         if other_version := version_advice.explain_missing_platform(problem, provider, self._context):
             return self._skip_tried(other_version)
-        # 4. A pin would not make a denied release pass.
+        # 5. A pin would not make a denied release pass.
         if problem.code in _SIGNER_CODES and self._denial is not None:
             return self.plan(get_offer(self._denial.hint))
-        # 5. The source names a version without verifying it, which the search has done.
+        # 6. The source names a version without verifying it, which the search has done.
         if problem.code is ProblemCode.VERSION_WITHDRAWN and self.way_out:
             offer = "check whether the release was withdrawn or comes from another registry"
 
         hint = self.plan(offer)
-        # 6. If the release itself is at fault, another version is the way out.
+        # 7. If the release itself is at fault, another version is the way out.
         if self.way_out and audit is not None:
             faults = {ProblemCode.PINNED_KEY_MISSING, *(fault.code for fault in list_release_faults(audit))}
             if problem.code in {*faults, ProblemCode.VERSION_WITHDRAWN}:
                 hint = self._skip_tried(join_sentences(hint, self.way_out))
-        # 7. If only mirrors responded, the network may be air-gapped.
+        # 8. If only mirrors responded, the network may be air-gapped.
         if audit is not None and is_origin_failure(problem, audit):
             hint = add_bundle_hint(hint or "check the connection to the registry", audit)
-        # 8. The `source` to edit is often in a nested module.
+        # 9. The `source` to edit is often in a nested module.
         if problem.code is ProblemCode.NOT_AT_ORIGIN:
             places = self._context.hints.constraints.list_locations(provider.address)
             hint = join_sentences(hint, places and f"The provider is required at {places}")
         return hint
+
+    def plan_cell(self, cell: Coverage | ChainVerdict) -> str:
+        if cell.installability is Installability.FAILS and (approved := self._lock_approved_build(str(cell.platform))):
+            return approved
+        return self.plan(cell.hint)
+
+    def _lock_approved_build(self, platform: str) -> str:
+        """Return nothing if the platform has no approved build to lock."""
+        context, entry = self._context, self._provider.entry
+        builds = (row for row in iter_approved_builds(self._provider, context) if platform in map(str, row.platforms))
+        build = next(builds, None)
+        if build is None:
+            return ""
+        hint = suggest_fix("lock the mirror's approved package", platforms=[platform])
+        # `fix` reads the working tree's approvals.
+        on_disk = context.rules.editable_approvals
+        approval = on_disk.find_valid(
+            entry.address, entry.version, build.hash, today=context.today, platforms=build.platforms
+        )
+        if approval is None and context.sides:
+            hint = UpdateBranch(context.sides[0].name).offer() + ", which has the approval. Then " + hint
+        return self._skip_tried(hint)
 
     def plan_row(self, row: HashRow) -> HashRow:
         advice = [reason for reason in row.reasons if reason.tone is Tone.ADVICE]

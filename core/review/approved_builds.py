@@ -1,0 +1,34 @@
+"""Find the mirror's builds that the team has approved, and that an entry still has to lock."""
+
+from collections.abc import Iterator
+
+from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Hash, Platform
+
+
+def iter_approved_builds(provider: ProviderReview, context: ReviewContext) -> Iterator[HashRow]:
+    """Yield the `h1` of each such build. `init` fails without it, and `check` accepts it."""
+    if provider.audit is None or not context.approvals.records:
+        return
+    # A root that installs the publisher's package must not start to accept another build.
+    installed = _list_installed_hashes(provider.audit)
+    for row in provider.rows:
+        # An approval lifts no ban, and not every requirement of the policy.
+        may_be_added = row.verdict is Verdict.OFFERED and row.restriction is None
+        if may_be_added and row.hash in installed and context.find_approval(provider.entry, row.hash, row.platforms):
+            yield row
+
+
+def _list_installed_hashes(audit: Audit) -> set[Hash | None]:
+    """Return the `h1` that was computed for each platform, from the first source in `init`'s order that has it."""
+    results = {result.source.id: result for result in audit.source_answers}
+    first: dict[Platform, Hash | None] = {}
+    for source in audit.chain or results:
+        for package in results[source].packages:
+            if package.outcome is not Outcome.NOT_THERE:
+                first.setdefault(package.platform, package.h1_directory)
+    return set(first.values())
