@@ -25,7 +25,7 @@ from lockwarden.core.review.constraint_conflicts import (
 )
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
-from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.constraints import Operator, VersionConstraints
 from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.remedies import FillMirror, LockVersion, suggest_adding_directory, suggest_unhiding
 from lockwarden.core.values.shell_words import quote_word
@@ -121,17 +121,23 @@ def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedE
 
 def build_all_denied_error(
     address: ProviderAddress, target: FixTarget, newest_denial: Problem, undenied: Sequence[Version]
-) -> NoMatchingVersionError:
+) -> FixRefusedError:
     """Explain that the configuration allows only denied versions."""
+    message = f"every allowed version is denied ({newest_denial.message})"
+    constraints = target.locate_constraints(address)
+
     # The hint names no version, because a denied key may have signed those outside the constraints too.
     others = select_allowed((), undenied)
-    excluding = [str(located) for located in target.locate_constraints(address) if not all(map(located.allows, others))]
+    excluding = [str(located) for located in constraints if not all(map(located.allows, others))]
     hint = "ask the publisher for a new release, or replace the provider"
     if excluding:
         hint = suggest_editing(excluding)
-    return NoMatchingVersionError(
-        "allowed version that is not denied", f"every allowed version is denied ({newest_denial.message})", hint=hint
-    )
+
+    # No other source can have a second version that matches an exact constraint.
+    is_exact = any(term.operator is Operator.EQUAL for located in constraints for term in located.constraints.terms)
+    if is_exact and excluding:
+        return FixRefusedError(message, hint=hint)
+    return NoMatchingVersionError("allowed version that is not denied", message, hint=hint)
 
 
 def build_unavailable_error(version: Version, available: Sequence[Version]) -> NoMatchingVersionError:

@@ -144,3 +144,17 @@ def test_search_for_a_working_release_says_where_it_stopped(project: Project, ke
     (hint,) = list_hints(project.run("check", expected=1).out)
     assert "stopped at version 1.2.0" in hint
     assert "acme/widget=VERSION" in hint
+
+
+# A denied version behind a mirror
+
+
+@pytest.mark.parametrize(("constraint", "may_origin_help"), [("1.0.0", False), ("~> 1.0.0", True)])
+def test_mirror_is_not_blamed_for_an_exact_constraint(project: Project, constraint: str, may_origin_help: bool) -> None:
+    project.publish(mirrored=["old", "new"])
+    configure(project, NETWORK_MIRROR)
+    project.require(constraint)
+    project.write({POLICY: deny_versions("1.0.0")})
+    output = project.assert_unchanged()
+    assert any("direct" in command for command in list_commands(output)) is may_origin_help
+    assert may_origin_help or "main.tf:3" in output
