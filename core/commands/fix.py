@@ -142,7 +142,7 @@ async def fix_lock_files(
     files = [replace(file, result=advisor.advise(file.result)) for file in _warn_about_ignored(files, finder)]
     run = build_run_result(groups, (file.result for file in files), options, runtime)
     if recursive and not only_upgrades:
-        # `fix` creates no lock file that Git ignores, or for a possible module. It must not pass over them in silence.
+        # `fix` creates no lock file that Git ignores, or for a possible module. The report names those roots.
         handled = [*(file.result.path for file in files), *map(str, (*affected.skipped, *unchanged.skipped))]
         unlocked = check_unlocked_roots(paths, handled, finder)
         reported = (root for root in unlocked if not upgrades or root.exit_code is ExitCode.FINDINGS)
