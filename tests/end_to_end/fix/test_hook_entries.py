@@ -1,9 +1,10 @@
 """The hook verifies the entries that CI verifies, each under the rules of the commit that it comes from."""
 
+import json
 import shutil
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS
 from end_to_end.fix_project import (
     PLANTED_ZH,
     list_hints,
@@ -350,6 +351,27 @@ def test_merge_skips_an_entry_that_cannot_be_checked_and_says_so(
     report = run_merge_hook(two_roots, f"dev/{LOCK_FILE}", expected=exit_code, options=("--offline",))
     assert ("merged-entry-skipped" in list_codes(report)) is not denies_key
     assert is_verified_in(report, "dev") is denies_key
+
+
+def test_merge_skips_an_entry_if_only_its_mirror_responds(two_roots: Team) -> None:
+    mirror = two_roots.project.directory.with_name("mirror")
+    two_roots.project.copy_package("new", mirror)
+    two_roots.lock("dev", "new")
+    two_roots.merge()
+    start_branch(two_roots)
+    options = ("--offline", f"--source={mirror}", "--source=direct")
+    report = run_merge_hook(two_roots, f"dev/{LOCK_FILE}", expected=0, options=options)
+    assert "merged-entry-skipped" in list_codes(report)
+
+
+@pytest.mark.parametrize(("platforms", "exit_code"), [([LINUX, DARWIN], 0), ([LINUX, DARWIN, WINDOWS], 1)])
+def test_unchanged_entry_is_verified_only_if_it_has_too_few_hashes(
+    two_roots: Team, platforms: list[str], exit_code: int
+) -> None:
+    two_roots.merge({POLICY: render_rule("require", f"platforms = {json.dumps(platforms)}", 'schemes = ["h1"]')})
+    two_roots.project.write({"dev/outputs.tf": ""})
+    report = two_roots.review("--format=json", expected=exit_code).report
+    assert is_verified_in(report, "dev") is bool(exit_code)
 
 
 def test_ordinary_commit_skips_nothing_that_main_has(two_roots: Team) -> None:

@@ -72,6 +72,10 @@ def test_twin_with_another_state_is_a_new_root() -> None:
     assert moves(new, old)
 
 
+def test_twin_that_gets_its_first_state_address_has_moved() -> None:
+    assert moves(root("new", *"abc", backend='key = "new"'), root("old", *"abc"), root("uat", *"abc"))
+
+
 def test_each_deleted_root_has_one_successor() -> None:
     added = [root("copy", *"abcd"), root("live/a", *"abce"), root("live/b", *"abce")]
     deleted = [root("envs/b", *"abce"), root("envs/a", *"abce")]
