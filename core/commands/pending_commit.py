@@ -1,7 +1,7 @@
 """Load what the commit hook would check, so that the TUI can give the hook's answer."""
 
 import os
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
@@ -29,7 +29,7 @@ from lockwarden.core.workspace.roots import format_path_from, resolve_path
 from lockwarden.core.workspace.staged_files import find_staged_copies
 from lockwarden.core.workspace.staged_roots import Staged, StagedRoots
 from lockwarden.core.workspace.uncommitted import PendingCommit
-from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots, find_ignored
 
 
 def describe_commit(state: LoadedState, finder: ContextFinder) -> PendingCommit:
@@ -67,12 +67,15 @@ def _add_hook_inputs(
     # 1. Select what the hook would check if the whole working tree were staged.
     affected = AffectedRoots(finder, finder.base)
     edited = [file for file in state.files if file.is_deleted or affected.affects_lock_file(Path(file.path))]
+    # A user can open a lock file that Git ignores. To the hook, its root has none.
+    ignored = _find_ignored_files(edited, finder)
+    edited = [file for file in edited if file.path not in ignored]
     selected = list(_select_for_hook((*edited, *state.uncommitted_deletions), affected, finder))
     marked = mark_other_registries(replace(state, files=tuple(selected), affected=affected), finder)
-    roots: tuple[FileResult, ...] = ()
+    roots = _check_without_lock_files(ignored, finder)
     if state.selection.recursive:
         lock_paths = [*state.list_lock_paths(), *(file.path for file in state.uncommitted_deletions)]
-        roots = check_unlocked_roots(
+        roots += check_unlocked_roots(
             state.selection.paths,
             lock_paths,
             finder,
@@ -94,6 +97,25 @@ def _add_hook_inputs(
         own = [path for path in opened if len(repositories) == 1 or finder.find_repository(path) is repository]
         commit = _apply_index(commit, repository, own, others, finder)
     return commit
+
+
+def _find_ignored_files(files: Iterable[LoadedLockFile], finder: ContextFinder) -> set[str]:
+    """Return the lock files that Git ignores. One that HEAD has is left out, because the commit deletes it."""
+    new = {}
+    for file in files:
+        sides = (file.context.committed or file.context).sides
+        is_in_head = any(side.lock_file is not None and not side.renamed_from for side in sides)
+        if not is_in_head:
+            new[Path(file.path)] = file.path
+    return {new[path] for path in find_ignored(new, finder=finder)}
+
+
+def _check_without_lock_files(lock_files: Collection[str], finder: ContextFinder) -> tuple[FileResult, ...]:
+    if not lock_files:
+        return ()
+    directories = [Path(path).parent for path in sorted(lock_files)]
+    real_paths = set(map(resolve_path, directories))
+    return check_unlocked_roots(map(str, directories), (), finder, is_selected=lambda root: root in real_paths)
 
 
 def _select_for_hook(

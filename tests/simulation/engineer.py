@@ -15,6 +15,7 @@ from simulation.team import BrokenPromiseError, Team
 _HELP = re.compile(r"= help: (.*)")
 _LOCATION = re.compile(r"--> (\S+):(\d+)")
 _NEXT_STEP = re.compile(r"\. Then |, then ")
+_IF_MOVED = re.compile(r"if you have already moved the file, (run `git add --force -- (\S+)`).*?\. Otherwise (.*)")
 _RELEASE = re.compile(r"(\w+/\w+) ([\d.]+):")
 _ROOT = re.compile(r"\b(?:dev|prod|envs)/\w+")
 
@@ -56,17 +57,27 @@ class Engineer:
         for diagnostic in DIAGNOSTIC.finditer(report.text):
             self._diagnostic, self._code = diagnostic[0], diagnostic[1]
             for hint in _HELP.findall(diagnostic[0]):
-                if steps := list(filter(None, map(self._understand, _NEXT_STEP.split(hint)))):
+                if steps := list(filter(None, map(self._understand, _NEXT_STEP.split(self._choose_case(hint))))):
                     self.team.transcript.append(f"Following: {hint}")
                     return self._take(steps)
         raise BrokenPromiseError(4, "no hint names an action", sorted(report.codes))
+
+    def _choose_case(self, hint: str) -> str:
+        """CI cannot see an ignored file in the engineer's working tree, so its hint covers both cases."""
+        match = _IF_MOVED.match(hint)
+        if match is None:
+            return hint
+        add, path, move = match.groups()
+        if path in self.team.read().files:
+            return add
+        return move
 
     def _understand(self, text: str) -> tuple[Callable, re.Match] | None:
         """Of several alternatives, take the first."""
         actions = {
             r"`lockwarden ((?:upgrade|fix|lock|fill-mirror)\b[^`]*)`": self._run_lockwarden,
             r"If you do not have it yet, run `lockwarden (fix[^`]*)`": self._create_lock_file,
-            r"`git ((?:mv|restore|rm) [^`]*)`": self._run_git,
+            r"`git ((?:add|mv|restore|rm) [^`]*)`": self._run_git,
             r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|[^,`]*\.hcl)': self._pin,
             r"update this branch(?: from [\w/]+)?(, and try again)?": self._update_branch,
             r"merge the (?:pin|policy|approval).* of (?:its|their) own": self._split_off_rules,

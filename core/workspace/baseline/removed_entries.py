@@ -3,6 +3,7 @@
 import os
 import posixpath
 from collections.abc import Collection, Iterable, Sequence
+from contextlib import suppress
 from itertools import takewhile
 from pathlib import Path
 from typing import Final
@@ -31,6 +32,7 @@ from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.hints import suggest_fix
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.workspace.baseline.baselines import HEAD
+from lockwarden.core.workspace.files.tracked_lock_files import find_ignore_rules
 from lockwarden.core.workspace.roots import RepositoryModel
 
 _SHORT_ID_LENGTH: Final = 12
@@ -105,9 +107,13 @@ def _suggest_restoring(
     if is_missing and side.renamed_from:
         old_path = os.path.relpath(repository.root / side.renamed_from)
         move = f"run `git mv -- {quote_word(old_path)} {path}` to move the lock file with its root"
-        if os.path.lexists(old_path):
-            return move
-        return f"run `{restore} {quote_word(old_path)}`, then {move}"
+        if not os.path.lexists(old_path):
+            move = f"run `{restore} {quote_word(old_path)}`, then {move}"
+        # After a plain `mv`, only the author's working tree has an ignored file, and `git mv` would fail there.
+        if _is_ignored(Path(lock_file.path), repository):
+            add = f"run `git add --force -- {path}`, because Git ignores it"
+            return f"if you have already moved the file, {add}. Otherwise {move}"
+        return move
     if is_missing:
         return f"run `{restore} {path}` to restore the lock file"
     is_untracked = not lock_file.data and os.lstat(lock_file.path).st_size > 0
@@ -120,6 +126,12 @@ def _suggest_restoring(
     if side.name != HEAD:  # The base shows which platforms were locked.
         arguments.append(Hint(f"--base {side.commit[:_SHORT_ID_LENGTH]}"))
     return suggest_fix("restore the lock file entries", " ".join(arguments))
+
+
+def _is_ignored(path: Path, repository: Repository) -> bool:
+    with suppress(GitError):  # Only a hint depends on it.
+        return bool(find_ignore_rules(repository, [resolve_parent(path)]))
+    return False
 
 
 def check_unreadable_removal(

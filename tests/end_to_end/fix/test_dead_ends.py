@@ -26,6 +26,17 @@ MISSING = "lock-file-missing"
 # Lock files that Git ignores
 
 
+@pytest.mark.parametrize("is_ignored", [False, True])
+def test_ci_allows_for_a_moved_lock_file_that_git_ignores(two_roots: Team, is_ignored: bool) -> None:
+    if is_ignored:
+        two_roots.merge({".gitignore": ".terraform*\n"})
+    two_roots.git("mv", "dev", "stage")
+    two_roots.git("rm", "--force", f"stage/{LOCK_FILE}")
+    hint = list_hints(two_roots.review(expected=1).out)[0]
+    assert (f"git add --force -- stage/{LOCK_FILE}" in hint) is is_ignored
+    assert "git mv" in hint
+
+
 @pytest.mark.parametrize("command", ["check", "fix"])
 def test_ignore_rule_is_named_first(two_roots: Team, command: str) -> None:
     two_roots.merge({"new/.gitignore": "*.log\n.terraform*\n", "new/main.tf": require_widget() + BACKEND})

@@ -2,7 +2,15 @@
 
 from dataclasses import replace
 
-from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, make_key, make_release, render_entry
+from builders.versioned_releases import (
+    LINUX,
+    LOCK_FILE,
+    list_hashes,
+    make_key,
+    make_release,
+    render_configuration,
+    render_entry,
+)
 from end_to_end.fix.test_behind_mirror import configure
 from end_to_end.fix_project import ADDRESS, Project, list_codes, list_commands, list_hints, require_widget
 from end_to_end.incidents import POLICY, deny_key, deny_versions
@@ -69,3 +77,13 @@ def test_change_has_the_planned_hint_of_its_problem(two_roots: Team) -> None:
     (problem,) = (item for item in provider["problems"] if item["code"] == "change-new-signer")
     (change,) = (item for item in provider["changes"] if item["message"] == problem["message"])
     assert change["hint"] == problem["hint"]
+
+
+def test_each_provider_gets_the_hint_for_its_own_constraint(project: Project) -> None:
+    project.publish("old", "new", "old gadget")
+    gadget = project.releases["old gadget"]
+    project.write({"main.tf": render_configuration({"acme/widget": "1.1.0", "acme/gadget": "9.0.0"})})
+    project.lock_file.write_text(project.render("old") + render_entry(gadget, list_hashes(gadget, [LINUX])))
+    output = project.check(expected=1).out
+    assert [command[0] for command in list_commands(output)] == ["fix"]
+    assert sum("`9.0.0`" in hint for hint in list_hints(output)) == 1

@@ -9,6 +9,7 @@ from end_to_end.fix_project import (
     MIRROR_URL,
     PLANTED_ZH,
     drop_zh,
+    render_rule,
     require_widget,
 )
 from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
@@ -339,6 +340,33 @@ def test_ignored_lock_file_is_no_change(two_roots: Team) -> None:
     two_roots.merge({".gitignore": "/stage/\n"})
     two_roots.lock("stage", "old")
     assert list_changed_roots(two_roots, "dev", "stage") == set()
+
+
+@pytest.mark.parametrize(
+    ("is_required", "is_forced", "extra", "exit_code"),
+    [(False, False, [PLANTED_ZH], 0), (False, True, [PLANTED_ZH], 1), (True, False, [], 1), (True, True, [], 0)],
+)
+def test_open_lock_file_that_git_ignores_is_not_committed(
+    two_roots: Team, is_required: bool, is_forced: bool, extra: list[str], exit_code: int
+) -> None:
+    two_roots.merge({".gitignore": ".terraform*\n"})
+    if is_required:
+        two_roots.merge({POLICY: render_rule("require", "lock_file = true")})
+    two_roots.lock("stage", "old", *extra)
+    two_roots.git("add", "--all")
+    if is_forced:
+        two_roots.git("add", "--force", "stage")
+    two_roots.run_hook(expected=exit_code)
+    assert ask(two_roots, "stage") == ("Ready to commit", "Cannot commit")[exit_code]
+
+
+def test_staged_bump_of_an_unread_module_needs_its_lock_file(two_roots: Team) -> None:
+    call = 'module "net" {{ source = "https://modules.example.test/{}.zip" }}\n'
+    two_roots.merge({"dev/net.tf": call.format(1)})
+    two_roots.project.write({"dev/net.tf": call.format(2)})
+    two_roots.git("add", "--all")
+    upgrade(two_roots)
+    assert read_header(two_roots) == f"Partly staged: git add dev/{LOCK_FILE}"
 
 
 def test_every_lock_file_of_the_first_commit_is_a_change(two_roots: Team) -> None:
