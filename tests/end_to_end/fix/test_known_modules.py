@@ -119,6 +119,11 @@ def test_other_host_is_named_but_not_contacted(team: Team, bump: str) -> None:
     assert OTHER_HOST not in list_hosts(team)
 
 
+def test_fetch_modules_still_reads_from_every_host(team: Team) -> None:
+    call(team, render_call(OTHER_ARCHIVE))
+    assert list_codes(team.review("--fetch-modules", expected=1).out) == ["version-not-allowed"]
+
+
 def test_git_follows_no_redirect(team: Team) -> None:
     call(team, render_call(f"git::https://{MODULE_HOST}/moved.git"))
     assert list_codes(team.review().out) == [UNCHECKED]

@@ -104,6 +104,17 @@ def test_all_upgrades_every_provider(team: Team) -> None:
     assert not edits["only_named_providers"]
 
 
+def test_modules_are_read_for_a_root_that_locks_only_one_of_the_named_providers(team: Team) -> None:
+    team.run("upgrade", "widget", "gadget", expected=None)
+    assert team.project.server.journal.to(MODULE_HOST)
+
+
+def test_no_module_is_read_for_a_root_without_a_lock_file(team: Team) -> None:
+    team.project.write({"new/main.tf": require_widget() + BACKEND + render_call(REGISTRY_MODULE, "1.0.0")})
+    team.run("upgrade", "widget")
+    assert not team.project.server.journal.to(MODULE_HOST)
+
+
 def test_no_lock_file_is_created(team: Team) -> None:
     team.project.write({"new/main.tf": render_configuration({"acme/widget": "", "acme/gadget": ""}) + BACKEND})
     assert "without a lock file (new)" in team.run("upgrade", "widget").err
