@@ -84,6 +84,7 @@ def test_new_computed_exclusion_is_a_warning(project: Project) -> None:
         ("true", '"remove_terragrunt"', "next_override.tf", [EXCLUDED]),
         ("true", '"remove_terragrunt"', "signed_override.tf", []),
         ('get_env("OFF")', '"remove"', "next_override.tf", [PARTLY_READ]),
+        ("true", 'get_env("HOW")', "next_override.tf", [PARTLY_READ]),
     ],
 )
 def test_disabled_generate_block(project: Project, disable: str, if_disabled: str, name: str, codes: list[str]) -> None:
