@@ -40,6 +40,10 @@ class UnstagedPaths(ChangedPaths):
         blob_id = entry.split()[-1].decode()
         return read_object(self.repository.git, blob_id, "blob", limit=limit, operation="read a staged file")
 
+    def needs_adding(self, path: Path) -> bool:
+        """Return whether `git add` would stage it. `touches` also holds for a missing file in a new directory."""
+        return self.repository.to_git_path(path) in self._current and self.touches(path)
+
     def is_untracked(self, path: Path) -> bool:
         """Return whether the index lacks a file that `git add` would add."""
         name = self.repository.to_git_path(path)

@@ -66,7 +66,7 @@ class StagedRoots:
 
         # 2. An unstaged edit matters only if it changes the lock file or what a root requires.
         real_path = resolve_path(lock_file)
-        missing = list(filter(self._unstaged.touches, [real_path]))
+        missing = list(filter(self._unstaged.needs_adding, [real_path]))
         is_any_staged = self._staged.touches(real_path) or self._unstaged.is_untracked(real_path)
         for root in self._model.find_use(lock_file).roots:
             client = self._model.guess_client(root)

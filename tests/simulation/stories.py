@@ -196,7 +196,7 @@ _STORIES = (
         "a new root is not the successor of a deleted one",
         promise=7,
         setup=SetUp(),
-        steps=[Step("root replaced by an unrelated one", lacks_lock_file=True, opens_tui="before git add")],
+        steps=[Step("root replaced by an unrelated one", lacks_lock_file=True)],
     ),
 )
 STORIES = {story.name: story for story in _STORIES}

@@ -249,6 +249,13 @@ def test_untracked_root_is_no_part_of_what_is_staged(two_roots: Team, has_lock_f
     two_roots.run_hook(expected=0)
 
 
+def test_staged_deletion_is_complete_beside_an_untracked_file(two_roots: Team) -> None:
+    two_roots.git("rm", "-r", "prod/app")
+    two_roots.project.write({"prod/NOTES.md": "Moved"})
+    assert ask(two_roots) == "Ready to commit"
+    two_roots.run_hook(expected=0)
+
+
 def test_root_that_is_only_removed_from_the_index_is_not_ready(two_roots: Team) -> None:
     two_roots.git("rm", "-r", "--cached", "dev")
     assert not ask(two_roots).startswith("Ready to commit")
