@@ -8,12 +8,14 @@ from typing import Final
 
 from benchmarks.machine import find_clients
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
+from benchmarks.releases import PLATFORMS, ProviderSet
 from benchmarks.roots import write_tree
 from benchmarks.runner import Runner
 from benchmarks.table import Row
 
 _MB: Final = 1_000_000
 _ROOTS: Final = 20
+MIRRORED_PROVIDERS: Final = ProviderSet("mirror", 5, PLATFORMS[:3], 20 * _MB)
 
 
 def measure_fill_mirror(runner: Runner) -> Iterator[Row]:

@@ -2,6 +2,7 @@
 
 from benchmarks.processes import LOCKWARDEN, Usage
 from benchmarks.runner import Runner
+from benchmarks.scenarios import QUICK_SCENARIOS, SCENARIOS
 from benchmarks.table import Row, format_table
 
 BASELINE = "/old/bin/lockwarden"
@@ -29,3 +30,7 @@ def test_change_is_the_median_of_each_rounds_ratio() -> None:
     pairs = [(11, 10), (4, 2), (0.5, 1)]
     runs = [make_usage(seconds, 5, make_usage(baseline, 3)) for seconds, baseline in pairs]
     assert "| 4.00 s (+10%) | 0 MB | 5 (+2) |" in format_table([Row("check", {"lockwarden": runs})])
+
+
+def test_scenarios_can_be_loaded() -> None:
+    assert SCENARIOS.keys() >= set(QUICK_SCENARIOS)
