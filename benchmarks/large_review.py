@@ -20,9 +20,8 @@ from textual import events
 from benchmarks.roots import LOCK_FILE
 from lockwarden.cli.interactive.loading import StateLoader
 from lockwarden.cli.shared.process_tuning import tune_gc
-from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.options import AuditOptions, PlatformChoice  # A baseline lacks `release_plans`.
 from lockwarden.core.audit.process_runtime import create_context_loader
-from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited

@@ -3,7 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from builders.versioned_releases import LINUX
+from builders.versioned_releases import DARWIN, LINUX
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, WITH_ORIGIN, configure
 from end_to_end.fix_project import (
     ADDRESS,
@@ -93,3 +93,11 @@ def test_root_that_installs_from_the_origin_does_not_get_the_build(team: Team, m
     team.merge({POLICY: render_rule("sources", f'mirrors = ["{MIRROR_URL}"]')})
     assert "other-bytes" in list_codes(team.run("fix", "dev", PLATFORM).out)
     assert not has_own_build(team)
+
+
+def test_source_without_the_platform_does_not_hide_the_build(team: Team) -> None:
+    directory = team.project.directory.with_name("mirror")
+    team.project.copy_package("old", directory, DARWIN)
+    configure(team.project, f'filesystem_mirror {{ path = "{directory}" }}', NETWORK_MIRROR)
+    team.run("fix", "dev", PLATFORM)
+    assert has_own_build(team)
