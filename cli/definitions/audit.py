@@ -4,6 +4,7 @@ import click
 
 from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import (
+    PATH_TYPE,
     audit_options,
     change_options,
     client_option,
@@ -21,11 +22,11 @@ from lockwarden.cli.shared.options import (
 
 
 @click.command(cls=Command)
-@click.argument("locations", metavar="LIST|DIR|PATTERN...", nargs=-1, required=True, type=click.Path())
+@click.argument("locations", metavar="LIST|DIR|PATTERN...", nargs=-1, required=True, type=PATH_TYPE)
 @click.option(
     "--clones",
     metavar="DIR",
-    type=click.Path(),
+    type=PATH_TYPE,
     help="Directory that contains the repositories named in a LIST file. Default: the directory of that file.",
 )
 @click.option(
@@ -84,13 +85,13 @@ def organisation(
     "--output",
     required=True,
     metavar="FILE",
-    type=click.Path(),
+    type=PATH_TYPE,
     help="Write the evidence bundle (for offline checks) to this file.",
 )
 @click.option(
     "--sign-key",
     metavar="KEY",
-    type=click.Path(),
+    type=PATH_TYPE,
     help="Sign the bundle with this SSH key. The signature is saved next to the bundle, with the suffix .sig.",
 )
 def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str | None, **raw_options: object) -> int:

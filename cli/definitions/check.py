@@ -5,6 +5,7 @@ import click
 from lockwarden.cli.definitions.hooks import HookCommand, is_hook_run
 from lockwarden.cli.shared.completion_values import complete_providers
 from lockwarden.cli.shared.options import (
+    PATH_TYPE,
     SBOM_FORMAT,
     audit_options,
     change_options,
@@ -67,7 +68,7 @@ from lockwarden.cli.shared.options import (
     "journals",
     multiple=True,
     metavar="FILE",
-    type=click.Path(),
+    type=PATH_TYPE,
     help="Download log (journal) written by `lockwarden registry backfill`. Used to show whether an unconfirmed "
     "hash belongs to a package that was later replaced. Requires `-v` or `--explain`. Repeatable.",
 )

@@ -4,6 +4,7 @@ import click
 
 from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import (
+    PATH_TYPE,
     audit_options,
     format_option,
     lock_file_arguments,
@@ -29,7 +30,7 @@ _HELP_OVERRIDES = {
     "--output",
     required=True,
     metavar="DIR",
-    type=click.Path(),
+    type=PATH_TYPE,
     help="The mirror directory. It is created if needed, and its other versions are kept.",
 )
 @click.option("--dry-run", is_flag=True, help="Verify the packages and show what would be copied, without writing.")

@@ -3,11 +3,11 @@
 import click
 
 from lockwarden.cli.definitions.base import Command
-from lockwarden.cli.shared.options import format_option, host_options
+from lockwarden.cli.shared.options import PATH_TYPE, format_option, host_options
 
 
 @click.command(cls=Command)
-@click.argument("paths", metavar="[DIR|module.NAME]...", nargs=-1, type=click.Path())
+@click.argument("paths", metavar="[DIR|module.NAME]...", nargs=-1, type=PATH_TYPE)
 @click.option(
     "-r", "--recursive", is_flag=True, help="Include root modules in subdirectories, except those ignored by Git."
 )
@@ -69,7 +69,7 @@ def modules(
 
 @click.command(cls=Command)
 @click.argument("source", metavar="SOURCE")
-@click.argument("directory", metavar="DIR", type=click.Path())
+@click.argument("directory", metavar="DIR", type=PATH_TYPE)
 @click.option("--no-cache", is_flag=True, help="Do not read or write the package cache.")
 @host_options
 def get(source: str, directory: str, **raw_options: object) -> int:

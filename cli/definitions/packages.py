@@ -3,11 +3,11 @@
 import click
 
 from lockwarden.cli.definitions.base import Command
-from lockwarden.cli.shared.options import format_option, release_options
+from lockwarden.cli.shared.options import PATH_TYPE, format_option, release_options
 
 
 @click.command("hash", cls=Command)
-@click.argument("packages", metavar="FILE|DIR...", nargs=-1, required=True, type=click.Path())
+@click.argument("packages", metavar="FILE|DIR...", nargs=-1, required=True, type=PATH_TYPE)
 def hash_(packages: tuple[str, ...]) -> int:
     """Compute the zh and h1 hashes of packages.
 

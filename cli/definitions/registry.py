@@ -6,7 +6,7 @@ from typing import Any, Final, TypeVar
 import click
 
 from lockwarden.cli.definitions.base import Group
-from lockwarden.cli.shared.options import CLUSTER, report_options
+from lockwarden.cli.shared.options import CLUSTER, PATH_TYPE, report_options
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 _FINAL_STATES: Final = ("done", "conflict", "changed", "corrupt", "missing", "forbidden", "too-large")
@@ -23,7 +23,7 @@ _BACKFILL: Final = (
         "--journal",
         multiple=True,
         metavar="FILE",
-        type=click.Path(),
+        type=PATH_TYPE,
         help="File that records each download's result, so that a run can resume. If repeated, all files are "
         "read and new results go to the first. Default: lockwarden-backfill.jsonl.",
     ),
@@ -151,7 +151,7 @@ def registry() -> None:
 
 
 @registry.command("backfill")
-@click.argument("directory", metavar="METADATA_DIR", type=click.Path())
+@click.argument("directory", metavar="METADATA_DIR", type=PATH_TYPE)
 @backfill_options
 def registry_backfill(directory: str, **raw_options: object) -> int:
     """Add missing h1 hashes and sizes to registry metadata.
@@ -167,7 +167,7 @@ def registry_backfill(directory: str, **raw_options: object) -> int:
 
 
 @registry.command("audit")
-@click.argument("location", metavar="METADATA_DIR|URL", type=click.Path())
+@click.argument("location", metavar="METADATA_DIR|URL", type=PATH_TYPE)
 @metadata_audit_options
 @report_options
 def registry_audit(location: str, **raw_options: object) -> int:

@@ -4,6 +4,7 @@ import click
 
 from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.shared.options import (
+    PATH_TYPE,
     add_color_option,
     add_theme_option,
     audit_options,
@@ -35,7 +36,7 @@ class _Review(Command):
     "journals",
     multiple=True,
     metavar="FILE",
-    type=click.Path(),
+    type=PATH_TYPE,
     help="Journal file written by `lockwarden registry backfill`. Used to detect locked hashes of packages that "
     "were later republished. Repeatable.",
 )

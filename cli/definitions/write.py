@@ -7,6 +7,7 @@ from lockwarden.cli.definitions.base import Command
 from lockwarden.cli.definitions.hooks import HookCommand, is_hook_run
 from lockwarden.cli.shared.completion_values import complete_files, complete_providers
 from lockwarden.cli.shared.options import (
+    PATH_TYPE,
     audit_options,
     dry_run_option,
     edit_report_options,
@@ -211,7 +212,7 @@ def init(paths: tuple[str, ...], recursive: bool, write: bool, **raw_options: ob
 
 
 @click.command("approve-sign", cls=Command)
-@click.argument("path", metavar="[PATH]", default=".", type=click.Path())
+@click.argument("path", metavar="[PATH]", default=".", type=PATH_TYPE)
 @click.option(
     "--key",
     metavar="FILE",

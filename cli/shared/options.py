@@ -23,6 +23,8 @@ CHECK_REPORTS: Final = (*REPORTS, SBOM_FORMAT)
 EDIT_REPORTS: Final = (*FORMATS, "markdown")
 ORGANISATION_REPORTS: Final = (*FORMATS, "markdown", "html")
 NAMES_FOLLOW: Final = "--names-follow"
+PATH_TYPE: Final = click.Path()
+"""Shared, because each new instance searches the disk for a translation of its name."""
 
 _INSECURE: Final = click.option(
     "--insecure-http",
@@ -105,11 +107,11 @@ _CLIENT: Final = click.option(
 _POLICY_HELP: Final = (
     "Policy file to enforce. Default: $LOCKWARDEN_POLICY or the nearest .lockwarden.hcl in the repository."
 )
-_POLICY: Final = click.option("--policy", metavar="FILE", type=click.Path(), help=_POLICY_HELP)
+_POLICY: Final = click.option("--policy", metavar="FILE", type=PATH_TYPE, help=_POLICY_HELP)
 _POLICY_WITH_BASE: Final = click.option(
     "--policy",
     metavar="FILE",
-    type=click.Path(),
+    type=PATH_TYPE,
     help=f"{_POLICY_HELP} With `--base`, a policy inside the repository is read from the base revision.",
 )
 _BASE: Final = click.option(
@@ -123,7 +125,7 @@ def organisation_policy_option(command: _Command) -> _Command:
     option = click.option(
         "--policy",
         metavar="FILE",
-        type=click.Path(),
+        type=PATH_TYPE,
         help="Policy file to enforce in addition to each repository's own policy. Default: $LOCKWARDEN_POLICY.",
     )
     return option(command)
@@ -149,7 +151,7 @@ _EVIDENCE: Final = (
     click.option(
         "--evidence",
         metavar="FILE",
-        type=click.Path(),
+        type=PATH_TYPE,
         help="Verify against this file from `lockwarden bundle` instead of the network. Add `--source` to check "
         "a mirror against the bundle. Either the bundle must be signed by a key in `--evidence-signers`, or "
         "your policy must pin the providers' signing keys.",
@@ -157,7 +159,7 @@ _EVIDENCE: Final = (
     click.option(
         "--evidence-signers",
         metavar="FILE",
-        type=click.Path(),
+        type=PATH_TYPE,
         help="SSH allowed signers file with the keys trusted to sign `--evidence` bundles. Default: "
         "$LOCKWARDEN_EVIDENCE_SIGNERS.",
     ),
@@ -387,4 +389,4 @@ def names_follow_option(command: _Command) -> _Command:
 
 def lock_file_arguments(command: _Command) -> _Command:
     # click.Path only enables completion. Paths are validated when the lock file is read.
-    return click.argument("paths", metavar="[PATH]...", nargs=-1, type=click.Path())(command)
+    return click.argument("paths", metavar="[PATH]...", nargs=-1, type=PATH_TYPE)(command)

@@ -1,10 +1,14 @@
 """Load the client certificate for mutual TLS."""
 
-import ssl
+from __future__ import annotations
+
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from lockwarden.core.values.errors import InputError
+
+if TYPE_CHECKING:
+    import ssl
 
 CLIENT_CERT_VARIABLE: Final = "LOCKWARDEN_CLIENT_CERT"
 """Points to a PEM file with the certificate, any intermediates and optionally the key."""
