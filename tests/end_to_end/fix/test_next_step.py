@@ -193,6 +193,17 @@ def test_moved_root_leaves_the_release_that_its_old_policy_denies(two_roots: Tea
     two_roots.review()
 
 
+def test_new_root_leaves_the_release_that_a_deleted_roots_policy_denies(two_roots: Team) -> None:
+    two_roots.merge({f"prod/{POLICY}": render_ban("1.0.0")})
+    two_roots.git("rm", "-r", "prod/app")
+    two_roots.lock("app", "old")
+    resources = [f'resource "terraform_data" "new{number}" {{\n  input = {number}\n}}\n' for number in range(20)]
+    two_roots.project.write({"app/resources.tf": "".join(resources)})
+    two_roots.git("add", "--all")
+    two_roots.run(*list_commands(two_roots.review(expected=1).out)[0])
+    two_roots.review()
+
+
 @pytest.mark.parametrize("backend", [BACKEND, ""])
 @pytest.mark.parametrize("is_deleted", [False, True])
 def test_lock_file_follows_its_moved_root(two_roots: Team, backend: str, is_deleted: bool) -> None:

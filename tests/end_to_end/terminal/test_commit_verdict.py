@@ -320,6 +320,19 @@ def test_unopened_root_with_an_edited_resource_is_not_named(two_roots: Team) -> 
     assert ask(two_roots, "dev") == "Ready to commit"
 
 
+def test_opening_one_more_root_does_not_cover_the_rest(two_roots: Team) -> None:
+    upgrade(two_roots)
+    two_roots.lock("stage", "old", PLANTED_ZH)
+    setup = two_roots.project.build_setup(two_roots.project.publish("old", "new"), "dev")
+    files = audit_in_tui_state(setup, more_roots=frozenset({two_roots.project.directory / "prod/app"}))
+    assert [root.name for root in files.commit.unopened] == ["stage"]
+
+
+def test_first_commit_reaches_every_root(two_roots: Team) -> None:
+    two_roots.git("checkout", "--orphan", "first")
+    assert [root.name for root in open_tui(two_roots, "dev").commit.unopened] == ["app"]
+
+
 def test_root_that_moved_without_git_is_ready(two_roots: Team) -> None:
     (two_roots.project.directory / "dev").rename(two_roots.project.directory / "stage")
     assert ask(two_roots) == "Ready to commit"
@@ -371,6 +384,15 @@ def test_staged_bump_of_an_unread_module_needs_its_lock_file(two_roots: Team) ->
     call = 'module "net" {{ source = "https://modules.example.test/{}.zip" }}\n'
     two_roots.merge({"dev/net.tf": call.format(1)})
     two_roots.project.write({"dev/net.tf": call.format(2)})
+    two_roots.git("add", "--all")
+    upgrade(two_roots)
+    assert read_header(two_roots) == f"Partly staged: git add dev/{LOCK_FILE}"
+
+
+def test_staged_edit_of_an_unread_generate_block_needs_its_lock_file(two_roots: Team) -> None:
+    unit = 'generate "versions" {{\n  path = "versions.tf"\n  contents = run_cmd("render", "{}")\n}}\n'
+    two_roots.merge({"dev/terragrunt.hcl": unit.format(1)})
+    two_roots.project.write({"dev/terragrunt.hcl": unit.format(2)})
     two_roots.git("add", "--all")
     upgrade(two_roots)
     assert read_header(two_roots) == f"Partly staged: git add dev/{LOCK_FILE}"
