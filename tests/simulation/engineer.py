@@ -51,9 +51,12 @@ class Engineer:
     _diagnostic: str = ""
     _postponed: Sequence[tuple[Callable, re.Match]] = ()
     """The rest of a hint whose command failed. It is resumed if that command later succeeds."""
+    _is_overtaken: bool = False
+    """Whether this hint's update of the branch has removed the release that the finding is about from a lock file."""
 
     def follow(self, report: Run) -> Run | None:
         """Follow the first hint that names an action. Return the run of its command if that did not succeed."""
+        self._is_overtaken = False
         for diagnostic in DIAGNOSTIC.finditer(report.text):
             self._diagnostic, self._code = diagnostic[0], diagnostic[1]
             for hint in _HELP.findall(diagnostic[0]):
@@ -114,7 +117,7 @@ class Engineer:
         run = run_command(team, [str(mirror) if word == "DIR" else word for word in shlex.split(match[1])])
         if (team.read(), sorted(mirror.rglob("*"))) != before:
             return None
-        self._require_progress(run.code != 0, "a command")
+        self._require_progress(run.code != 0 or self._is_overtaken, "a command")
         return run
 
     def _create_lock_file(self, match: re.Match) -> Run | None:
@@ -169,7 +172,9 @@ class Engineer:
     def _update_branch(self, match: re.Match) -> Run | None:
         self._require_progress(self.team.repository.is_behind(), "an update")
         self.team.repository.commit()
+        users = self._count_lock_files_with_release()
         self.update_branch()
+        self._is_overtaken = self._count_lock_files_with_release() < users
         if not match[1]:
             return None
         run = run_command(self.team, self.team.last_fix)
@@ -181,6 +186,14 @@ class Engineer:
         if run.code != 0:
             return run
         return self._take(self._postponed)
+
+    def _count_lock_files_with_release(self) -> int:
+        release = _RELEASE.search(self._diagnostic)
+        if release is None:
+            return 0
+        source, version = map(re.escape, release.groups())
+        entry = re.compile(rf'/{source}" {{\s+version += "{version}"')
+        return sum(1 for text in self.team.read().files.values() if entry.search(text))
 
     def _ask_mirror_administrator(self, match: re.Match) -> None:
         """The administrator copies what the publisher now serves, and the engineer removes the old copy's hash."""
