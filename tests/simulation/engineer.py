@@ -63,7 +63,14 @@ class Engineer:
                 if steps := list(filter(None, map(self._understand, _NEXT_STEP.split(self._choose_case(hint))))):
                     self.team.transcript.append(f"Following: {hint}")
                     return self._take(steps)
+        # The promise makes this exception, because only a person can accept other packages for the same version.
+        if self._code == "change-hashes-swapped" and self._is_republished():
+            raise AbandonedError("a republished release needs a review")
         raise BrokenPromiseError(4, "no hint names an action", sorted(report.codes))
+
+    def _is_republished(self) -> bool:
+        source, version = _RELEASE.search(self._diagnostic).groups()
+        return (self.team.setup.qualify(source), version) in self.team.outside.republished
 
     def _choose_case(self, hint: str) -> str:
         """CI cannot see an ignored file in the engineer's working tree, so its hint covers both cases."""

@@ -43,6 +43,7 @@ class Outside:
         self.published: dict[tuple[str, str], Published] = {}
         self.foreign_hashes: set[str] = set()
         """The hashes of every package that its publisher did not build."""
+        self.republished: set[tuple[str, str]] = set()
         self.hosts_down: set[str] = set()
         self.module_versions = ["1.0.0"]
         self._maker = maker

@@ -62,6 +62,7 @@ def delete_release(team: Team, choices: Choices) -> None:
 def republish_release(team: Team, choices: Choices) -> None:
     old = _choose_release(team, choices).release
     team.outside.publish(old.address, old.version, builder=f"publisher's build {len(team.outside.published)}")
+    team.outside.republished.add((old.address, old.version))
     publish_release(team, choices)
 
 
