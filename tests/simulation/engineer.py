@@ -124,7 +124,9 @@ class Engineer:
         run = run_command(team, [str(mirror) if word == "DIR" else word for word in shlex.split(match[1])])
         if (team.read(), sorted(mirror.rglob("*"))) != before:
             return None
-        self._require_progress(run.code != 0 or self._is_overtaken, "a command")
+        if run.code == 0 and self._is_overtaken:
+            return None
+        self._require_progress(run.code != 0, "a command")
         return run
 
     def _create_lock_file(self, match: re.Match) -> Run | None:
