@@ -74,9 +74,10 @@ class LockFile(Struct, frozen=True, kw_only=True, dict=True):
 
     def entry(self, address: ProviderAddress) -> LockedProvider | None:
         """Look up a written or migrated entry. `provider` returns only written entries."""
-        return self.provider(address) or next(
-            (provider for provider in self.moved if provider.address == address), None
-        )
+        written = self._by_address.get(address)
+        if written is not None or not self.moved:
+            return written
+        return next((provider for provider in self.moved if provider.address == address), None)
 
     def provider(self, address: ProviderAddress) -> LockedProvider | None:
         return self._by_address.get(address)

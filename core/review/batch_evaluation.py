@@ -9,7 +9,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.evaluation import adapt_to_root, evaluate_entry
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import index_hash_lines
+from lockwarden.core.review.rows import HashRow, index_hash_lines
 from lockwarden.core.values import ClientSettings, Platform
 
 
@@ -19,6 +19,7 @@ class BatchEvaluator:
     def __init__(self, settings: ClientSettings) -> None:
         self._settings = settings
         self._cache: dict[Hashable, ProviderReview] = {}
+        self._rows: dict[Hashable, tuple[HashRow, ...]] = {}
         self._audits: list[Audit | None] = []
 
     def review(
@@ -59,10 +60,11 @@ class BatchEvaluator:
             context_key,
             change,
         )
-        if key not in self._cache:
+        review = self._cache.get(key)
+        if review is None:
             self._audits.append(audit)  # keep it alive so that its id() is not reused
-            self._cache[key] = self._evaluate(entry, audit, platforms, context)
-        return _rebind_entry(self._cache[key], entry)
+            review = self._cache[key] = self._evaluate(entry, audit, platforms, context)
+        return self._rebind_entry(review, entry)
 
     def _identify_change(self, entry: LockedProvider, context: ReviewContext) -> Hashable:
         """Return all that the review of an edited entry depends on, or None if that includes the rest of the file."""
@@ -81,13 +83,19 @@ class BatchEvaluator:
     ) -> ProviderReview:
         return evaluate_entry(entry, audit, settings=self._settings, platforms=platforms, context=context)
 
+    def _rebind_entry(self, review: ProviderReview, entry: LockedProvider) -> ProviderReview:
+        """Give a cached review the line numbers of `entry`. Files that have it on the same lines share the rows."""
+        if review.entry is entry:
+            return review
+        key = id(review), tuple(hash_.line for hash_ in entry.hashes)
+        if key not in self._rows:
+            self._rows[key] = _renumber_rows(review, entry)
+        return replace(review, entry=entry, rows=self._rows[key])
 
-def _rebind_entry(review: ProviderReview, entry: LockedProvider) -> ProviderReview:
-    if review.entry is entry:
-        return review
+
+def _renumber_rows(review: ProviderReview, entry: LockedProvider) -> tuple[HashRow, ...]:
     has_same_lines = review.entry.hashes == entry.hashes
     if has_same_lines:
-        return replace(review, entry=entry)
+        return review.rows
     lines = index_hash_lines(entry)
-    rows = tuple(replace(row, line=lines.get(row.hash)) for row in review.rows)
-    return replace(review, entry=entry, rows=rows)
+    return tuple(replace(row, line=lines.get(row.hash)) for row in review.rows)

@@ -73,8 +73,9 @@ NO_COMPARISON: Final = Comparison()
 
 def _is_unchanged_since(side: BaseSide, entry: LockedProvider) -> bool:
     earlier = None if side.unreadable or entry.address in side.moved else side.get_entry(entry.address)
-    return (
-        earlier is not None
-        and (earlier.version, earlier.constraints) == (entry.version, entry.constraints)
-        and [hash_.hash for hash_ in earlier.hashes] == [hash_.hash for hash_ in entry.hashes]
-    )
+    if earlier is None or (earlier.version, earlier.constraints) != (entry.version, entry.constraints):
+        return False
+    # Most entries also keep their line numbers, and that comparison is quicker.
+    if earlier.hashes == entry.hashes:
+        return True
+    return [hash_.hash for hash_ in earlier.hashes] == [hash_.hash for hash_ in entry.hashes]
