@@ -66,11 +66,21 @@ def measure_key_presses(
     with _open_terminal(command, root, environ) as terminal:
         _wait_for(terminal, script.ready)
         for key in [*script.keys] * _ROUNDS:
-            os.write(terminal, key)
-            _read_for(terminal, _KEY_INTERVAL)
+            _press(terminal, key, log=keys)
     timings = [line.split() for line in keys.read_text(encoding="ascii").splitlines()]
     moving = [float(seconds) for key, seconds in timings if key not in _VIEW_KEYS]
     return moving, [float(seconds) for key, seconds in timings if key in _VIEW_KEYS]
+
+
+def _press(terminal: int, key: bytes, *, log: Path) -> None:
+    """Wait for the key's repaint. A busy TUI could otherwise lose an Escape, and take the next keys for a filter."""
+    logged, deadline = log.stat().st_size, time.monotonic() + _TIMEOUT
+    os.write(terminal, key)
+    _read_for(terminal, _KEY_INTERVAL)
+    while log.stat().st_size == logged:
+        if time.monotonic() > deadline:
+            raise RunError(f"the key {key!r} caused no repaint within {_TIMEOUT:.0f} s")
+        _read_for(terminal, _KEY_INTERVAL)
 
 
 @contextmanager
