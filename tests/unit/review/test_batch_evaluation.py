@@ -71,6 +71,15 @@ def test_identical_entries_are_evaluated_once(evaluated: list[LockedProvider]) -
     assert len(evaluated) == 1
 
 
+def test_only_equal_entries_on_the_same_lines_share_their_rows() -> None:
+    evaluator = BatchEvaluator(SETTINGS)
+    planted = (h1("linux_amd64"), zh("planted"))
+    entries = [make_entry(*hashes, before=before) for hashes in (OWN, planted) for before in (0, 1, 1, 2, 0)]
+    reviews = [evaluator.review(entry, AUDIT, platforms=PLATFORMS, context=EMPTY_CONTEXT) for entry in entries]
+    assert reviews == list(map(review_uncached, entries))
+    assert reviews[1].rows is reviews[2].rows
+
+
 def test_changed_inputs_miss_the_cache(evaluated: list[LockedProvider]) -> None:
     evaluator = BatchEvaluator(SETTINGS)
     provider = make_entry(*OWN)
