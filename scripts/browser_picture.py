@@ -16,8 +16,8 @@ from typing import Any, Final
 
 from aiohttp import ClientSession, ClientWebSocketResponse, WSMsgType
 
-_RESULT_MARKER: Final = b"error"
-"""Text that the header shows once the first results have arrived."""
+_RESULT_MARKER: Final = b"Cannot commit"
+"""Text that the header shows once the audit of the demo has finished."""
 _SETTLE_SECONDS: Final = 5
 """Time for the remaining results. The demo's registry responds within milliseconds."""
 _SIZE: Final = {"width": 1200, "height": 480, "deviceScaleFactor": 1, "mobile": False}
