@@ -168,6 +168,12 @@ _STORIES = (
             Step("root copied with its lock file", commit="git commit PATH"),
         ],
     ),
+    Story(
+        "a commit follows the deletion of the last lock file",
+        promise=5,
+        setup=SetUp(),
+        steps=[Step("root deleted with its lock file"), Step("lock file deleted", opens_tui="before git add")],
+    ),
     # 6. Writes stay home.
     Story(
         "fix stays out of an ignored clone",
