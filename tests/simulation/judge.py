@@ -1,6 +1,6 @@
 """The promises, judged without Lockwarden's rules. docs/threat-model.md lists them with the same exceptions.
 
-A warning counts only if it names the root, and the provider that it is about.
+A warning counts only if it names the root, and the provider or unread module that it is about.
 
 1. It installs. After a change passes CI, `init -lockfile=readonly` works in each root that it touches, on every
    required platform. No root has lost its lock file.
@@ -197,7 +197,7 @@ def _require_bans(team: Team, tree: Tree, root: str, ci: Run) -> None:
     if root in team.main.roots:
         broken -= _list_broken_bans(team, team.main, root)
     for address, version in broken:
-        if ci.warns(_BAN_WARNINGS, root, address):
+        if ci.warns(_BAN_WARNINGS, root, address) or _warns_about_unread_module(tree, root, address, ci):
             continue
         detail = f"{address} {version} in {root}"
         if tree.has_lock_file(root):
@@ -205,6 +205,15 @@ def _require_bans(team: Team, tree: Tree, root: str, ci: Run) -> None:
         if tree.declares_state(root):
             raise BrokenPromiseError(3, "a root without a lock file escapes a ban", detail)
         raise BrokenPromiseError(3, "a root without a backend escapes a ban", detail)
+
+
+def _warns_about_unread_module(tree: Tree, root: str, address: str, ci: Run) -> bool:
+    """A warning cannot name a provider that only an unread module mentions, so it must name the module."""
+    source = address.partition("/")[2]
+    is_in_configuration = any(source in tree.files[path] for path in tree.list_configuration(root))
+    if is_in_configuration or tree.has_lock_file(root):
+        return False
+    return any("the remote module" in alert.text for alert in ci.list_printed({"denial-unchecked"}, root))
 
 
 def _require_same_reach(tree: Tree, base: Tree, root: str, ci: Run) -> None:

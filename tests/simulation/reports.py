@@ -40,9 +40,11 @@ class Run:
 
     def warns(self, codes: Collection[str], root: str, address: str = "") -> bool:
         """Return whether a printed error or warning with one of the codes names the root, and the provider if given."""
+        return any(not address or alert.names(address) for alert in self.list_printed(codes, root))
+
+    def list_printed(self, codes: Collection[str], root: str) -> list[Alert]:
         printed = {*self.codes, *_FOLDED_CODE.findall(self.text)}.intersection(codes)
-        matching = (alert for alert in self.alerts if alert.code in printed and alert.root == root)
-        return any(not address or alert.names(address) for alert in matching)
+        return [alert for alert in self.alerts if alert.code in printed and alert.root == root]
 
 
 def read_alerts(report: Any) -> Iterator[Alert]:

@@ -89,6 +89,12 @@ _STORIES = (
         setup=SetUp(policy="nested policies"),
         steps=[Step("ban"), Step("root moved with its lock file", under="prod")],
     ),
+    Story(
+        "a ban covers a provider that only an unread module requires",
+        promise=3,
+        setup=SetUp(layout="remote module"),
+        steps=[Step("root copied without its lock file", root="prod/web"), Step("ban", denies="provider")],
+    ),
     # 4. There is a way out.
     Story(
         "main already has the pin",
