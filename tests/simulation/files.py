@@ -93,6 +93,10 @@ class Tree:
     def policies(self) -> list[str]:
         return [path for path in self.files if path.endswith(POLICY)]
 
+    @property
+    def lock_files(self) -> list[str]:
+        return [path for path in self.files if path.endswith(LOCK_FILE)]
+
     def list_configuration(self, root: str) -> list[str]:
         """Return the root's own file, and that of the module that it uses."""
         (own,) = {join(root, "main.tf"), join(root, "terragrunt.hcl")} & self.files.keys()

@@ -18,7 +18,7 @@ A warning counts only if it names the root, and the provider or unread module th
    something that is already done. An outage may leave it incomplete, but not failed. See `pull_requests.py`.
 5. One answer. The hooks agree with CI about the same change and base, and the TUI with Git. See `pull_requests.py`.
    Except: the hook verifies what a merge brings, and CI does not. Main may lock a release that has since gone bad.
-   The hooks download no remote modules, and CI does. Only CI fails because a repository has no lock file at all.
+   The hooks download no remote modules, and CI does. Without any lock file, CI fails and the TUI does not open.
 6. Writes stay home. A command writes only in the repository where it runs. A second `fix` changes nothing.
    See `Team.run` and `engineer.run_command`.
 7. An honest change is left alone. An upgrade by the same signer, or a new root, gets no warning about a downgrade, a

@@ -138,8 +138,7 @@ class PullRequest:
         # If CI needs the token too, or reads no remote modules either, the two agree.
         ci = self._team.run_ci(base=base, has_token=self._has_token, reads_modules=False)
         # CI must not pass when it finds nothing to check. The hook has no reason to block an unrelated commit.
-        has_lock_files = any(path.endswith(LOCK_FILE) for path in self._team.in_ci.files)
-        if ci.code == _INVALID_INPUT and not has_lock_files:
+        if ci.code == _INVALID_INPUT and not self._team.in_ci.lock_files:
             return
         if hook.code == 0 and ci.code != 0:
             raise BrokenPromiseError(5, f"the hook passes {action} that CI fails", ci.codes)

@@ -13,11 +13,13 @@ class Header:
     text: str
     is_in_one_root: bool
     unstaged: list[str]
+    has_lock_files: bool
 
     @classmethod
     def read(cls, team: Team, *, root: str | None = None, has_token: bool) -> "Header":
         unstaged = team.git("ls-files", "--modified", "--others", "--exclude-standard").splitlines()
-        return cls(team.ask_tui(root, has_token=has_token), root is not None, unstaged)
+        text = team.ask_tui(root, has_token=has_token)
+        return cls(text, root is not None, unstaged, has_lock_files=bool(team.read().lock_files))
 
     def compare(self, *, is_accepted: bool) -> None:
         if not self._is_right(is_accepted=is_accepted):
@@ -31,7 +33,7 @@ class Header:
             return any(path.endswith(named.rpartition("../")[2]) for path in self.unstaged)
         if self.text.startswith("Not reviewed"):
             return self.is_in_one_root
-        # A root that the change leaves alone has no verdict.
+        # A root that the change leaves alone has no verdict. Without any lock file, the TUI does not open.
         if not self.text:
-            return is_accepted or self.is_in_one_root
+            return is_accepted or self.is_in_one_root or not self.has_lock_files
         return self.text.startswith("Ready to commit") == is_accepted
