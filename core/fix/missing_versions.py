@@ -27,7 +27,13 @@ from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.constraints import Operator, VersionConstraints
 from lockwarden.core.values.hints import quote_command
-from lockwarden.core.values.remedies import FillMirror, LockVersion, suggest_adding_directory, suggest_unhiding
+from lockwarden.core.values.remedies import (
+    NO_RELEASE_HINT,
+    FillMirror,
+    LockVersion,
+    suggest_adding_directory,
+    suggest_unhiding,
+)
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.values.source_redaction import redact_source
 
@@ -129,7 +135,7 @@ def build_all_denied_error(
     # The hint names no version, because a denied key may have signed those outside the constraints too.
     others = select_allowed((), undenied)
     excluding = [str(located) for located in constraints if not all(map(located.allows, others))]
-    hint = "ask the publisher for a new release, or replace the provider"
+    hint = NO_RELEASE_HINT
     if excluding:
         hint = suggest_editing(excluding)
 

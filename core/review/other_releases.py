@@ -19,7 +19,7 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values import ProblemCode, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
-from lockwarden.core.values.remedies import ANY_VERSION, LockVersion, PinKey
+from lockwarden.core.values.remedies import ANY_VERSION, NO_RELEASE_HINT, LockVersion, PinKey
 
 _MAX_ALLOWED: Final = 8
 _MAX_EXCLUDED: Final = 2
@@ -162,7 +162,11 @@ class ReleaseSearch:
             return stop
         if len(candidates) < len(self.allowed) + len(self._excluded):
             return f"None of the {len(candidates)} newest other versions has both a package and an accepted signature"
-        return "No other version has both a package and an accepted signature"
+        conclusion = "No other version has both a package and an accepted signature"
+        # A broken release has its own advice, and so has the refusal of `fix`.
+        if self.is_denied and self._context.hints.fix_run is None:
+            return f"{conclusion}, so {NO_RELEASE_HINT}"
+        return conclusion
 
     def describe_stop(self) -> str:
         """Say how to go on if allowed versions are left that the search has not tried."""

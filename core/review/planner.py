@@ -25,7 +25,7 @@ from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.pending_checks import add_bundle_hint, is_origin_failure
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Action, ProblemCode
+from lockwarden.core.values import Action, ProblemCode, ProviderAddress
 from lockwarden.core.values.hints import (
     LOCK_ACTIONS,
     Command,
@@ -105,9 +105,8 @@ def plan_file_problem(problem: Problem, providers: Sequence[ProviderReview], con
             if edit := version_advice.explain_missing_version(audit, context):
                 return _with_plan(problem, edit)
     # 4. `fix` could choose a version that only the base's newer policy denies.
-    if (selection := find_remedy(offer, SelectVersion)) and _has_unseen_ban(selection, context):
-        update = UpdateBranch(context.sides[0].name).offer()
-        return _with_plan(problem, update + ", which has a new ban for this provider. Then " + offer)
+    if (selection := find_remedy(offer, SelectVersion)) and _has_unseen_ban(selection.address, context):
+        return _with_plan(problem, _update_for_new_ban(offer, context))
     # 5. `upgrade` creates no lock file, because it would lack the other providers.
     if run is not None and run.lacks_lock_file and suggests(offer, Action.UPGRADE):
         return _with_plan(problem, map_commands(offer, _upgrade_with_fix))
@@ -286,6 +285,8 @@ class _EntryPlanner:
                 return _MERGE_POLICY
             if is_behind or not needs_old_policy:
                 hint = UpdateBranch(context.sides[0].name).offer() + ", which has this ban. Then " + hint
+        elif _has_unseen_ban(provider.address, context):
+            hint = _update_for_new_ban(hint, context)
         if self._search is not None and self.way_out and not self._search.has_allowed_version():
             if stop := self._search.describe_stop():
                 return join_sentences(hint, stop)  # `fix` searches further.
@@ -336,7 +337,10 @@ class _EntryPlanner:
         """For a broken or denied release, a sentence on the other versions."""
         if self._search is None:
             return ""
-        return self._search.describe()
+        way_out = self._search.describe()
+        if (pin := find_remedy(way_out, PinKey)) and (next_step := _skip_pin(pin, self._context)):
+            return "Another version is signed by a newly pinned key: " + next_step
+        return way_out
 
     @cached_property
     def _hidden_directory(self) -> str:
@@ -366,15 +370,30 @@ def _skip_pin(pin: PinKey, context: ReviewContext) -> str:
             if context.hints.fix_run is None:
                 return update
             return update + ", and run `fix` again"
+    if _has_unseen_pin(pin, context):
+        return UpdateBranch(context.sides[0].name).offer()
     return ""
 
 
-def _has_unseen_ban(selection: SelectVersion, context: ReviewContext) -> bool:
+def _has_unseen_pin(pin: PinKey, context: ReviewContext) -> bool:
+    """Return whether the base has added the pin, in every policy that needs it, since the branch was updated."""
+    policy = context.policy
+    if not context.hints.base_has_newer_policy or policy.list_files_without_pin(pin.address, pin.fingerprint):
+        return False
+    current = (layer for layer in policy.layers if not layer.superseded_on)
+    return any(key.fingerprint == pin.fingerprint for layer in current for key in layer.keys_for(pin.address))
+
+
+def _has_unseen_ban(address: ProviderAddress, context: ReviewContext) -> bool:
     if not context.hints.base_has_newer_policy:
         return False
     on_disk = {ban.without_location() for layer in context.rules.editable_policy.layers for ban in layer.denials}
     bans = (ban for layer in context.policy.layers if not layer.superseded_on for ban in layer.denials)
-    return any(ban.covers_provider(selection.address) and ban.without_location() not in on_disk for ban in bans)
+    return any(ban.covers_provider(address) and ban.without_location() not in on_disk for ban in bans)
+
+
+def _update_for_new_ban(hint: str, context: ReviewContext) -> str:
+    return UpdateBranch(context.sides[0].name).offer() + ", which has a new ban for this provider. Then " + hint
 
 
 def _is_refused(subject: str, context: ReviewContext) -> bool:

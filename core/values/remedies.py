@@ -16,6 +16,7 @@ _COMMIT_ID: Final = re.compile(r"[0-9a-f]{7,64}")
 ANY_VERSION: Final = "VERSION"
 """A placeholder that the user replaces."""
 ADD_TO_MIRROR_HINT: Final = Hint("add the package to the mirror", Action.ADD_TO_MIRROR)
+NO_RELEASE_HINT: Final = "ask the publisher for a new release, or replace the provider"
 REVIEW_HINT: Final = Hint("run " + quote_command("") + " to review this provider", Action.REVIEW_ENTRY)
 
 

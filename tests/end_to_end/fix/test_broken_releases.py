@@ -132,6 +132,7 @@ def test_no_version_is_named_if_none_works(project: Project, monkeypatch) -> Non
     publish_without_files(project, ALL, ALL)
     (hint,) = list_hints(project.check(expected=3).out)
     assert "No other version" in hint
+    assert "replace the provider" not in hint
     assert "proxy" not in hint
 
     monkeypatch.setattr("lockwarden.core.review.other_releases._MAX_ALLOWED", 1)

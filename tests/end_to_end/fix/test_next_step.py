@@ -24,6 +24,7 @@ from end_to_end.incidents import deny_key
 from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from servers.https import make_world_handler
 
+from lockwarden.core.values.remedies import NO_RELEASE_HINT
 from lockwarden.demo.packages import zip_package
 from lockwarden.demo.releases import sign_release
 from lockwarden.demo.world import Response
@@ -162,6 +163,40 @@ def test_branch_gets_a_new_ban_before_fix_chooses_a_version(two_roots: Team, pro
     assert "`lockwarden fix dev`" in output
     two_roots.git("merge", MAIN)
     assert list_hints(two_roots.review(expected=1).out)[0].startswith("run ")
+
+
+@pytest.mark.parametrize(("provider", "first_step"), [("acme/widget", "update this branch"), ("acme/other", "run ")])
+def test_branch_gets_a_new_ban_before_fix_leaves_a_release(two_roots: Team, provider: str, first_step: str) -> None:
+    old_ban = render_ban("1.1.0")
+    two_roots.merge({POLICY: old_ban})
+    merge_policy_elsewhere(two_roots, old_ban + render_ban("9.0.0").replace("acme/widget", provider))
+    two_roots.lock("dev", "new")
+
+    assert list_hints(two_roots.review(expected=1).out)[0].startswith(first_step)
+    two_roots.git("merge", MAIN)
+    assert list_hints(two_roots.review(expected=1).out)[0].startswith("run ")
+
+
+@pytest.mark.parametrize(
+    ("pinned_on_main", "needs_pin"), [(["old", "new, other key"], False), (["old"], True), ([], True)]
+)
+def test_way_out_of_a_ban_asks_only_for_a_missing_pin(rotation: Team, pinned_on_main: list, needs_pin: bool) -> None:
+    ban = render_ban("1.0.0")
+    rotation.merge({POLICY: ban + rotation.render_pins("old")})
+    merge_policy_elsewhere(rotation, ban + rotation.render_pins(*pinned_on_main) + "# Edited\n")
+    rotation.lock("stage", "old")
+    rotation.project.write({"stage/main.tf": require_widget("1.0.0") + BACKEND})
+
+    hint = list_hints(rotation.review(expected=1).out)[0]
+    assert ("signing_key" in hint) is needs_pin
+    assert ("update this branch" in hint) is not needs_pin
+
+
+def test_check_and_fix_agree_when_a_denied_key_signed_every_release(two_roots: Team) -> None:
+    ban = render_rule("deny", f'signing_key = "{two_roots.fingerprint("old")}"', 'reason = "Leaked"')
+    two_roots.merge({POLICY: ban})
+    for command in ("check", "fix"):
+        assert two_roots.run(command, "dev", expected=1).out.count(NO_RELEASE_HINT) == 1
 
 
 def test_current_branch_that_lifts_a_ban_is_not_told_to_update(two_roots: Team) -> None:
