@@ -178,16 +178,23 @@ def test_branch_gets_a_new_ban_before_fix_leaves_a_release(two_roots: Team, prov
 
 
 @pytest.mark.parametrize(
-    ("pinned_on_main", "needs_pin"), [(["old", "new, other key"], False), (["old"], True), ([], True)]
+    ("pinned_on_base", "needs_pin"),
+    [(["old", "new, other key"], False), (["new, other key"], False), (["old"], True), ([], True)],
 )
-def test_way_out_of_a_ban_asks_only_for_a_missing_pin(rotation: Team, pinned_on_main: list, needs_pin: bool) -> None:
+@pytest.mark.parametrize("base", [MAIN, "refs/remotes/origin/develop"])
+def test_way_out_of_a_ban_asks_only_for_a_missing_pin(
+    rotation: Team, base: str, pinned_on_base: list, needs_pin: bool
+) -> None:
     ban = render_ban("1.0.0")
     rotation.merge({POLICY: ban + rotation.render_pins("old")})
-    merge_policy_elsewhere(rotation, ban + rotation.render_pins(*pinned_on_main) + "# Edited\n")
+    merge_policy_elsewhere(rotation, ban + rotation.render_pins(*pinned_on_base) + "# Edited\n")
+    if base != MAIN:
+        rotation.git("update-ref", base, MAIN)
+        rotation.git("update-ref", MAIN, "HEAD")
     rotation.lock("stage", "old")
     rotation.project.write({"stage/main.tf": require_widget("1.0.0") + BACKEND})
 
-    hint = list_hints(rotation.review(expected=1).out)[0]
+    hint = list_hints(rotation.run("check", "--base", base, "stage", expected=1).out)[0]
     assert ("signing_key" in hint) is needs_pin
     assert ("update this branch" in hint) is not needs_pin
 
