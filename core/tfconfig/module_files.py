@@ -177,7 +177,7 @@ class ModuleReader:
         if UNKNOWN_TEXT not in (entry.contents or ""):
             return False
         module = build_module([file], self.client)
-        has_unknown_constraint = any(requirement.parse_constraints() is None for requirement in module.requirements)
+        has_unknown_constraint = any(requirement.has_unknown_constraint for requirement in module.requirements)
         has_unknown_call = any(UNKNOWN_TEXT in f"{call.source} {call.version}" for call in module.children)
         return bool(module.own_gaps) or has_unknown_constraint or has_unknown_call
 
@@ -244,9 +244,10 @@ def _describe_unread_file(name: str, entry: Path | GeneratedFile, problem: Unrea
         if entry.is_partly_unknown:
             reason = f"Lockwarden cannot evaluate the `generate` block for {name}"
             return replace(entry.describe_unread(reason), is_template=True)
-        return entry.describe_unread(reason)
+        return replace(entry.describe_unread(reason), has_syntax_error=bool(problem.line))
     cause = f"cannot read this configuration file: {problem.message}"
-    return describe_unread_path(entry, reason, cause=cause, line=problem.line)
+    part = describe_unread_path(entry, reason, cause=cause, line=problem.line)
+    return replace(part, has_syntax_error=bool(problem.line))
 
 
 def _has_computed_call(file: SourceFile) -> bool:

@@ -379,9 +379,12 @@ def _join_source(visit: _Visit, call: ChildModule) -> Path:
 
 def _locate_in_checkout(requirement: ProviderRequirement, caller: _Caller | None) -> ProviderRequirement:
     """Point a downloaded module's requirement at the call, because the user cannot open the module's files."""
-    if caller is None or find_package(Path(requirement.path)) is None:
+    if caller is None:
         return requirement
-    return replace(requirement, path=caller.path, line=caller.line, module=str(caller.call))
+    if find_package(Path(requirement.path)) is None:
+        # The file belongs to an installed module, or else to a unit that adds it to a downloaded source.
+        return replace(requirement, is_remote=bool(requirement.module_key))
+    return replace(requirement, path=caller.path, line=caller.line, module=str(caller.call), is_remote=True)
 
 
 def _locate_invalid(invalid: InvalidRequirement, caller: _Caller | None) -> InvalidRequirement:

@@ -19,6 +19,7 @@ from lockwarden.core.tfconfig.invalid_values import Rejection, check_constraint,
 from lockwarden.core.tfconfig.placements import PlacedUnit
 from lockwarden.core.tfconfig.resource_addresses import parse_resource_address
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, SourceFile, Table, Text, Value
+from lockwarden.core.tfconfig.unknown_constraints import SYNTAX_HINT, UnknownCause, UnknownConstraint
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE
@@ -56,6 +57,14 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
     """Whether the module names no namespace, so that `hashicorp` is assumed."""
     version_offset: int = 0
     """The number of lines from `line` to the `version` argument."""
+    rejection: Rejection | None = None
+    """Why `init` rejects the constraint, if it does."""
+    is_evaluated: bool = False
+    """Whether the constraint is the value of an expression, such as a local, rather than a string literal."""
+    is_generated: bool = False
+    """Whether a Terragrunt `generate` block writes the requirement."""
+    is_remote: bool = False
+    """Whether the requirement is in a downloaded or installed module, which the user cannot edit."""
 
     @property
     def version_line(self) -> int:
@@ -73,6 +82,19 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
 
     def get_address(self, client: Client) -> ProviderAddress:
         return max(self.addresses, key=lambda address: address.hostname.ascii == client.default_registry)
+
+    def read_constraints(self) -> VersionConstraints | UnknownConstraint:
+        """Return the constraints, which have no terms if there are none, or else why they are unknown."""
+        if self.constraints is not None and (parsed := _parse_constraints(self.constraints)) is not None:
+            return parsed
+        cause, reason, hint = UnknownCause.COMPUTED, "Lockwarden cannot evaluate the version constraint", ""
+        if self.rejection is not None:
+            cause, reason, hint = UnknownCause.UNREADABLE, self.rejection.message, self.rejection.hint
+        return UnknownConstraint(cause=cause, path=self.path, line=self.version_line, reason=reason, hint=hint)
+
+    @property
+    def has_unknown_constraint(self) -> bool:
+        return isinstance(self.read_constraints(), UnknownConstraint)
 
     def parse_constraints(self) -> VersionConstraints | None:
         """Return the constraints, or None if any is computed or invalid."""
@@ -189,7 +211,7 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
         return (
             self.has_configuration
             and not self.gaps
-            and all(requirement.parse_constraints() is not None for requirement in self.requirements)
+            and not any(requirement.has_unknown_constraint for requirement in self.requirements)
         )
 
     def group_by_provider(self, client: Client) -> dict[ProviderAddress, list[ProviderRequirement]]:
@@ -210,6 +232,29 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     def find_removed_block(self, address: ProviderAddress) -> RemovedBlock | None:
         """Return a `removed` block for which `apply` may need the provider."""
         return next((block for block in self.removed_blocks if block.may_use(address)), None)
+
+    def find_unknown_constraint(self, address: ProviderAddress) -> UnknownConstraint | None:
+        """Return a constraint in the root's own files that may apply to the provider, but is unknown.
+
+        No command may then choose the provider's version. An unreadable constraint comes before a computed one.
+        """
+        unknown = self._iter_unknown_constraints(address)
+        return min(unknown, key=lambda item: (item.is_computed, item.path, item.line), default=None)
+
+    def _iter_unknown_constraints(self, address: ProviderAddress) -> Iterator[UnknownConstraint]:
+        for requirement in self.requirements:
+            if address in requirement.addresses and not requirement.is_remote:
+                constraints = requirement.read_constraints()
+                if isinstance(constraints, UnknownConstraint):
+                    yield constraints
+
+        # A file with a syntax error may constrain any provider, or call a module that does.
+        for part in self.unread_parts:
+            if part.has_syntax_error:
+                reason = part.cause or part.reason
+                yield UnknownConstraint(
+                    cause=UnknownCause.UNREADABLE, path=part.path, line=part.line, reason=reason, hint=SYNTAX_HINT
+                )
 
     def get_constraints(self, address: ProviderAddress) -> str | None:
         """Return a provider's version constraints in lock file format, or an empty string if it has none.
@@ -572,4 +617,6 @@ def _build_requirement(source: str, use: _Use, gaps: list[str], *, is_implied: b
         local_name=use.name,
         lacks_source="/" not in source,
         version_offset=use.version_offset,
+        rejection=next((Rejection(item.message, item.hint) for item in _check_constraints(use)), None),
+        is_generated=use.file.is_generated,
     )

@@ -70,7 +70,7 @@ class UnitReader:
         except UnreadableProblem as problem:
             reason = f"cannot read {UNIT_FILE}: {problem}"
             gap = describe_unread_path(self._directory / UNIT_FILE, reason, line=problem.line)
-            return TerragruntUnit(gaps=(gap,), is_certain=False)
+            return TerragruntUnit(gaps=(replace(gap, has_syntax_error=bool(problem.line)),), is_certain=False)
 
         binary, backend_file = None, None
         generated: dict[str, GeneratedFile | None] = {}
@@ -191,7 +191,7 @@ class UnitReader:
             name = scopes.unit.evaluate_string(block.body, "path")
             if name is not None:
                 part = replace(part, input_path=os.path.normpath(scopes.directory / name))
-            yield part
+            yield replace(part, has_syntax_error=bool(problem.line))
 
     def _read_exclusions(self, scopes: _Scopes) -> CopyExclusions | None:
         blocks = [(scope, block) for scope in scopes.merged for block in scope.body.get_blocks("terraform")]

@@ -24,6 +24,7 @@ class UnreadPart(Struct, frozen=True, kw_only=True):
     """Whether that path is a module's directory without files, as in a submodule that is not checked out."""
     is_template: bool = False
     """Whether the part is a `generate` block that we cannot evaluate. Many units often share one."""
+    has_syntax_error: bool = False
 
 
 def describe_unread_path(path: Path, reason: str, *, cause: str = "", line: int = 0) -> UnreadPart:
