@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.errors import GitError
+from lockwarden.core.values.problem_codes import select_codes
 from lockwarden.core.workspace.affected_roots import AffectedRoots, Impact
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
@@ -22,22 +23,7 @@ if TYPE_CHECKING:
     from lockwarden.core.review.rule_comparison import RuleComparison
 
 _FindFiles = Callable[[Path], GoverningFiles | None]
-_CODES_OF_THE_EDIT: Final = frozenset(
-    {
-        ProblemCode.ALLOWED_SIGNERS_VOID,
-        ProblemCode.APPROVALS_AGE_UNKNOWN,
-        ProblemCode.APPROVALS_CHANGED,
-        ProblemCode.APPROVALS_PROPOSED,
-        ProblemCode.APPROVALS_REPLAYED,
-        ProblemCode.APPROVALS_SIGNATURE_BAD,
-        ProblemCode.APPROVALS_SIGNATURE_UNSUPPORTED,
-        ProblemCode.APPROVALS_SIGNATURE_UNUSABLE,
-        ProblemCode.APPROVALS_SIGNED,
-        ProblemCode.APPROVALS_SIGNER_NOT_VALID,
-        ProblemCode.APPROVALS_SIGNER_UNKNOWN,
-        ProblemCode.POLICY_PROPOSED,
-    }
-)
+_CODES_OF_THE_EDIT: Final = select_codes(Group.RULE_EDIT)
 """The problems of the edited rules themselves, which a lock file's context reports."""
 
 

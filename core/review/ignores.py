@@ -14,22 +14,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem, Suppression
 from lockwarden.core.policy.model import IgnoreRule, Policy
-from lockwarden.core.review.verdicts.incomplete_codes import (
-    INCOMPLETE_CONTEXT_CODES,
-    INCOMPLETE_REMOVAL_CODES,
-    UNCHECKED_REQUIREMENT_CODES,
-)
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
-
-_INCOMPLETE_CODES: Final = INCOMPLETE_CONTEXT_CODES | INCOMPLETE_REMOVAL_CODES | UNCHECKED_REQUIREMENT_CODES
-_RULE_REVIEW_CODES: Final = frozenset(
-    {
-        ProblemCode.POLICY_PROPOSED,
-        ProblemCode.APPROVALS_PROPOSED,
-        ProblemCode.APPROVALS_CHANGED,
-        ProblemCode.APPROVALS_SIGNED,
-    }
-)
 
 
 class Ignores(Struct, frozen=True, cache_hash=True):
@@ -51,11 +36,8 @@ class Ignores(Struct, frozen=True, cache_hash=True):
 
     def find(self, code: ProblemCode, severity: Severity, providers: Collection[ProviderAddress]) -> Suppression | None:
         """Return why a finding about these providers is ignored, or None if it is reported."""
-        # An error or an unfinished check decides the exit code, which the report must explain.
-        if severity is Severity.ERROR or code in _INCOMPLETE_CODES:
-            return None
-        # The rules must not hide their own review.
-        if code in _RULE_REVIEW_CODES:
+        # An error decides the exit code, which the report must explain.
+        if severity is Severity.ERROR or not code.can_be_ignored:
             return None
 
         matches = [[rule for rule in rules if rule.covers(code, providers)] for rules in self.by_policy]

@@ -16,7 +16,6 @@ from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.ignores import NO_IGNORES, Ignores
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity
 
@@ -103,7 +102,7 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
         """Whether any hash, required platform, source or package could not be checked."""
         if self.audit is None or self.counts.get(Verdict.UNCHECKED):
             return True
-        if any(problem.code in UNCHECKED_REQUIREMENT_CODES for problem in self.problems):
+        if any(problem.code.is_incomplete for problem in self.problems):
             return True
         missing = {Outcome.NO_ANSWER, Outcome.NOT_ASKED}
         return any(

@@ -15,9 +15,11 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_WAITING, find_h1_platforms
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform, ProblemCode, Severity
+from lockwarden.core.values.code_meanings import Fix
 from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.problem_codes import select_codes
 
-_BLOCKING_WARNINGS: Final = frozenset({ProblemCode.CHANGE_NEW_SIGNER})
+_BLOCKING_WARNINGS: Final = select_codes(Fix.DECISION)
 """Warnings that ask a reviewer for a decision, which an unattended `fix` cannot make."""
 
 

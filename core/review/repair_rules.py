@@ -13,30 +13,17 @@ from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Action, Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.code_meanings import Fix
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.hints import suggest_fix, suggests
+from lockwarden.core.values.problem_codes import select_codes
 
-FIXED_BY_HASHES: Final = frozenset(
-    {
-        ProblemCode.ACCEPTS_ANY_PACKAGE,
-        ProblemCode.ENTRY_READ_AS_OPENTOFUS,
-        ProblemCode.HASHES_OF_ANOTHER_VERSION,
-        ProblemCode.INSTALL_FAILS,
-        ProblemCode.PLATFORM_REQUIRED,
-        ProblemCode.REFUSES_EVERY_ARCHIVE,
-        ProblemCode.SCHEME_REQUIRED,
-        ProblemCode.SIGNATURE_REQUIRED,
-    }
-)
+FIXED_BY_HASHES: Final = select_codes(Fix.HASHES)
 """Errors that adding or removing hashes can fix. Any other error needs a review."""
-FIXED_BY_VERSION: Final = FIXED_BY_HASHES | {
-    ProblemCode.NOT_SIGNED,
-    ProblemCode.PLATFORM_MISSING,
-    ProblemCode.VERSION_WITHDRAWN,
-}
+FIXED_BY_VERSION: Final = FIXED_BY_HASHES | select_codes(Fix.VERSION)
 """Errors that are ordinary reasons to change the version. Any other error of the old release is worth a warning."""
-FIXED_BY_WAITING: Final = frozenset({ProblemCode.RELEASE_TOO_NEW})
+FIXED_BY_WAITING: Final = select_codes(Fix.WAITING)
 """Errors that no repair can hide, so they do not prevent one."""
 _EDITED_VERSION_HINT: Final = (
     "if only `version` was edited, "

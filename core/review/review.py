@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from itertools import chain
 from types import MappingProxyType
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec import Struct
@@ -24,16 +24,12 @@ from lockwarden.core.review.planner import plan_entry, plan_file_problem
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.status import ReviewStatus
-from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_CONTEXT_CODES, INCOMPLETE_REMOVAL_CODES
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ClientSettings, Hash, Platform, ProviderAddress, Severity
 from lockwarden.core.values.hints import get_offer, suggests
 
 if TYPE_CHECKING:
     from lockwarden.core.lockfile.edit import HashChange
-
-INCOMPLETE_CODES: Final = INCOMPLETE_REMOVAL_CODES | INCOMPLETE_CONTEXT_CODES
-"""Context problems that make the review incomplete."""
 
 
 class Review(Struct, frozen=True, kw_only=True):
@@ -221,7 +217,7 @@ def _compute_exit_code(providers: Iterable[ProviderReview], problems: Iterable[P
     context_problems = tuple(problems)
     context_code = select_exit_code(
         failed=any(problem.severity is Severity.ERROR for problem in context_problems),
-        incomplete=any(problem.code in INCOMPLETE_CODES for problem in context_problems),
+        incomplete=any(problem.code.is_incomplete for problem in context_problems),
     )
     return combine_exit_codes((context_code, *(provider.exit_code for provider in providers)))
 

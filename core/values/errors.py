@@ -11,8 +11,9 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, Self
 
 from lockwarden.core.values.archive_faults import ArchiveFault
+from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.labels import LabelledEnum
-from lockwarden.core.values.problem_codes import ProblemCode
+from lockwarden.core.values.problem_codes import ProblemCode, select_codes
 
 if TYPE_CHECKING:
     from lockwarden.core.values.diagnostics import Diagnostic
@@ -187,25 +188,7 @@ class SourceError(LockwardenError):
         return self
 
 
-LOCKWARDEN_ONLY_FAILURES: Final = frozenset(
-    {
-        ProblemCode.CREDENTIALS_UNUSABLE,
-        ProblemCode.CREDENTIALS_WITHHELD,
-        ProblemCode.DOCUMENTS_TOO_LARGE,
-        ProblemCode.FOLDER_TOO_LARGE,
-        ProblemCode.GPG_TIME_SPENT,
-        ProblemCode.HOST_PAUSED,
-        ProblemCode.OFFLINE,
-        ProblemCode.REDIRECT_REFUSED,
-        ProblemCode.SIGNATURE_NOT_CHECKED,
-        ProblemCode.TOKEN_REALM_REFUSED,
-        ProblemCode.TOO_LARGE,
-        ProblemCode.TOO_MANY_HASHES,
-        ProblemCode.TOO_MANY_TAGS,
-        ProblemCode.TOO_SLOW,
-        ProblemCode.URL_REFUSED,
-    }
-)
+LOCKWARDEN_ONLY_FAILURES: Final = select_codes(Group.OWN_LIMIT)
 """Failures caused by Lockwarden's own rules and limits, which Terraform and OpenTofu would not encounter."""
 
 

@@ -37,7 +37,6 @@ from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name, report_unknown_name
 from lockwarden.core.review.context import RequiredPlatforms, ReviewContext, RootFacts
-from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_CONTEXT_CODES
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.errors import GitError, PolicyError
@@ -343,9 +342,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         *outer, baseline = baselines
         loaded = [self._load_base_rules(lock_file, (*outer, baseline.select_side(side.commit)), now) for side in sides]
         # A commit whose rules are unreadable must not get a pass without any.
-        unreadable = [
-            problem for other in loaded for problem in other.problems if problem.code in INCOMPLETE_CONTEXT_CODES
-        ]
+        unreadable = [problem for other in loaded for problem in other.problems if problem.code.is_incomplete]
         rules = apply_merged_rules(context.rules, (other.rules for other in loaded))
         return replace(context, rules=rules, problems=tuple(dict.fromkeys((*context.problems, *unreadable))))
 

@@ -10,14 +10,12 @@ from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved
 from lockwarden.core.modules.rules.findings import collect_module_findings
 from lockwarden.core.values import Action, Hint, ProblemCode
+from lockwarden.core.values.code_meanings import Group
+from lockwarden.core.values.problem_codes import select_codes
 
-_BLOCKING_CODES: Final = frozenset(
-    {ProblemCode.MODULE_SECRET, ProblemCode.MODULE_MISSING, ProblemCode.MODULE_OTHER_SOURCE, ProblemCode.MODULE_ABSENT}
-)
+_BLOCKING_CODES: Final = select_codes(Group.MODULE_BLOCKER)
 """Findings that accepting the module would not fix."""
-_INDIVIDUAL_REVIEW_CODES: Final = frozenset(
-    {ProblemCode.MODULE_MOVED, ProblemCode.MODULE_UPGRADED, ProblemCode.MODULE_CHANGED}
-)
+_INDIVIDUAL_REVIEW_CODES: Final = select_codes(Group.MODULE_CHANGE)
 _NOTHING_TO_LOCK: Final = "the module is not installed and its current revision is unknown, so there is nothing to lock"
 
 

@@ -13,8 +13,6 @@ from lockwarden.core.reports.model.findings import convert_to_finding
 from lockwarden.core.reports.model.problems import FoldedProblem, ProblemKey, identify_file_finding
 from lockwarden.core.reports.model.report import Mark
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.review import INCOMPLETE_CODES
-from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.values import Action, Hash, ProblemCode, Severity
 from lockwarden.core.values.hints import suggests
 from lockwarden.core.values.problem_faults import MISSING_HASHES
@@ -99,7 +97,7 @@ def rate_problem(problem: Problem) -> Attention:
     if problem.severity is Severity.ERROR:
         return Attention.FAILED
     # Some of these codes are only notes, but they still make the exit code 3.
-    if problem.code in INCOMPLETE_CODES or problem.code in UNCHECKED_REQUIREMENT_CODES:
+    if problem.code.is_incomplete:
         return Attention.INCOMPLETE
     if problem.severity is Severity.WARNING and problem.ignored_by is None:
         return Attention.WARNING

@@ -17,13 +17,6 @@ from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved
-from lockwarden.core.review.verdicts.incomplete_codes import (
-    INCOMPLETE_CONTEXT_CODES,
-    INCOMPLETE_METADATA_CODES,
-    INCOMPLETE_MODULE_CODES,
-    INCOMPLETE_REMOVAL_CODES,
-    UNCHECKED_REQUIREMENT_CODES,
-)
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
@@ -99,15 +92,7 @@ class Finding(Struct, frozen=True, kw_only=True):
     @property
     def is_incomplete(self) -> bool:
         """Whether the finding reports something that could not be checked."""
-        return self.code in {
-            ProblemCode.UNCHECKED,
-            ProblemCode.INCOMPLETE,
-            *UNCHECKED_REQUIREMENT_CODES,
-            *INCOMPLETE_REMOVAL_CODES,
-            *INCOMPLETE_CONTEXT_CODES,
-            *INCOMPLETE_METADATA_CODES,
-            *INCOMPLETE_MODULE_CODES,
-        }
+        return self.code.is_incomplete
 
     @property
     def name(self) -> str:
@@ -293,7 +278,7 @@ def _report_incomplete(provider: ProviderReview) -> Iterator[Finding]:
     """Report failed or skipped requests, and an incomplete audit that no other finding mentions."""
     requests = tuple(request.text for request in iter_open_requests(provider))
     already_reported = provider.counts.get(Verdict.UNCHECKED) or any(
-        problem.code in UNCHECKED_REQUIREMENT_CODES for problem in provider.problems
+        problem.code.is_incomplete for problem in provider.problems
     )
     if not provider.incomplete or (already_reported and not requests):
         return

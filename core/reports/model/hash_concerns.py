@@ -11,7 +11,6 @@ from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.reports.model.problems import KeyedFinding, ProblemKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow, Moved
-from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode
@@ -167,7 +166,7 @@ def describe_unchecked(provider: ProviderReview, findings: Sequence[KeyedFinding
         return
 
     request = next(iter_open_requests(provider, reported=()), None)
-    has_own_problem = any(problem.code in UNCHECKED_REQUIREMENT_CODES for problem in provider.problems)
+    has_own_problem = any(problem.code.is_incomplete for problem in provider.problems)
     if request is None and has_own_problem:
         return
     sentence, hint = "a registry or mirror could not be queried", ""

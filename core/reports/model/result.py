@@ -21,7 +21,6 @@ from lockwarden.core.review.checks.drift import (
     sort_drift_by_severity,
 )
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
-from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_METADATA_CODES
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.origins import UsedFile
 
@@ -76,7 +75,7 @@ class FileResult(Struct, frozen=True, kw_only=True):
         if self.checked:
             return select_exit_code(
                 failed=any(problem.severity is Severity.ERROR for problem in self.problems),
-                incomplete=any(problem.code in INCOMPLETE_METADATA_CODES for problem in self.problems),
+                incomplete=any(problem.code.is_incomplete for problem in self.problems),
             )
         unusable = self.review is None or any(problem.severity is Severity.ERROR for problem in self.problems)
         return select_exit_code(unusable=unusable) if self.review is None or unusable else self.review.exit_code

@@ -13,13 +13,13 @@ from lockwarden.core.review.changes.registry_moves import iter_equivalent_addres
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.hints import suggest_fix
+from lockwarden.core.values.problem_codes import select_codes
 from lockwarden.core.values.shell_words import quote_word
 
-ABSENCE_CODES: Final = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.REQUIREMENT_OPEN})
+ABSENCE_CODES: Final = select_codes(Group.REMOVED_ENTRY)
 """Codes for a removed entry that may still be required."""
-BLOCKING_REMOVAL_CODES: Final = ABSENCE_CODES | {ProblemCode.LOCK_FILE_DISPLACED, ProblemCode.LOCK_FILE_NOT_LOOKED_AT}
-"""Codes that can affect the exit code."""
 _NO_CONFIGURATION: Final = "no configuration files were found next to the lock file, either now or in the base revision"
 _MAX_LISTED_PROVIDERS: Final = 12
 

@@ -22,25 +22,13 @@ from lockwarden.core.tfconfig.requirements import (
 )
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
+from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints
 from lockwarden.core.values.hints import quote_command, suggest_fix
+from lockwarden.core.values.problem_codes import select_codes
 from lockwarden.core.values.remedies import SelectVersion
 
-CONFIGURATION_CODES: Final = frozenset(
-    {
-        ProblemCode.VERSION_NOT_ALLOWED,
-        ProblemCode.PROVIDER_NOT_LOCKED,
-        ProblemCode.PROVIDER_NOT_REQUIRED,
-        ProblemCode.CONSTRAINTS_STALE,
-        ProblemCode.REQUIREMENT_INVALID,
-        ProblemCode.PROVIDER_TYPE_MISMATCH,
-        ProblemCode.REQUIREMENTS_INCOMPLETE,
-        ProblemCode.LOCK_FILE_UNUSED,
-        ProblemCode.MODULE_CHANGE_UNCHECKED,
-        ProblemCode.MODULE_NOT_READ,
-        ProblemCode.GENERIC_HOSTNAME,
-    }
-)
+CONFIGURATION_CODES: Final = select_codes(Group.CONFIGURATION)
 LEFTOVER_DELETED: Final = Problem(
     code=ProblemCode.LOCK_FILE_UNUSED,
     severity=Severity.WARNING,

@@ -12,10 +12,12 @@ from lockwarden.core.policy.pins import has_checksum_documents
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT, suggest_origin_check
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
+from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.problem_codes import select_codes
 from lockwarden.core.values.remedies import LeaveRelease
 
-DENIAL_CODES: Final = frozenset({ProblemCode.PROVIDER_DENIED, ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED})
+DENIAL_CODES: Final = select_codes(Group.DENIAL)
 _LEAVE_HINT: Final = LeaveRelease().offer()
 _PRUNE_HINT: Final = Hint("run " + quote_command("fix", "--prune") + " to remove its entry", Action.PRUNE)
 

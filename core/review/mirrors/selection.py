@@ -11,22 +11,16 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.mirrors.platforms import list_required_platforms
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.review import INCOMPLETE_CODES, Review
+from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.incomplete_codes import UNCHECKED_REQUIREMENT_CODES
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, Severity
+from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.problem_codes import select_codes
 
-_PACKAGE_ERRORS: Final = frozenset(
-    {
-        ProblemCode.MIRROR_HASH_MISMATCH,
-        ProblemCode.OTHER_BYTES,
-        ProblemCode.PACKAGE_CONTRADICTS_SHASUM,
-        ProblemCode.PACKAGE_NOT_AN_ARCHIVE,
-    }
-)
+_PACKAGE_ERRORS: Final = select_codes(Group.ONE_PACKAGE)
 """Errors that disqualify one download. Any other error disqualifies the whole release."""
 
 
@@ -115,7 +109,7 @@ def find_release_blocker(review: Review, provider: ProviderReview) -> Problem | 
     for problem in (*review.context.problems, *provider.problems):
         fails_release = problem.severity is Severity.ERROR and problem.code not in _PACKAGE_ERRORS
         # A requirement that could not be checked has not been met.
-        is_unchecked = problem.code in UNCHECKED_REQUIREMENT_CODES | INCOMPLETE_CODES
+        is_unchecked = problem.code.is_incomplete
         if fails_release or is_unchecked:
             return problem
     return None

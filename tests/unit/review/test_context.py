@@ -133,7 +133,7 @@ class TestExitCode:
         assert review(OWN, GOOD, standards=ReviewContext(problems=(warning,))).exit_code is ExitCode.OK
 
     def test_policy_owned_by_another_user_makes_review_incomplete(self) -> None:
-        ignored = replace(self.WRONG, code="policy-of-another-user", severity=Severity.WARNING)
+        ignored = replace(self.WRONG, code=ProblemCode.POLICY_OF_ANOTHER_USER, severity=Severity.WARNING)
         assert review(OWN, GOOD, standards=ReviewContext(problems=(ignored,))).exit_code is ExitCode.INCOMPLETE
 
 

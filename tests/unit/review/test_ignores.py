@@ -89,6 +89,8 @@ def test_block_applies_through_its_last_day() -> None:
         ("requirement-open", "warning", False),
         ("approvals-changed", "warning", False),
         ("policy-proposed", "note", False),
+        ("merged-rules-used", "warning", False),
+        ("merged-entry-skipped", "warning", False),
     ],
 )
 def test_only_harmless_findings_are_ignored(code: str, severity: str, expected: bool) -> None:

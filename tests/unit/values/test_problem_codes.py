@@ -16,6 +16,7 @@ from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.reports.catalog.lookup import describe_problem_code, get_help_path
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.values.archive_faults import ArchiveFault, image_code, package_code
+from lockwarden.core.values.code_meanings import Exit, Fix, Group, Ignore
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 
@@ -155,3 +156,13 @@ def test_generated_page_is_up_to_date() -> None:
 
 def _name(call: ast.Call) -> str:
     return call.func.id if isinstance(call.func, ast.Name) else getattr(call.func, "attr", "")
+
+
+@pytest.mark.parametrize("meaning", [(), (Exit.NORMAL, Fix.REVIEW), (Exit.NORMAL, Ignore.ALLOWED, Group.DENIAL)])
+def test_code_cannot_be_declared_without_its_decisions(meaning) -> None:
+    with pytest.raises(TypeError, match="must declare"):
+        ProblemCode.__new_member__(ProblemCode, "new-code", *meaning)
+
+
+def test_reason_for_an_incomplete_result_cannot_be_ignored() -> None:
+    assert [code for code in ProblemCode if code.is_incomplete and code.can_be_ignored] == []

@@ -13,7 +13,6 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.removal_rules import check_removed_entries, check_unreadable_removal
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts.incomplete_codes import INCOMPLETE_REMOVAL_CODES
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
@@ -151,7 +150,7 @@ def test_other_default_registry_satisfies_requirement_without_host() -> None:
     assert [problem.code for problem in check_removal(require(ADDRESS), after=moved)] == ["entry-removed"]
 
 
-@pytest.mark.parametrize("code", sorted(INCOMPLETE_REMOVAL_CODES))
+@pytest.mark.parametrize("code", [ProblemCode.LOCK_FILE_NOT_LOOKED_AT, ProblemCode.REQUIREMENT_OPEN])
 def test_uncertain_removal_is_incomplete_unless_there_are_errors(code: ProblemCode) -> None:
     problem = Problem(code=code, severity=Severity.WARNING, message="m")
     context = build_context(sides=(side(entry(zh("a"))),), problems=(problem,))

@@ -9,7 +9,6 @@ from lockwarden.core.review.checks.unread_modules import (
     report_not_read,
     select_changed_calls,
 )
-from lockwarden.core.review.review import INCOMPLETE_CODES
 from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall
 from lockwarden.core.values import Client
@@ -46,7 +45,7 @@ def test_call_is_changed_if_no_base_has_it() -> None:
 @pytest.mark.parametrize("cause", [FAILED, UNSUPPORTED, COMPUTED])
 def test_unread_call_is_an_incomplete_finding(cause: UnreadCause) -> None:
     problem = report_not_read(unread("", cause), "app/main.tf", is_changed=True)
-    assert (problem.code in INCOMPLETE_CODES, problem.path, problem.line) == (True, "app/main.tf", 4)
+    assert (problem.code.is_incomplete, problem.path, problem.line) == (True, "app/main.tf", 4)
     assert (problem.hint == "set a token") == (cause is FAILED)
 
 
@@ -59,4 +58,4 @@ def test_modules_on_an_unreachable_host_share_one_finding() -> None:
 
 def test_call_that_was_not_tried_is_only_a_warning() -> None:
     problem = report_not_fetched(unread(""), "main.tf")
-    assert (problem.code, problem.code in INCOMPLETE_CODES) == ("module-change-unchecked", False)
+    assert (problem.code, problem.code.is_incomplete) == ("module-change-unchecked", False)
