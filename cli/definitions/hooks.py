@@ -29,6 +29,12 @@ class HookCommand(Command):
                     )
         return super().parse_args(ctx, args)
 
+    def invoke(self, ctx: click.Context) -> object:
+        from lockwarden.core.git.sharing import share_git_results
+
+        with share_git_results():
+            return super().invoke(ctx)
+
     def implies_recursion(self, ctx: click.Context) -> bool:
         # A hook works only on what the commit affects.
         return not ctx.meta[NAMES_FOLLOW] and super().implies_recursion(ctx)

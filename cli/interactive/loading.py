@@ -28,6 +28,7 @@ from lockwarden.core.commands.loading import (
 )
 from lockwarden.core.evidence.events import AuditEvent, ModuleProgress
 from lockwarden.core.git.revisions import get_current_branch
+from lockwarden.core.git.sharing import share_git_results
 from lockwarden.core.review.rule_comparison import RuleComparison
 from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.system.watching import InputWatch
@@ -126,7 +127,7 @@ class _Load:
         from lockwarden.core.commands.pending_commit import describe_commit  # Not needed for the first screen.
 
         runtime = self._loader.runtime
-        with self.watch.recording():
+        with self.watch.recording(), share_git_results():
             state = self._load_state(is_cancelled)
             if state.unread:
                 return LoadResult(state=state, has_changed=self.watch.has_changed)

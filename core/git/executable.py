@@ -10,12 +10,14 @@ Without them, the repository is found from the path alone. `open_repository` res
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.git.errors import build_git_error
 from lockwarden.core.git.model import GitLimits
@@ -27,6 +29,7 @@ from lockwarden.core.git.process import (
     run_git_process,
     start_git_process,
 )
+from lockwarden.core.git.sharing import compute_once_per_run
 from lockwarden.core.system.log import LOG
 from lockwarden.core.system.processes import ProcessLimits, find_program, get_search_path
 from lockwarden.core.values.errors import ToolError
@@ -102,13 +105,20 @@ class Git(Struct, frozen=True, kw_only=True):
         cls, directory: Path, environ: Mapping[str, str], limits: GitLimits | None = None, *, bare: bool = False
     ) -> Git:
         """Use the Git executable on `environ`'s PATH. Raises ToolError if there is none."""
-        return cls(
+        git = cls(
             program=find_git(environ),
             directory=directory,
             environ=build_git_environment(environ),
             limits=limits or GitLimits(),
             bare=bare,
         )
+        shared = compute_once_per_run(directory, git._sharing_key, lambda: git)
+        return replace(shared, outputs={})  # The run may have written to the working tree since.
+
+    @property
+    def _sharing_key(self) -> Hashable:
+        """Steps can use different environments, which select the configuration and the index."""
+        return frozenset(self.environ.items()), self.limits, self.bare
 
     @property
     def _base_command(self) -> tuple[str, ...]:
@@ -131,6 +141,11 @@ class Git(Struct, frozen=True, kw_only=True):
             LOG.debug("git could not %s: %s", operation, result.stderr.strip())
         return result
 
+    def run_shared(self, *arguments: str, operation: str) -> GitOutput:
+        """Like `run`, but once per run. The command must not read the working tree. See `sharing`."""
+        run = partial(self.run, *arguments, operation=operation)
+        return compute_once_per_run(self.directory, (self._sharing_key, arguments), run)
+
     def start(self, *arguments: str, operation: str) -> PersistentProcess:
         """Start a persistent batch command. Raises ToolError if Git cannot start."""
         command = [*self._base_command, *arguments]
@@ -144,12 +159,19 @@ class Git(Struct, frozen=True, kw_only=True):
     def check_output(self, *arguments: str, operation: str, stdin: bytes = b"", max_bytes: int | None = None) -> bytes:
         """Like `run`, but return stdout and raise GitError on a non-zero exit code."""
         result = self.run(*arguments, operation=operation, stdin=stdin, max_bytes=max_bytes)
+        return self._require_success(result, operation)
+
+    def check_shared_output(self, *arguments: str, operation: str) -> bytes:
+        """Like `run_shared`, but return stdout and raise GitError on a non-zero exit code."""
+        return self._require_success(self.run_shared(*arguments, operation=operation), operation)
+
+    def _require_success(self, result: GitOutput, operation: str) -> bytes:
         if result.exit_code != 0:
             raise build_git_error(result, operation=operation, directory=self.directory)
         return result.stdout
 
     def check_output_once(self, *arguments: str, operation: str) -> bytes:
-        """Like `check_output`, for a listing that several steps of one run need."""
+        """Like `check_output`, but once each time that the repository is opened."""
         if arguments not in self.outputs:
             self.outputs[arguments] = self.check_output(*arguments, operation=operation)
         return self.outputs[arguments]

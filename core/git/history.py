@@ -8,7 +8,7 @@ from typing import Final
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import PastRevision, Revision, Suggestion
 from lockwarden.core.git.renames import filter_committed_paths, find_rename_source
-from lockwarden.core.git.revisions import get_current_branch, list_path_history, resolve_revision
+from lockwarden.core.git.revisions import get_current_branch, list_path_history, resolve_commit, resolve_revision
 from lockwarden.core.git.trees import find_tree_file, read_tree_file
 from lockwarden.core.values.errors import UnknownRevisionError
 
@@ -31,7 +31,7 @@ def list_recent_changes(
     skips that. See `find_rename_source` for `filter_existing`.
     """
     try:
-        start = resolve_revision(git, "HEAD").id
+        start = resolve_commit(git, "HEAD").id
     except UnknownRevisionError:
         return ()
     revisions: dict[str, PastRevision] = {}
@@ -97,6 +97,6 @@ def _find_default_branches(git: Git) -> list[str]:
     existing = []
     for name in (*configured, *_DEFAULT_BRANCHES):
         with suppress(UnknownRevisionError):
-            resolve_revision(git, name)
+            resolve_commit(git, name)
             existing.append(name)
     return existing

@@ -38,8 +38,16 @@ class ListedFile(Struct, frozen=True, kw_only=True):
 
 def list_tracked_files(git: Git, include: Callable[[bytes], bool]) -> tuple[ListedFile, ...]:
     """List the index's files that match `include`, plus all symlinks and submodules. Raises GitError."""
-    stdout = git.check_output("ls-files", "-z", "--stage", "-t", operation="list the tracked files")
-    return tuple(_parse_listing(stdout, include))
+    return tuple(_parse_listing(_read_index_listing(git), include))
+
+
+def list_tracked_paths(git: Git) -> frozenset[bytes]:
+    """Return every path in the index. Raises GitError."""
+    return frozenset(record.partition(b"\t")[2] for record in _split_records(_read_index_listing(git)))
+
+
+def _read_index_listing(git: Git) -> bytes:
+    return git.check_shared_output("ls-files", "-z", "--stage", "-t", operation="list the tracked files")
 
 
 def read_working_tree_listing(git: Git) -> bytes:

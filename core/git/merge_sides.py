@@ -30,7 +30,7 @@ def read_announced_heads(environ: Mapping[str, str]) -> tuple[str, ...]:
 
 def find_git_directory(git: Git) -> Path:
     """Raises GitError."""
-    stdout = git.check_output_once("rev-parse", "--absolute-git-dir", operation="find the Git directory")
+    stdout = git.check_shared_output("rev-parse", "--absolute-git-dir", operation="find the Git directory")
     return Path(os.fsdecode(stdout.removesuffix(b"\n")))
 
 
@@ -45,7 +45,10 @@ def find_merge_sides(git: Git, announced_heads: Sequence[str] = ()) -> tuple[Sid
         return (*ours_and_theirs[:1], *(replace(side, is_merged=True) for side in ours_and_theirs[1:]))
     if any((git_dir / name).is_dir() for name in _REBASE_DIRECTORIES):
         return _build_sides(git, _find_pseudoref("REBASE_HEAD", git), "being rebased", our_role="the rebase target")
-    return _build_sides(git, _find_pseudoref("CHERRY_PICK_HEAD", git), "being cherry-picked")
+    # A pseudoref is a file, unless the repository stores its refs in a reftable.
+    if any(os.path.lexists(git_dir / name) for name in ("CHERRY_PICK_HEAD", "reftable")):
+        return _build_sides(git, _find_pseudoref("CHERRY_PICK_HEAD", git), "being cherry-picked")
+    return ()
 
 
 def _find_pseudoref(name: str, git: Git) -> list[str]:

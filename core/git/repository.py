@@ -36,6 +36,7 @@ from lockwarden.core.git.paths import find_git_root, get_repository_paths, to_gi
 from lockwarden.core.git.renames import filter_committed_paths, find_files_by_name, find_rename_source
 from lockwarden.core.git.spelling import TrackedSpelling
 from lockwarden.core.git.trees import find_tree_entry, read_nearest_file, read_regular_file, read_tree_file
+from lockwarden.core.git.watching import note_git_state
 from lockwarden.core.system.spelling import is_same_entry
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.printable import escape_controls
@@ -59,9 +60,10 @@ def find_repository(path: Path, environ: Mapping[str, str], *, limits: GitLimits
 
 def open_repository(directory: Path, environ: Mapping[str, str], *, limits: GitLimits | None = None) -> Repository:
     """Open the repository rooted at a directory that contains `.git`. Raises like `find_repository`."""
+    note_git_state(directory)
     git = Git.create(directory, environ, limits)
     operation = "open the repository"
-    result = git.run("rev-parse", "--is-bare-repository", "--show-toplevel", operation=operation)
+    result = git.run_shared("rev-parse", "--is-bare-repository", "--show-toplevel", operation=operation)
     is_bare, _, toplevel = result.stdout.removesuffix(b"\n").partition(b"\n")
     display_path = escape_controls(str(git.directory))
     if is_bare == b"true":

@@ -121,7 +121,7 @@ def list_full_history(git: Git, start: str, paths: Sequence[bytes], *, limit: in
 
 def is_shallow(git: Git) -> bool:
     operation = "check whether the clone is shallow"
-    return git.check_output("rev-parse", "--is-shallow-repository", operation=operation).strip() == b"true"
+    return git.check_shared_output("rev-parse", "--is-shallow-repository", operation=operation).strip() == b"true"
 
 
 def list_filename_history(git: Git, start: str, name: bytes, *, limit: int) -> list[Revision]:
@@ -140,7 +140,10 @@ def get_current_branch(git: Git) -> str | None:
 
 def is_head_unborn(git: Git) -> bool:
     """Return whether the current branch has no commits yet. A corrupt HEAD is not unborn. Raises GitError."""
-    result = git.run("rev-parse", "--quiet", "--verify", "HEAD", operation="resolve HEAD")
+    operation = "resolve HEAD"
+    if _try_resolve_object(git, "HEAD", operation=operation):  # This needs no process of its own.
+        return False
+    result = git.run("rev-parse", "--quiet", "--verify", "HEAD", operation=operation)
     return result.exit_code == 1 and get_current_branch(git) is not None
 
 

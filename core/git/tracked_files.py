@@ -6,6 +6,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
+from lockwarden.core.git.listing import list_tracked_paths
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.trees import read_tree_file
 from lockwarden.core.system.safe_open import read_regular_file
@@ -22,8 +23,7 @@ class TrackedFiles:
 
     @cached_property
     def _paths(self) -> frozenset[bytes]:
-        listing = self.repository.git.check_output("ls-files", "-z", operation="list the tracked files")
-        return frozenset(listing.split(b"\0"))
+        return list_tracked_paths(self.repository.git)
 
     @cached_property
     def _directories(self) -> frozenset[bytes]:

@@ -27,9 +27,7 @@ class Repositories:
         """Open the repository whose working tree starts at `root`."""
         if root not in self._opened:
             from lockwarden.core.git.repository import open_repository  # Only runs inside a repository need it.
-            from lockwarden.core.git.watching import note_git_state
 
-            note_git_state(root)
             self._opened[root] = open_repository(root, self._environ)
         return self._opened[root]
 
