@@ -22,7 +22,7 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
-from fakes.git_commands import git
+from fakes.git_commands import git, prepare_repository
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import CommandResult, Lockwarden
 
@@ -153,9 +153,7 @@ class Project:
         return render_header() + render_entry(release, [*list_hashes(release, platforms), *extra], constraints)
 
     def commit(self) -> None:
-        git(self.directory, "init")
-        git(self.directory, "config", "user.name", "Test")
-        git(self.directory, "config", "user.email", "test@example.test")
+        prepare_repository(self.directory)
         git(self.directory, "add", ".")
         git(self.directory, "commit", "-m", "Update")
 

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import os
 import subprocess
+import tempfile
+from functools import cache
 from pathlib import Path
 
 NO_MAINTENANCE = ("-c", "maintenance.auto=false")
 """Prevents commits from starting background maintenance."""
+_EMAIL = "test@example.test"
 
 
 def git(folder: Path, *args: str) -> str:
@@ -15,3 +18,37 @@ def git(folder: Path, *args: str) -> str:
     return subprocess.run(
         ["git", *NO_MAINTENANCE, *args], cwd=folder, env=environment, check=True, capture_output=True, text=True
     ).stdout
+
+
+def prepare_repository(folder: Path) -> None:
+    """Make sure that the directory is a repository with a user identity."""
+    config = folder / ".git/config"
+    if not config.parent.exists():
+        _copy_template(folder)
+    elif not config.is_file() or _EMAIL not in config.read_text():
+        _initialise(folder)
+
+
+def _initialise(folder: Path) -> None:
+    git(folder, "init")
+    git(folder, "config", "user.name", "Test")
+    git(folder, "config", "user.email", _EMAIL)
+
+
+def _copy_template(folder: Path) -> None:
+    """Copy an empty repository that has a user identity, which is faster than running Git three times."""
+    for name, content in _build_template().items():
+        if content is None:
+            (folder / name).mkdir()
+        else:
+            (folder / name).write_bytes(content)
+
+
+@cache
+def _build_template() -> dict[Path, bytes | None]:
+    """Return the contents by relative path, parents first. A directory has none."""
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        _initialise(folder)
+        paths = sorted(path for path in folder.rglob("*") if path.suffix != ".sample")
+        return {path.relative_to(folder): None if path.is_dir() else path.read_bytes() for path in paths}
