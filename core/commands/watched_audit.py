@@ -106,7 +106,8 @@ class WatchedAudit:
     async def _wait_for_constraints(self, reading: asyncio.Task[None]) -> dict[str, RootConstraints]:
         self._may_parse.set()
         self._is_slow.set()
-        await asyncio.shield(reading)
+        await asyncio.wait([reading])  # Cancelling this wait leaves the task running.
+        reading.result()  # Raises if the task has failed.
         with suppress(LockwardenError):  # `compare_configurations` raises it again.
             return {file.path: file.context.hints.constraints for file in self._compare_configurations().files}
         return {}

@@ -18,7 +18,8 @@ async def run_in_thread(
     """
     future = asyncio.get_running_loop().run_in_executor(None, function, *arguments)
     try:
-        return await asyncio.shield(future)
+        # From Python 3.14 on, `asyncio.shield` would log the exception of a stopped function, with a traceback.
+        await asyncio.wait([future])
     except asyncio.CancelledError:
         if stop is not None:
             stop()
@@ -28,6 +29,7 @@ async def run_in_thread(
         if not future.cancelled():
             future.exception()  # Avoids the "exception was never retrieved" warning.
         raise
+    return future.result()
 
 
 async def run_stoppable(function: Callable[[Callable[[], bool]], _T]) -> _T:
