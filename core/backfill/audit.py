@@ -26,6 +26,7 @@ from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import MetadataError
+from lockwarden.core.values.json_depth import check_json_depth
 
 _BLACKLIST: Final = "versions_blacklist.json"
 _MISMATCH_STATES: Final = frozenset({State.CONFLICT, State.CHANGED, State.CORRUPT})
@@ -226,7 +227,9 @@ def _read_blacklist(root: Path) -> Mapping[str, list[str]]:
     if not os.path.lexists(path):
         return versions
     try:
-        document: Any = msgspec.json.decode(read_metadata_bytes(path))
+        data = read_metadata_bytes(path)
+        check_json_depth(data)
+        document: Any = msgspec.json.decode(data)
         for entry in document.get("providers") or ():
             versions[f"{entry['namespace']}/{entry['name']}".lower()].append(str(entry["version"]))
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, AttributeError, KeyError, TypeError) as error:

@@ -16,6 +16,7 @@ import msgspec
 from lockwarden.core.archives.tar import MemberKind, read_tar_entries
 from lockwarden.core.bundles.model import Bundle, BundleRecord
 from lockwarden.core.values.errors import ArchiveError, InputError
+from lockwarden.core.values.json_depth import check_json_depth
 
 MAX_SIZE: Final = 64 * 1024 * 1024
 """Maximum bundle size in bytes. A lock file with thirty providers needs a few megabytes."""
@@ -66,6 +67,7 @@ def read_bundle(data: bytes, name: str) -> Bundle:
         body = members.pop(_RECORD_NAME, None)
         if body is None:
             raise _InvalidBundleError(f"the bundle's index, {_RECORD_NAME}, is missing")
+        check_json_depth(body)
         record = _DECODER.decode(body)
         documents = {member_name.removeprefix(_DOCUMENT_PREFIX): content for member_name, content in members.items()}
         _check_documents(record, documents)

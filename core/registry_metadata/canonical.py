@@ -5,6 +5,8 @@ from typing import Any, Final
 
 import msgspec
 
+from lockwarden.core.values.json_depth import check_json_depth
+
 _ESCAPED: Final = {"<": "\\u003c", ">": "\\u003e", "&": "\\u0026", "\u2028": "\\u2028", "\u2029": "\\u2029"}
 """These characters occur only inside strings, so a global replacement is safe."""
 FILE_KEYS: Final = ("repository", "versions", "versions_errors", "warnings")
@@ -16,6 +18,7 @@ ERROR_KEYS: Final = ("version", "message", "utc_time")
 def is_canonical(data: bytes) -> bool:
     """Return whether the registry's tools would format the file identically. Key order is not checked."""
     try:
+        check_json_depth(data)
         text = msgspec.json.format(msgspec.json.encode(msgspec.json.decode(data)), indent=2).decode("utf-8")
     except (msgspec.MsgspecError, UnicodeError, OverflowError, RecursionError):
         return False

@@ -17,6 +17,7 @@ from lockwarden.core.registry_metadata.model import EMPTY_DIGEST, EMPTY_H1, Size
 from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import MetadataError
 from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.json_depth import check_json_depth
 
 
 class State(StrEnum):
@@ -141,6 +142,7 @@ def read_journal(data: bytes, name: str) -> tuple[JournalLine, ...]:
     lines = []
     for number, text in enumerate(strip_partial_line(data).split(b"\n")[:-1], 1):
         try:
+            check_json_depth(text)
             line = _DECODER.decode(text)
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
             raise _build_corruption_error(name, number, f"cannot parse the line: {error}") from error

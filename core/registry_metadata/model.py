@@ -14,6 +14,7 @@ from msgspec import Struct
 from lockwarden.core.values import Hash, Version
 from lockwarden.core.values.errors import InvalidVersionError, MetadataError
 from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.json_depth import check_json_depth
 
 MAX_SIZE: Final = 64 * 1024 * 1024
 """Maximum file size in bytes. The largest known file is about 2 MB."""
@@ -112,6 +113,7 @@ def read_metadata(data: bytes, path: str) -> ProviderMetadata:
     if len(data) > MAX_SIZE:
         raise MetadataError(f"{path} is too large: {len(data)} bytes (limit: {MAX_SIZE})")
     try:
+        check_json_depth(data)
         return _DECODER.decode(data)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
         raise MetadataError(

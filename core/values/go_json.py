@@ -15,6 +15,8 @@ from typing import Any, Final, NoReturn, TypeVar, cast
 import msgspec
 from msgspec import inspect
 
+from lockwarden.core.values.json_depth import check_json_depth
+
 _WHITESPACE: Final = " \t\r\n"
 MAX_VALUES: Final = 500_000
 """Maximum values per body, estimated by counting all commas and opening brackets.
@@ -82,6 +84,7 @@ def _parse_first_value(body: bytes, *, whole: bool) -> Any:
     values = body.count(b",") + body.count(b"[") + body.count(b"{")
     if values > MAX_VALUES:
         raise BodyLimitError(f"is too large to parse (about {values} JSON values, the limit is {MAX_VALUES})")
+    check_json_depth(body)
     decoder = json.JSONDecoder(object_pairs_hook=_Members, parse_constant=_reject_constant)
     try:
         value, end = decoder.raw_decode(text, start)

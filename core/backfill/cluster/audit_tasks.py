@@ -21,6 +21,7 @@ from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.sources.package_task import PackageTask, fetch_package_evidence
 from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import SourceError, ToolError
+from lockwarden.core.values.json_depth import check_json_depth
 
 
 class AuditWorkerSettings(Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -117,6 +118,7 @@ def decode_worker_response(data: bytes, request: RemotePackageRequest) -> Inspec
     Re-raises the worker's SourceError. Raises ToolError if the response is invalid or belongs to another request.
     """
     try:
+        check_json_depth(data)
         response = _RESPONSE_DECODER.decode(data)
         package = None if response.package is None else response.package.to_package()
     except (msgspec.MsgspecError, RecursionError, TypeError, ValueError, OverflowError) as error:

@@ -28,6 +28,7 @@ from lockwarden.core.registry_metadata.journal_lines import JournalLine
 from lockwarden.core.registry_metadata.plan import PlannedPackage
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import ToolError
+from lockwarden.core.values.json_depth import check_json_depth
 
 HOST_PAUSE_TOPIC: Final = "lockwarden-host-pauses"
 """The topic on which workers announce that a host is throttling requests."""
@@ -175,6 +176,7 @@ class ClusterEngine:
 def _validate_response(batch: _Batch, response: bytes) -> tuple[JournalLine, ...]:
     """Decode a batch's journal lines. Raises ToolError unless they match the batch exactly."""
     try:
+        check_json_depth(response)
         lines = decode_batch_response(response)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, TypeError) as error:
         raise ToolError(f"cannot parse the results from a Dask worker: {error}") from error

@@ -11,6 +11,7 @@ from lockwarden.core.cli_config.credentials.helper_programs import HelperLimits,
 from lockwarden.core.cli_config.parser.settings import CredentialsHelper
 from lockwarden.core.values import ProblemCode, Version
 from lockwarden.core.values.errors import InvalidVersionError
+from lockwarden.core.values.json_depth import check_json_depth
 from lockwarden.core.values.secret import Secret
 
 _PREFIX: Final = "terraform-credentials-"
@@ -70,6 +71,7 @@ def query_service_helper(
 def parse_helper_json(stdout: bytes) -> dict[str, object] | None:
     """Parse a JSON object, treating `null` as empty. Return None for anything else."""
     try:
+        check_json_depth(stdout)
         value = json.loads(stdout, parse_constant=_reject_constant)
     except (ValueError, RecursionError):
         return None

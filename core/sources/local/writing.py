@@ -20,6 +20,7 @@ from lockwarden.core.system.atomic_writing import stage_file, sync_directory
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import InputError, InvalidVersionError
 from lockwarden.core.values.hashes import zh_of_digest
+from lockwarden.core.values.json_depth import check_json_depth
 
 _INDEX: Final = "index.json"
 _MAX_INDEX_SIZE: Final = 16 * 1024 * 1024
@@ -155,7 +156,9 @@ def _read_file(path: Path) -> bytes:
 def _read_index(path: Path, key: str) -> dict[str, Any]:
     """Return an index with all its fields, or an empty one if clients could not read it either."""
     try:
-        document = json.loads(_read_file(path))
+        data = _read_file(path)
+        check_json_depth(data)
+        document = json.loads(data)
     except (ValueError, RecursionError):
         return {key: {}}
     if not isinstance(document, dict) or not isinstance(document.get(key), dict):

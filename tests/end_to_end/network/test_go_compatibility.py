@@ -95,10 +95,9 @@ def test_json_depth_limit_is_not_reported_as_install_failure(
     https_server.serve(respond)
     result = run(lockwarden, "check", "--format", "json", *ON_LINUX, folder=folder)
     cells = result.provider("one")["coverage"]
-    # The depth that can be parsed depends on the version of Python.
-    is_too_deep = any("nested too deep" in problem["message"] for problem in result.provider("one")["problems"])
+    assert any("nested too deep" in problem["message"] for problem in result.provider("one")["problems"])
     outcomes = {cell["outcome"] for cell in cells if cell["platform"] == "linux_amd64"}
-    assert outcomes == {"no answer" if is_too_deep else "accepted"}
+    assert outcomes == {"no answer"}
 
 
 def test_very_long_provider_name_is_queried(lockwarden: Lockwarden, all_sources: HttpsServer, tmp_path: Path) -> None:
