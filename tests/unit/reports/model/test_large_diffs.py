@@ -50,7 +50,7 @@ def apply_patch(old: list[str], patch: Iterable[tuple[str, str]]) -> list[str]:
 )
 def test_small_changes_match_difflib(old: str, new: str) -> None:
     actual = ["".join(line) if line[0] != "@" else line[1] for line in iter_unified_diff(old, new, 3)]
-    assert actual == list(difflib.unified_diff(old, new, n=3, lineterm=""))[2:]
+    assert actual == list(difflib.unified_diff(list(old), list(new), n=3, lineterm=""))[2:]
 
 
 @pytest.mark.parametrize("seed", range(40))
