@@ -11,11 +11,11 @@ from lockwarden.core.tfconfig.expressions import (
     Guess,
     LazyObject,
     evaluate_expression,
-    evaluate_string,
     list_outcomes,
     list_references,
     memoize,
     to_partial_string,
+    to_string,
 )
 from lockwarden.core.tfconfig.syntax import Attribute, SourceFile, Text
 from lockwarden.core.values import Client
@@ -25,6 +25,8 @@ class Constant(NamedTuple):
     value: str
     variables: frozenset[str] = frozenset()
     """The root module variables that the value depends on. `-var` and `-var-file` can change them."""
+    members: LazyObject | None = None
+    """Set instead of `value` for an object, such as a map of versions."""
 
 
 class Inputs(Protocol):
@@ -62,13 +64,21 @@ class ConstantScope:
         return _Arguments(self, arguments)
 
     def evaluate(self, attribute: Attribute | None) -> Constant | None:
+        """Return an attribute's value, if it is a known string."""
+        constant = self.evaluate_any(attribute)
+        if constant is None or constant.members is not None:
+            return None
+        return constant
+
+    def evaluate_any(self, attribute: Attribute | None) -> Constant | None:
+        """Return an attribute's value, if it is a known string or an object."""
         if attribute is None:
             return None
         if isinstance(attribute.value, Text):
             return Constant(attribute.value.value)
         variables: set[str] = set()
 
-        def get_value(kind: str, name: str) -> str | None:
+        def get_value(kind: str, name: str) -> Evaluated:
             reference = f"{kind}.{name}"
             if reference not in self._values and self._stored_length <= MAX_STORED_LENGTH:
                 self._values[reference] = None  # Ends a reference cycle.
@@ -78,13 +88,33 @@ class ConstantScope:
             if constant is None:
                 return None
             variables.update(constant.variables)
-            return constant.value
+            return constant.members or constant.value
 
         def resolve(name: str, arguments: Sequence[Evaluated] | None) -> LazyObject | None:
             return LazyObject(partial(get_value, name)) if arguments is None else None
 
-        value = evaluate_string(attribute.expression, resolve)
-        return None if value is None else Constant(value, frozenset(variables))
+        value = evaluate_expression(attribute.expression, resolve)
+        if isinstance(value, LazyObject) and value.names is not None:
+            # Members are evaluated later, so the object depends on every variable that it mentions.
+            for reference in list_references(attribute.expression):
+                evaluate_expression(reference, resolve)
+            return Constant("", frozenset(variables), self._limit_members(value))
+        text = to_string(value)
+        return None if text is None else Constant(text, frozenset(variables))
+
+    def _limit_members(self, members: LazyObject) -> LazyObject:
+        """Count an object's strings towards the limit on the text that this scope retains."""
+
+        def get_member(name: str) -> Evaluated:
+            if self._stored_length > MAX_STORED_LENGTH:
+                return None
+            value = members.get(name)
+            if isinstance(value, LazyObject):
+                return self._limit_members(value)
+            self._stored_length += len(to_partial_string(value))
+            return value
+
+        return LazyObject(get_member, members.names)
 
     def list_possible_values(self, attribute: Attribute) -> frozenset[str]:
         """Return the value for each result of the unknown conditions, with `UNKNOWN_TEXT` for the unknown parts."""
@@ -100,7 +130,7 @@ class ConstantScope:
             constant = self._look_up(f"var.{name}")
             if constant is None:
                 return None
-            return constant.value
+            return constant.members or constant.value
 
         scopes = {"local": memoize(get_local), "var": memoize(get_variable)}
 
@@ -138,13 +168,13 @@ class ConstantScope:
     def _look_up(self, reference: str) -> Constant | None:
         kind, _, name = reference.partition(".")
         if kind == "local":
-            return self.evaluate(self._locals.get(name))
+            return self.evaluate_any(self._locals.get(name))
         settings = self._variables.get(name)
         if kind != "var" or settings is None or self._inputs is None or self._is_true(settings.get("sensitive")):
             return None
         if self._client is Client.TERRAFORM and not self._is_true(settings.get("const")):
             return None
-        return self._inputs.read(name, self.evaluate(settings.get("default")))
+        return self._inputs.read(name, self.evaluate_any(settings.get("default")))
 
     def _is_true(self, attribute: Attribute | None) -> bool:
         return self.evaluate(attribute) == Constant("true")
@@ -157,7 +187,7 @@ class _Arguments(NamedTuple):
     arguments: Mapping[str, Attribute]
 
     def read(self, name: str, default: Constant | None) -> Constant | None:
-        return self.caller.evaluate(self.arguments[name]) if name in self.arguments else default
+        return self.caller.evaluate_any(self.arguments[name]) if name in self.arguments else default
 
     def describe(self, name: str) -> str:
         return self.caller.describe(self.arguments.get(name))

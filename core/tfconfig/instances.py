@@ -1,19 +1,21 @@
-"""Evaluate a module's calls with the inputs of one instance, since `source` and `version` can depend on them."""
+"""Evaluate the `source` and `version` of a module's calls and providers with the inputs of one instance."""
 
 from collections.abc import Callable, Sequence
 from functools import cached_property
 
+from msgspec.structs import replace
+
 from lockwarden.core.tfconfig.calls import ChildModule, evaluate_call, extract_calls
 from lockwarden.core.tfconfig.constants import Constant, ConstantScope, Inputs
-from lockwarden.core.tfconfig.module_files import ModuleDirectory, ModuleReader
-from lockwarden.core.tfconfig.requirements import Module
+from lockwarden.core.tfconfig.module_files import ModuleDirectory, ModuleReader, add_gaps
+from lockwarden.core.tfconfig.requirements import Module, build_module
 from lockwarden.core.tfconfig.syntax import SourceFile
 
 
 class ModuleInstance:
     """A module as one caller sees it.
 
-    Modules are parsed as outlines, which lack variables and arguments. The rest is parsed only if a call needs it.
+    Modules are parsed as outlines, which lack variables and arguments. The rest is parsed only if it is needed.
     """
 
     def __init__(self, directory: ModuleDirectory, module: Module, reader: ModuleReader, inputs: Inputs | None) -> None:
@@ -28,6 +30,13 @@ class ModuleInstance:
         if not has_computed_call or not self._files:
             return self.module.children
         return tuple(evaluate_call(call, self._scope) for call in self._full_calls)
+
+    def evaluate_requirements(self) -> Module:
+        """Return the module with the provider requirements of this instance."""
+        if not self.module.unread_declarations or not self._files:
+            return self.module
+        module = build_module(self._files, self._reader.client, self._inputs)
+        return replace(add_gaps(module, self.directory.gaps), unread_parts=self.module.unread_parts)
 
     def bind_arguments(self, child: ChildModule) -> Inputs:
         """Return the inputs of a module that this one calls."""

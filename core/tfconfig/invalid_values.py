@@ -1,6 +1,7 @@
 """Detect a `version` or `source` that `init` rejects, and work out what its author probably meant."""
 
 import re
+from functools import lru_cache
 from typing import Final, NamedTuple
 
 from lockwarden.core.values import Client, ProviderAddress
@@ -57,6 +58,7 @@ def check_source(text: str, client: Client) -> Rejection | None:
     return Rejection(f"`init` rejects the provider source “{redact_source(text)[:_MAX_LENGTH]}”", hint)
 
 
+@lru_cache(maxsize=1024)  # Most modules repeat the same few values.
 def _is_valid_source(text: str, client: Client) -> bool:
     try:
         ProviderAddress.parse(text, default_registry=client.default_registry)
@@ -65,6 +67,7 @@ def _is_valid_source(text: str, client: Client) -> bool:
     return True
 
 
+@lru_cache(maxsize=1024)
 def _is_valid_constraint(text: str) -> bool:
     # A lock file may have an empty constraint or a trailing comma, but a configuration may not.
     if not text.rpartition(",")[2].strip():

@@ -1,12 +1,13 @@
 """List and parse the files of one module."""
 
 import dataclasses
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
+from lockwarden.core.tfconfig.declarations import has_computed_declaration
 from lockwarden.core.tfconfig.downloads import find_package
 from lockwarden.core.tfconfig.expressions import TRUNCATED, UNKNOWN_TEXT
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits, parse_configuration
@@ -42,6 +43,8 @@ class ModuleDirectory:
     """The files that the client reads."""
     other_entries: tuple[Path, ...] = ()
     """The files that only the other client reads."""
+    gaps: Sequence[UnreadPart] = ()
+    """The parts that may add files to `entries`, or hide their contents."""
     full_files: list[SourceFile] | None = None
     """Set by `ModuleReader.parse_in_full`."""
 
@@ -103,7 +106,8 @@ class ModuleReader:
             selected |= {f"{TESTS}/{name}": entry for name, entry in selected_tests.items()}
             others += other_tests
         self.files.note_paths(others)
-        return ModuleDirectory(path=directory, module=self._parse_module(selected, gaps), entries=selected)
+        module = self._parse_module(selected, gaps)
+        return ModuleDirectory(path=directory, module=module, entries=selected, gaps=gaps)
 
     def read_child(self, directory: Path) -> ModuleDirectory:
         key = self.files.within, directory, self.client
@@ -114,7 +118,7 @@ class ModuleReader:
             names = (name for name in entries if is_configuration(name) and not is_test(name))
             selected, others = self._select(entries, names)
             module = self._parse_module(selected, gaps)
-            child = ModuleDirectory(path=real_path, module=module, entries=selected, other_entries=others)
+            child = ModuleDirectory(path=real_path, module=module, entries=selected, other_entries=others, gaps=gaps)
             if module is not None and module.unread_parts:
                 # Another root may be within the size limits that this one exceeded.
                 self._cache = dict(self._cache)
@@ -137,7 +141,8 @@ class ModuleReader:
     def _parse_module(self, entries: Entries, gaps: list[UnreadPart]) -> Module | None:
         """Parse a module's files, or return None if it has no configuration."""
         files, problems = self._parse_files(entries, outline=self._outline)
-        if any(map(_has_computed_call, files.values())):  # An outline omits the locals that the call may refer to.
+        # An outline omits the locals that a call or a requirement may refer to.
+        if any(_has_computed_call(file) or has_computed_declaration(file) for file in files.values()):
             files, problems = self._parse_files(entries, outline=False)
             files = self._hide_ignored_values(files)
         invalid_files = []
@@ -158,19 +163,7 @@ class ModuleReader:
                 parts.append(
                     entry.describe_unread(f"Terragrunt computes a `source` or `version` in {name} at run time")
                 )
-        if not gaps:
-            return replace(module, unread_parts=tuple(parts))
-        # A file that was not read may declare the source of a provider that seems to be implied.
-        requirements = frozenset(
-            replace(requirement, is_certain=not requirement.is_implied) for requirement in module.requirements
-        )
-        return replace(
-            module,
-            requirements=requirements,
-            own_gaps=(*module.own_gaps, *(gap.reason for gap in gaps)),
-            unread_parts=tuple(parts),
-            invalid_files=tuple(invalid_files),
-        )
+        return replace(add_gaps(module, gaps), unread_parts=tuple(parts), invalid_files=tuple(invalid_files))
 
     def _has_unknown_value(self, entry: GeneratedFile, file: SourceFile) -> bool:
         """An unknown value, such as a region, matters only if it is part of a requirement or a module call."""
@@ -235,6 +228,16 @@ class ModuleReader:
             override=is_override(name),
             test=is_test(name),
         )
+
+
+def add_gaps(module: Module, gaps: Sequence[UnreadPart]) -> Module:
+    if not gaps:
+        return module
+    # A file that was not read may declare the source of a provider that seems to be implied.
+    requirements = frozenset(
+        replace(requirement, is_certain=not requirement.is_implied) for requirement in module.requirements
+    )
+    return replace(module, requirements=requirements, own_gaps=(*module.own_gaps, *(gap.reason for gap in gaps)))
 
 
 def _describe_unread_file(name: str, entry: Path | GeneratedFile, problem: UnreadableProblem) -> UnreadPart:

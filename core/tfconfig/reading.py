@@ -41,6 +41,7 @@ from lockwarden.core.tfconfig.requirements import (
 from lockwarden.core.tfconfig.root_inputs import RootInputs
 from lockwarden.core.tfconfig.root_module import RootReader, find_base
 from lockwarden.core.tfconfig.terragrunt_unit import TerragruntSource
+from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.tfconfig.unknown_paths import iter_call_patterns
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 from lockwarden.core.tfconfig.walker import Destination, Refusal, Visit, walk_modules
@@ -100,6 +101,7 @@ class _Caller(NamedTuple):
     line: int
     origin: str
     """Identifies the outermost remote call that leads here, which is the one that a change can edit."""
+    package: Path | None = None
 
 
 _Visit: TypeAlias = Visit[_Caller | None]
@@ -136,6 +138,7 @@ class _RequirementCollector:
         self._invalid_files: list[InvalidFile] = []
         self._invalid_requirements: list[InvalidRequirement] = []
         self._removed_blocks: list[RemovedBlock] = []
+        self._unassigned_constraints: list[tuple[str, UnknownConstraint]] = []
         self._floating_copies: list[RemoteCall] = []
         self._visits: list[_Visit] = []
 
@@ -183,6 +186,7 @@ class _RequirementCollector:
             invalid_files=tuple(dict.fromkeys(self._invalid_files)),
             invalid_requirements=tuple(dict.fromkeys(self._invalid_requirements)),
             removed_blocks=tuple(dict.fromkeys(self._removed_blocks)),
+            unassigned_constraints=tuple(self._unassigned_constraints),
             mismatched_providers=tuple(dict.fromkeys(self._iter_mismatched_providers(requirements))),
             floating_copies=tuple(dict.fromkeys(self._floating_copies)),
         )
@@ -268,7 +272,7 @@ class _RequirementCollector:
 
     def finish(self, visit: _Visit, located: set[ChildModule]) -> None:
         self._visits.append(visit)
-        module, caller = replace(visit.instance.module, children=visit.calls), visit.tag
+        module, caller = replace(visit.instance.evaluate_requirements(), children=visit.calls), visit.tag
         in_module = (replace(item, module_key=visit.prefix) for item in module.requirements)
         self._requirements.update(_locate_in_checkout(item, caller) for item in in_module)
         self._invalid_requirements += (_locate_invalid(item, caller) for item in module.invalid_requirements)
@@ -281,7 +285,11 @@ class _RequirementCollector:
         self._gaps += (self._name_module(visit, reason) for reason in module.list_call_gaps(located))
         # A change cannot edit a remote module. A unit adds its own files to a downloaded source, though.
         if caller is None or not visit.prefix:
-            self._unread_parts += (part for part in module.unread_parts if find_package(Path(part.path)) is None)
+            parts = (*module.unread_parts, *module.unread_declarations)
+            self._unread_parts += (part for part in parts if find_package(Path(part.path)) is None)
+            for name, constraint in module.unassigned_constraints:
+                if find_package(Path(constraint.path)) is None:
+                    self._unassigned_constraints.append((name, constraint))
             self._note_unknown_paths(visit)
 
     def _note_unknown_paths(self, visit: _Visit) -> None:
@@ -346,7 +354,14 @@ class _RequirementCollector:
 
     def _record_unread(self, caller: _Caller, failure: CallFailure | None) -> None:
         self._unread_calls.append(
-            UnreadCall(call=caller.call, path=caller.path, line=caller.line, origin=caller.origin, failure=failure)
+            UnreadCall(
+                call=caller.call,
+                path=caller.path,
+                line=caller.line,
+                origin=caller.origin,
+                failure=failure,
+                package=caller.package,
+            )
         )
 
     def _build_caller(self, child: ChildModule, visit: _Visit) -> _Caller:
@@ -357,7 +372,7 @@ class _RequirementCollector:
         is_in_unit = not visit.prefix and find_package(Path(child.path)) is None
         if visit.tag is None or is_in_unit:
             return _Caller(call, child.path, child.line, self._identify(call, child.definitions))
-        return visit.tag._replace(call=call)
+        return visit.tag._replace(call=call, package=find_package(Path(child.source_path)))
 
     def _identify(self, call: RemoteCall, definitions: str) -> str:
         return self._remove_base(f"{call.source}\n{call.version}\n{call.backend_host}\n{definitions}")

@@ -1,25 +1,24 @@
 """Determine the providers that a module requires and the modules that it calls."""
 
-import re
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import lru_cache
 from pathlib import Path
-from typing import Final, NamedTuple, TypeGuard
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.tfconfig.calls import ChildModule, evaluate_call, extract_calls
-from lockwarden.core.tfconfig.constants import ConstantScope
+from lockwarden.core.tfconfig.constants import ConstantScope, Inputs
+from lockwarden.core.tfconfig.declarations import Declaration, is_known, read_declarations
 from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
-from lockwarden.core.tfconfig.expressions import UNKNOWN_TEXT
 from lockwarden.core.tfconfig.hosts import RemoteBackend, find_remote_backend
 from lockwarden.core.tfconfig.input_paths import InputPaths, merge_input_paths
-from lockwarden.core.tfconfig.invalid_values import Rejection, check_constraint, check_source, reject_number
+from lockwarden.core.tfconfig.invalid_values import Rejection, check_constraint
 from lockwarden.core.tfconfig.placements import PlacedUnit
 from lockwarden.core.tfconfig.resource_addresses import parse_resource_address
-from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Reference, SourceFile, Table, Text, Value
-from lockwarden.core.tfconfig.unknown_constraints import SYNTAX_HINT, UnknownCause, UnknownConstraint
+from lockwarden.core.tfconfig.syntax import Block, Body, Reference, SourceFile, Text, Value
+from lockwarden.core.tfconfig.unknown_constraints import SYNTAX_HINT, UnknownConstraint, describe_unknown_constraint
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.addresses import BUILTIN_HOSTS, BUILTIN_NAMESPACE
@@ -32,7 +31,6 @@ _BUILTIN_NAME: Final = "terraform"
 """The built-in provider's local name, unless the configuration redeclares it."""
 _RESOURCE_BLOCKS: Final = ("resource", "data", "ephemeral", "action", "list")
 """Blocks whose first label starts with a provider's local name."""
-_NUMERIC_VERSION: Final = re.compile(r"\bversion\s*=\s*([0-9][0-9.]{0,30})\s*[,}\n#]")
 
 
 class ProviderRequirement(Struct, frozen=True, kw_only=True):
@@ -87,10 +85,7 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
         """Return the constraints, which have no terms if there are none, or else why they are unknown."""
         if self.constraints is not None and (parsed := _parse_constraints(self.constraints)) is not None:
             return parsed
-        cause, reason, hint = UnknownCause.COMPUTED, "Lockwarden cannot evaluate the version constraint", ""
-        if self.rejection is not None:
-            cause, reason, hint = UnknownCause.UNREADABLE, self.rejection.message, self.rejection.hint
-        return UnknownConstraint(cause=cause, path=self.path, line=self.version_line, reason=reason, hint=hint)
+        return describe_unknown_constraint(self.rejection, self.path, self.version_line)
 
     @property
     def has_unknown_constraint(self) -> bool:
@@ -115,6 +110,8 @@ class UnreadCall(Struct, frozen=True, kw_only=True):
     """Identifies the call in the checkout that leads to this one, for comparison between revisions. Has secrets."""
     failure: CallFailure | None = None
     """None if the module can still be downloaded."""
+    package: Path | None = None
+    """The downloaded package whose file sets the call's `source`. None for a file in the checkout."""
 
     @property
     def cause(self) -> UnreadCause:
@@ -189,6 +186,8 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     invalid_files: tuple[InvalidFile, ...] = ()
     invalid_requirements: tuple[InvalidRequirement, ...] = ()
     removed_blocks: tuple[RemovedBlock, ...] = ()
+    unassigned_constraints: tuple[tuple[str, UnknownConstraint], ...] = ()
+    """The constraints of the root's own entries whose `source` is unknown or invalid, by local name."""
     mismatched_providers: tuple[PassedProvider, ...] = ()
     floating_copies: tuple[RemoteCall, ...] = ()
     """The calls to a version range or a branch that were read from an installed copy, which may be outdated."""
@@ -251,10 +250,13 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
         # A file with a syntax error may constrain any provider, or call a module that does.
         for part in self.unread_parts:
             if part.has_syntax_error:
-                reason = part.cause or part.reason
-                yield UnknownConstraint(
-                    cause=UnknownCause.UNREADABLE, path=part.path, line=part.line, reason=reason, hint=SYNTAX_HINT
-                )
+                rejection = Rejection(part.cause or part.reason, SYNTAX_HINT)
+                yield describe_unknown_constraint(rejection, part.path, part.line)
+
+        # An entry with an unknown `source` is for the provider of its name, or for one that nothing else explains.
+        for name, constraint in self.unassigned_constraints:
+            if name == address.type or not self.requires(address):
+                yield constraint
 
     def get_constraints(self, address: ProviderAddress) -> str | None:
         """Return a provider's version constraints in lock file format, or an empty string if it has none.
@@ -308,6 +310,7 @@ def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> Configurat
         invalid_files=tuple(dict.fromkeys(file for root in roots for file in root.invalid_files)),
         invalid_requirements=tuple(dict.fromkeys(item for root in roots for item in root.invalid_requirements)),
         removed_blocks=tuple(block for root in roots for block in root.removed_blocks),
+        unassigned_constraints=tuple(item for root in roots for item in root.unassigned_constraints),
         mismatched_providers=tuple(dict.fromkeys(item for root in roots for item in root.mismatched_providers)),
         floating_copies=tuple(call for root in roots for call in root.floating_copies),
     )
@@ -350,6 +353,9 @@ class Module(Struct, frozen=True, kw_only=True):
     invalid_files: tuple[InvalidFile, ...] = ()
     invalid_requirements: tuple[InvalidRequirement, ...] = ()
     removed_blocks: tuple[RemovedBlock, ...] = ()
+    unread_declarations: tuple[UnreadPart, ...] = ()
+    """The entries of `required_providers` that are computed or have an unknown argument."""
+    unassigned_constraints: tuple[tuple[str, UnknownConstraint], ...] = ()
 
     @property
     def calls(self) -> tuple[str, ...]:
@@ -380,25 +386,34 @@ class _Use(NamedTuple):
     file: SourceFile
     line: int
     version_offset: int = 0
+    is_evaluated: bool = False
+    syntax_error: Rejection | None = None
+
+    def iter_rejections(self) -> Iterator[Rejection]:
+        if self.syntax_error is not None:
+            yield self.syntax_error
+        for value in self.versions:
+            if is_known(value) and (rejection := check_constraint(value.value)):
+                yield rejection
 
 
-def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) -> Module:
-    """Merge the files of one directory into a module."""
+def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU, inputs: Inputs | None = None) -> Module:
+    """Merge the files of one directory into a module. All variables are unknown if `inputs` is None."""
     files = list(files)
     ordered = _sort_files(files)
+    scope = ConstantScope(ordered, client, inputs)
+    declarations = read_declarations(ordered, scope)
     gaps: list[str] = []
     declared: dict[str, set[str]] = {}
-    uses: list[_Use] = []
     invalid: list[InvalidRequirement] = []
-    for file, entry in _merge_declarations(ordered):
-        name, value = entry.name.lower(), entry.value
-        sources = _read_sources(name, value)
-        if sources is None:
-            gaps.append(f"the `source` of provider {name} is not a literal string")
-        declared.setdefault(name, set()).update(sources or ())
-        versions = [field for key, field in value.entries if key == "version"] if isinstance(value, Table) else [value]
-        uses.append(_Use(name, versions, file, entry.line, _find_argument_offset(entry, "version")))
-        invalid += _check_declaration(file, entry, client)
+    unassigned = []
+    for declaration in declarations:
+        gaps += declaration.list_gaps()
+        declared.setdefault(declaration.name, set()).update(declaration.sources or ())
+        invalid += _check_sources(declaration, client)
+        if constraint := declaration.find_unassigned_constraint(client):
+            unassigned.append((declaration.name, constraint))
+    uses = list(map(_convert_declaration, declarations))
     blocks = _merge_blocks(ordered)
     names = set(declared)
     for use in _iter_uses(blocks, client):
@@ -412,7 +427,6 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         for source in sorted(declared.get(use.name, {use.name}) - {_BUILTIN_NAME})
         if (requirement := _build_requirement(source, use, gaps, is_implied=use.name not in declared)) is not None
     )
-    scope = ConstantScope(ordered, client, None)
     children = tuple(evaluate_call(call, scope) for call in extract_calls(files))
     settings = (block.body for file, block in blocks if block.type == "terraform" and not file.is_generated)
     return Module(
@@ -429,25 +443,13 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU) 
         has_language_block=any(block.type == "language" for _, block in blocks),
         invalid_requirements=tuple(invalid),
         removed_blocks=tuple(_iter_removed_blocks(blocks)),
+        unread_declarations=tuple(filter(None, (item.describe_unread(scope) for item in declarations))),
+        unassigned_constraints=tuple(unassigned),
     )
 
 
 def _sort_files(files: Iterable[SourceFile]) -> list[SourceFile]:
     return sorted(files, key=lambda file: (file.test, file.override))
-
-
-def _merge_declarations(files: Iterable[SourceFile]) -> list[tuple[SourceFile, Attribute]]:
-    """Return the `required_providers` entries. An override replaces the whole entry."""
-    by_name: dict[str, list[tuple[SourceFile, Attribute]]] = {}
-    for file in files:
-        for terraform in () if file.test else file.body.get_blocks("terraform"):
-            for block in terraform.body.get_blocks("required_providers"):
-                for entry in block.body.attributes:
-                    if file.override:
-                        by_name.pop(entry.name.lower(), None)
-                    by_name.setdefault(entry.name.lower(), []).append((file, entry))
-    by_name.pop("//", None)  # A comment in JSON.
-    return [entry for entries in by_name.values() for entry in entries]
 
 
 def _merge_blocks(files: Iterable[SourceFile]) -> list[tuple[SourceFile, Block]]:
@@ -473,42 +475,27 @@ def _get_string(value: Value) -> str | None:
     return value.value if isinstance(value, Text) else None
 
 
-def _read_sources(name: str, value: Value) -> set[str] | None:
-    """Return the sources in a `required_providers` entry, or None if any is not a constant."""
-    if isinstance(value, Text):
-        return {name}  # The legacy syntax has only a version.
-    if not isinstance(value, Table) or any(key is None for key, _ in value.entries):
-        return None
-    values = [source for key, source in value.entries if key == "source"]
-    sources = {source.value for source in values if isinstance(source, Text)}
-    return None if len(sources) < len(set(values)) else sources or {name}
+def _convert_declaration(declaration: Declaration) -> _Use:
+    return _Use(
+        name=declaration.name,
+        versions=declaration.versions,
+        file=declaration.file,
+        line=declaration.entry.line,
+        version_offset=declaration.version_offset,
+        is_evaluated=declaration.has_evaluated_version,
+        syntax_error=declaration.check_syntax(),
+    )
 
 
-def _find_argument_offset(entry: Attribute, name: str) -> int:
-    """Count the lines from a `required_providers` entry to one of its arguments, for which the parser keeps no line."""
-    for offset, line in enumerate(entry.expression.split("\n")):
-        is_comment = line.lstrip().startswith(("#", "//"))
-        if not is_comment and re.search(rf'\b{name}"?\s*[=:]', line):
-            return offset
-    return 0
-
-
-def _check_declaration(file: SourceFile, entry: Attribute, client: Client) -> Iterator[InvalidRequirement]:
-    """Yield the faults of a `required_providers` entry, except those of its constraint strings."""
-    if not isinstance(entry.value, Table):
-        return
-    for key, value in entry.value.entries:
-        if key == "source" and _is_known(value) and (rejection := check_source(value.value, client)):
-            invalid = _locate(rejection, file, entry.line + _find_argument_offset(entry, key))
-            yield replace(invalid, gap=_describe_invalid_source(value.value))
-        if key == "version" and not isinstance(value, Text) and (number := _NUMERIC_VERSION.search(entry.expression)):
-            yield _locate(reject_number(number[1]), file, entry.line + _find_argument_offset(entry, key))
+def _check_sources(declaration: Declaration, client: Client) -> Iterator[InvalidRequirement]:
+    for source, rejection in declaration.iter_invalid_sources(client):
+        invalid = _locate(rejection, declaration.file, declaration.entry.line + declaration.find_offset("source"))
+        yield replace(invalid, gap=_describe_invalid_source(source))
 
 
 def _check_constraints(use: _Use) -> Iterator[InvalidRequirement]:
-    for value in use.versions:
-        if _is_known(value) and (rejection := check_constraint(value.value)):
-            yield _locate(rejection, use.file, use.line + use.version_offset)
+    for rejection in use.iter_rejections():
+        yield _locate(rejection, use.file, use.line + use.version_offset)
 
 
 def _locate(rejection: Rejection, file: SourceFile, line: int) -> InvalidRequirement:
@@ -519,11 +506,6 @@ def _locate(rejection: Rejection, file: SourceFile, line: int) -> InvalidRequire
 
 def _describe_invalid_source(source: str) -> str:
     return f"invalid provider address “{source}”"
-
-
-def _is_known(value: Value) -> TypeGuard[Text]:
-    """A string that Terragrunt completes at run time may well be valid."""
-    return isinstance(value, Text) and UNKNOWN_TEXT not in value.value
 
 
 def _iter_uses(blocks: Sequence[tuple[SourceFile, Block]], client: Client) -> Iterator[_Use]:
@@ -617,6 +599,7 @@ def _build_requirement(source: str, use: _Use, gaps: list[str], *, is_implied: b
         local_name=use.name,
         lacks_source="/" not in source,
         version_offset=use.version_offset,
-        rejection=next((Rejection(item.message, item.hint) for item in _check_constraints(use)), None),
+        rejection=next(use.iter_rejections(), None),
+        is_evaluated=use.is_evaluated,
         is_generated=use.file.is_generated,
     )

@@ -24,7 +24,7 @@ class RootInputs:
         """
         if default is None or f"TF_VAR_{name}" in self._environ or self._find_overrides(name) != []:
             return None
-        return Constant(default.value, frozenset({name}))
+        return default._replace(variables=frozenset({name}))
 
     def describe(self, name: str) -> str:
         return "\n".join(f"{item.expression.strip()} {item.value}" for item in self._find_overrides(name) or ())

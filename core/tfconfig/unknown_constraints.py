@@ -9,6 +9,8 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.tfconfig.invalid_values import Rejection
+
 SYNTAX_HINT: Final = "correct the file. `terraform validate` or `tofu validate` shows the details"
 
 
@@ -34,3 +36,13 @@ class UnknownConstraint(Struct, frozen=True, kw_only=True):
 
     def describe(self, format_path: Callable[[str], str]) -> str:
         return f"{self.reason} ({format_path(self.path)}:{self.line})"
+
+
+def describe_unknown_constraint(rejection: Rejection | None, path: str, line: int) -> UnknownConstraint:
+    """A constraint that is not known to be invalid is computed."""
+    if rejection is None:
+        reason = "Lockwarden cannot evaluate the version constraint"
+        return UnknownConstraint(cause=UnknownCause.COMPUTED, path=path, line=line, reason=reason)
+    return UnknownConstraint(
+        cause=UnknownCause.UNREADABLE, path=path, line=line, reason=rejection.message, hint=rejection.hint
+    )

@@ -77,7 +77,8 @@ def _check_outline(content: bytes) -> None:
         return
     expected = build_module([SourceFile(body=full)])
     actual = build_module([SourceFile(body=parse_configuration(content, "main.tf", outline=True))])
-    ensure(actual.requirements == expected.requirements, "an outline has the same requirements")
+    if not actual.unread_declarations:  # Otherwise the reader parses the file in full, for its locals.
+        ensure(actual.requirements == expected.requirements, "an outline has the same requirements")
     names = [[child.name for child in module.children] for module in (actual, expected)]
     ensure(names[0] == names[1], "an outline has the same module calls")
 

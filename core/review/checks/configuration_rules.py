@@ -20,6 +20,7 @@ from lockwarden.core.tfconfig.requirements import (
     ProviderRequirement,
     UnreadCall,
 )
+from lockwarden.core.tfconfig.unknown_constraints import SYNTAX_HINT, UnknownConstraint
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
 from lockwarden.core.values.code_meanings import Group
@@ -145,7 +146,7 @@ def _has_only_invalid_parts(required: ConfigurationRequirements) -> bool:
     invalid = required.invalid_requirements
     reported_gaps = tuple(item.gap for item in invalid if item.gap)
     reported_lines = {(item.path, item.line) for item in invalid}
-    unreadable = (item for item in required.requirements if item.parse_constraints() is None)
+    unreadable = (item for item in required.requirements if item.has_unknown_constraint)
     has_other_gap = not all(gap.endswith(reported_gaps) for gap in required.gaps)
     return not has_other_gap and all((item.path, item.version_line) in reported_lines for item in unreadable)
 
@@ -221,7 +222,9 @@ def _find_violation(
     """Return the first requirement that excludes the locked version, and the reason."""
     terms: list[Term] = []
     for requirement in requirements:
-        constraints = requirement.parse_constraints() or VersionConstraints(())
+        constraints = requirement.read_constraints()
+        if isinstance(constraints, UnknownConstraint):
+            continue  # It has a finding of its own.
         if not all(term.allows(entry.version) for term in constraints.terms):
             owner = f"the module {requirement.module}" if requirement.module else "the configuration"
             return requirement, f"{owner} requires `{constraints}`"
@@ -284,9 +287,9 @@ def list_unread_parts(required: ConfigurationRequirements, format_path: Callable
         if unread.failure is not None and unread.cause is not UnreadCause.COMPUTED
     )
     unreadable = sorted(
-        f"cannot read the version constraint at {format_path(requirement.path)}:{requirement.line}"
+        f"cannot read the version constraint at {format_path(requirement.path)}:{requirement.version_line}"
         for requirement in required.requirements
-        if requirement.parse_constraints() is None
+        if requirement.has_unknown_constraint
     )
     return list(dict.fromkeys(failures)) or [*required.gaps, *unreadable]
 
@@ -301,7 +304,7 @@ def _report_incomplete(
             severity=Severity.WARNING,
             message=f"the provider requirements in {Path(file.path).name} were not checked because of a syntax "
             f"error: {file.message}",
-            hint="correct the file. `terraform validate` or `tofu validate` shows the details",
+            hint=SYNTAX_HINT,
             path=format_path(file.path),
             line=file.line,
         )
