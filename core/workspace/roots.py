@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.lockfile.names import is_instance_lock_file_name, is_lock_file_name
@@ -29,7 +30,12 @@ from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.tfconfig.module_files import ModuleCache
 from lockwarden.core.tfconfig.names import STACK_FILE, UNIT_FILE
 from lockwarden.core.tfconfig.placements import Placement
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_placements, merge_requirements
+from lockwarden.core.tfconfig.requirements import (
+    ConfigurationRequirements,
+    ProviderRequirement,
+    merge_placements,
+    merge_requirements,
+)
 from lockwarden.core.tfconfig.terragrunt_unit import identify_client
 from lockwarden.core.values import Client
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY
@@ -70,6 +76,8 @@ class RepositoryModel:
         self.files = files or WorkingTree(environ, self.downloads, base)
         self.reads_all_roots = True
         """Whether every searched directory will be parsed, so that trying to avoid it would only cost time."""
+        self.named_roots: frozenset[Path] = frozenset()
+        """The directories whose lock file the user asked to update, even if they are also called as modules."""
         self._chosen_clients: dict[Path, Client] = {}
         self._searched: set[Path] = set()
         """The directories that the user asked to search recursively."""
@@ -134,6 +142,14 @@ class RepositoryModel:
     def apply_downloads(self) -> None:
         """Read the roots that were waiting for a download again."""
         self._requirements = {key: root for key, root in self._requirements.items() if not root.unread_calls}
+
+    def assume_requirements(
+        self, root: Path, client: Client, edited: Mapping[ProviderRequirement, ProviderRequirement]
+    ) -> None:
+        """Describe a root as it will be after an edit that is not written yet."""
+        required = self.read(root, client)
+        requirements = frozenset(edited.get(item, item) for item in required.requirements)
+        self._requirements[root, client] = replace(required, requirements=requirements)
 
     def format_path(self, directory: Path, path: str | Path) -> str:
         """Format an absolute path the way the user named `directory`."""
@@ -256,7 +272,9 @@ class RepositoryModel:
             units = index.units.get(holder, ())
             roots += (unit for unit in units if index.directories[unit].lock_file is None)
 
-        # 4. A lock file without a root is a leftover.
+        # 4. A lock file without a root is a leftover, unless the user runs its module on its own.
+        if not roots and directory in self.named_roots and directory in index.directories:
+            return LockFileUse(roots=(directory,))
         if not roots:
             return LockFileUse(roots=(), caller=self.find_caller(holders[0]))
         return LockFileUse(roots=tuple(roots))
