@@ -18,6 +18,7 @@ _EXTENSIONS: Final = (
 )
 UNIT_FILE: Final = "terragrunt.hcl"
 STACK_FILE: Final = "terragrunt.stack.hcl"
+GENERATED_STACK_DIRECTORY: Final = ".terragrunt-stack"
 TERRAGRUNT_FILES: Final = frozenset({UNIT_FILE, f"{UNIT_FILE}.json", STACK_FILE})
 TESTS: Final = "tests"
 """The test directory. Tests may also be in the root module itself."""

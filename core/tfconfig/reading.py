@@ -89,6 +89,11 @@ def read_requirements(
     if cache is None:
         cache = {}
     reader = ModuleReader(FilesWithDownloads(files, downloads, limits), client, limits, cache)
+    if placement is not None and placement.is_generated_root:
+        from lockwarden.core.tfconfig.stacks import find_unit_source  # Only for Terragrunt.
+
+        # A fresh checkout has no generated files, and those in another checkout may be outdated.
+        directory = find_unit_source(placement, reader.files) or directory
     required = _RequirementCollector(directory, reader, downloads, load_installed, environ or {}).collect(placement)
     return replace(required, inputs=reader.files.inputs)
 
@@ -151,7 +156,7 @@ class _RequirementCollector:
         if module.remote_backend is not None:
             self._backend_host = module.remote_backend.get_host(self._environ)
 
-        inputs = RootInputs(self._root, self._reader.files, self._environ)
+        inputs = RootInputs(self._root, self._reader.files, self._environ, root_reader.describe_unit_input)
         instance = ModuleInstance(directory, module, self._reader, inputs)
         package = find_package(directory.path) or _ANYWHERE
         # Terragrunt runs `init` in a copy of the unit's source.

@@ -18,6 +18,7 @@ from lockwarden.core.tfconfig.invalid_values import Rejection, check_constraint
 from lockwarden.core.tfconfig.placements import PlacedUnit
 from lockwarden.core.tfconfig.resource_addresses import parse_resource_address
 from lockwarden.core.tfconfig.syntax import Block, Body, Reference, SourceFile, Text, Value
+from lockwarden.core.tfconfig.terragrunt_unit import UpgradeArgument
 from lockwarden.core.tfconfig.unknown_constraints import SYNTAX_HINT, UnknownConstraint, describe_unknown_constraint
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProviderAddress
@@ -191,6 +192,7 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     mismatched_providers: tuple[PassedProvider, ...] = ()
     floating_copies: tuple[RemoteCall, ...] = ()
     """The calls to a version range or a branch that were read from an installed copy, which may be outdated."""
+    upgrade_arguments: tuple[UpgradeArgument, ...] = ()
     includes: frozenset[Path] = frozenset()
     """The files that a Terragrunt unit includes."""
     snippet_directories: frozenset[Path] = frozenset()
@@ -312,6 +314,7 @@ def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> Configurat
         removed_blocks=tuple(block for root in roots for block in root.removed_blocks),
         unassigned_constraints=tuple(item for root in roots for item in root.unassigned_constraints),
         mismatched_providers=tuple(dict.fromkeys(item for root in roots for item in root.mismatched_providers)),
+        upgrade_arguments=tuple(dict.fromkeys(item for root in roots for item in root.upgrade_arguments)),
         floating_copies=tuple(call for root in roots for call in root.floating_copies),
     )
 

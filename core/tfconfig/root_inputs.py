@@ -1,42 +1,82 @@
 """Determine which variables of a root module keep their default value."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from contextlib import suppress
 from pathlib import Path
+from typing import Final
 
 from lockwarden.core.tfconfig.constants import Constant
 from lockwarden.core.tfconfig.files import ConfigurationFiles
 from lockwarden.core.tfconfig.names import UNIT_FILE
-from lockwarden.core.tfconfig.syntax import Attribute, Body, UnreadableProblem
+from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
+
+VARIABLE_FILE_SUFFIXES: Final = (".tfvars", ".tfvars.json")
 
 
 class RootInputs:
     """Implements `Inputs` for a root module."""
 
-    def __init__(self, root: Path, files: ConfigurationFiles, environ: Mapping[str, str]) -> None:
+    def __init__(
+        self,
+        root: Path,
+        files: ConfigurationFiles,
+        environ: Mapping[str, str],
+        describe_unit_input: Callable[[str], str] = lambda _: "",
+    ) -> None:
+        """`describe_unit_input` is like `describe`, for the values that Terragrunt passes."""
         self._root = root
         self._files = files
         self._environ = environ
+        self._describe_unit_input = describe_unit_input
+        self._descriptions: dict[str, str] = {}
 
     def read(self, name: str, default: Constant | None) -> Constant | None:
         """Return a variable's default, or None if the environment, a variable file or Terragrunt may override it.
 
         Overrides are not evaluated because they can hold CI secrets, which a change could leak through a source.
         """
-        if default is None or f"TF_VAR_{name}" in self._environ or self._find_overrides(name) != []:
+        if default is None or f"TF_VAR_{name}" in self._environ or self._may_be_set_by_file(name):
             return None
         return default._replace(variables=frozenset({name}))
 
     def describe(self, name: str) -> str:
-        return "\n".join(f"{item.expression.strip()} {item.value}" for item in self._find_overrides(name) or ())
+        if name not in self._descriptions:
+            in_files = describe_variable_files(self._root, name, self._files)
+            self._descriptions[name] = in_files + self._describe_unit_input(name)
+        return self._descriptions[name]
 
-    def _find_overrides(self, name: str) -> list[Attribute] | None:
-        """Return the assignments in variable files, or None if they are unknown."""
+    def _may_be_set_by_file(self, name: str) -> bool:
         try:
             listing = self._files.list_directory(self._root)
             if listing is None or UNIT_FILE in listing.names:
-                return None
-            filenames = sorted(filename for filename in listing.names if filename.endswith((".tfvars", ".tfvars.json")))
-            bodies = [self._files.parse_file(self._root / filename) or Body() for filename in filenames]
+                return True
+            paths = _list_variable_files(self._root, self._files)
+            bodies = [self._files.parse_file(path) or Body() for path in paths]
         except UnreadableProblem:
-            return None
-        return [attribute for body in bodies for attribute in body.attributes if attribute.name == name]
+            return True
+        return any(body.get_values(name) for body in bodies)
+
+
+def _list_variable_files(directory: Path, files: ConfigurationFiles) -> list[Path]:
+    listing = files.list_directory(directory)
+    names = () if listing is None else listing.names
+    return [directory / name for name in sorted(names) if name.endswith(VARIABLE_FILE_SUFFIXES)]
+
+
+def describe_variable_files(directory: Path, name: str, files: ConfigurationFiles) -> str:
+    """Return text that changes when a variable's assignment is edited in any of a directory's variable files."""
+    description = ""
+    with suppress(UnreadableProblem):
+        for path in _list_variable_files(directory, files):
+            with suppress(UnreadableProblem):  # An encrypted file must not hide an edit to another one.
+                description += describe_assignments(path, name, files)
+    return description
+
+
+def describe_assignments(path: Path, name: str, files: ConfigurationFiles) -> str:
+    """Like `describe_variable_files`, for one file. Raises UnreadableProblem."""
+    # No commit has an ignored file, so it would differ from the base in every run.
+    if files.is_ignored(path):
+        return ""
+    body = files.parse_file(path) or Body()
+    return "".join(f"{item.expression.strip()} {item.value}\n" for item in body.attributes if item.name == name)

@@ -11,10 +11,12 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.tfconfig.downloads import find_package
 from lockwarden.core.tfconfig.module_files import Entries, ModuleDirectory, ModuleReader
 from lockwarden.core.tfconfig.names import STACK_FILE, STACK_SUFFIXES, UNIT_FILE, is_configuration
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Module
+from lockwarden.core.tfconfig.root_inputs import VARIABLE_FILE_SUFFIXES, describe_variable_files
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_unit import GeneratedFile, TerragruntSource, TerragruntUnit, identify_client
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
@@ -78,6 +80,19 @@ class RootReader:
             root.module = Module(requirements=frozenset(), children=(), own_gaps=(reason,))
         return root
 
+    def describe_unit_input(self, name: str) -> str:
+        """Return text that changes when the value that Terragrunt gives a variable is edited. Call `read` first."""
+        if not self.facts.is_unit and not self._unit.generated:
+            return ""
+        description = self._unit_reader.describe_input(name)
+        source = self.facts.source
+        if source is not None and find_package(source) is None:
+            description += describe_variable_files(source, name, self._reader.files)
+        for file in self._unit.generated:
+            if (file.name or "").endswith(VARIABLE_FILE_SUFFIXES):
+                description += file.trace()
+        return description
+
     @cached_property
     def _unit_reader(self) -> UnitReader:
         from lockwarden.core.tfconfig.terragrunt import UnitReader
@@ -105,7 +120,7 @@ class RootReader:
         if not is_unit and not unit.includes and self._has_subdirectories(entries):
             return self._root, entries  # A parent configuration generates files in the units that include it.
 
-        self._gaps += unit.early_hooks
+        self._gaps += (*unit.early_hooks, *unit.unknown_settings)
         if variable := _find_source_override(unit, self._environ):
             self._add_doubt(UnreadPart(reason=f"`{variable}` is set, so Terragrunt may run other files"))
         entries = self._copy(source_entries) | self._copy(entries)
@@ -177,6 +192,7 @@ class RootReader:
         self.facts = replace(
             self.facts,
             is_unit=is_unit,
+            upgrade_arguments=unit.upgrade_arguments,
             includes=frozenset(unit.includes),
             snippet_directories=frozenset(snippets),
             directories=frozenset(snippets | parents),

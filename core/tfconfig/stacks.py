@@ -1,23 +1,24 @@
-"""Find where a Terragrunt stack places its units.
+"""Find where a Terragrunt stack places its units, and what it passes to them.
 
 A stack copies each unit to `.terragrunt-stack/PATH`, and runs it there. A unit's includes and relative paths therefore
 start from that directory, not from the catalog that holds its files and its lock file.
-
-A unit's includes and `values` are resolved from each place where the stack puts it.
 """
 
 import os
+from collections.abc import Iterator
+from contextlib import suppress
+from functools import cache, partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from lockwarden.core.tfconfig.expressions import Evaluated
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
-from lockwarden.core.tfconfig.names import STACK_FILE, UNIT_FILE
+from lockwarden.core.tfconfig.names import GENERATED_STACK_DIRECTORY, STACK_FILE, UNIT_FILE
 from lockwarden.core.tfconfig.placements import PlacedUnit, Placement
 from lockwarden.core.tfconfig.syntax import Block, UnreadableProblem
-from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
+from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope, ValuesLoader, load_values_file
+from lockwarden.core.tfconfig.terragrunt_settings import UnknownSetting, iter_unknown_settings
 
-_GENERATED_DIRECTORY: Final = ".terragrunt-stack"
+_AUTOINCLUDE_FILE: Final = "terragrunt.autoinclude.stack.hcl"
 _MAX_DEPTH: Final = 8
 _MAX_BLOCKS: Final = 2_000
 """Limits per stack. A stack that contains itself has no end."""
@@ -29,30 +30,58 @@ class Copy(NamedTuple):
 
     directory: Path
     source: Path
-    values: Evaluated
+    values: ValuesLoader | None = None
+    """None if no stack sets `values`."""
+    autoinclude: Scope | None = None
+    """The stack's `autoinclude` block. Terragrunt evaluates its expressions in the stack's file."""
+    unknown_settings: tuple[UnknownSetting, ...] = ()
+    """Those of every block that leads to this copy."""
+    is_directory_known: bool = True
+
+    def open_file(self, name: str, evaluation: Evaluation) -> Scope:
+        """Raises UnreadableProblem."""
+        values = self.values or cache(partial(load_values_file, self.directory, evaluation))
+        return Scope(self.directory / name, self.directory, evaluation, load_values=values)
+
+    def list_overrides(self, name: str, evaluation: Evaluation) -> list[Scope]:
+        """Return the `autoinclude` block, or else the file that it would replace. Raises UnreadableProblem."""
+        if self.autoinclude is not None:
+            return [self.autoinclude]
+        if evaluation.files.exists(self.source / name):
+            return [self.open_file(name, evaluation)]
+        return []
+
+
+class _Component(NamedTuple):
+    """A `unit` or `stack` block, with the scope of its expressions."""
+
+    scope: Scope
+    block: Block
 
 
 def list_placed_units(stack: Path, files: RecordedFiles) -> tuple[tuple[PlacedUnit, ...], tuple[str, ...]]:
     """Return the local units and nested stacks of a stack, and the reasons why any are missing."""
     units: list[PlacedUnit] = []
-    gaps = []
-    pending = [(Placement(stack, ()), Copy(stack, stack, None), Evaluation(files=files))]
+    gaps: list[str] = []
+    pending = [(Placement(stack, ()), Copy(stack, stack), Evaluation(files=files))]
     while pending:
         outer, stack_copy, evaluation = pending.pop()
         try:
-            scope = _open_stack(stack_copy, evaluation)
-            for block in scope.body.get_blocks("unit", "stack"):
-                placement = Placement(stack, (*outer.blocks, _name_block(block)))
+            for name, component in _list_components(stack_copy, evaluation, gaps).items():
+                placement = Placement(stack, (*outer.blocks, name))
                 if len(units) >= _MAX_BLOCKS or len(placement.blocks) > _MAX_DEPTH:
                     raise UnreadableProblem(f"it has more than {_MAX_BLOCKS} units or {_MAX_DEPTH} levels")
-                copy = _read_block(scope, block, stack_copy.directory, evaluation)
+                copy = _read_component(component, stack_copy, evaluation)
                 if copy is None:
                     gaps.append(_UNKNOWN_UNIT)
                     continue
-                units.append(PlacedUnit(copy.source, placement))
-                if block.type == "stack":
+                directory = None
+                if component.block.type == "stack":
                     copies = [*evaluation.copies, (copy.directory, copy.source)]
                     pending.append((placement, copy, Evaluation(files=files, copies=copies)))
+                elif copy.is_directory_known:
+                    directory = copy.directory
+                units.append(PlacedUnit(copy.source, placement, directory))
         except UnreadableProblem as problem:
             gaps.append(f"cannot read {STACK_FILE}: {problem}")
     return tuple(units), tuple(dict.fromkeys(gaps))
@@ -60,13 +89,12 @@ def list_placed_units(stack: Path, files: RecordedFiles) -> tuple[tuple[PlacedUn
 
 def place_unit(placement: Placement, evaluation: Evaluation) -> Copy | None:
     """Add a unit's copy to an evaluation. Return None if the stack no longer has it. Raises UnreadableProblem."""
-    copy = Copy(placement.stack, placement.stack, None)
+    copy = Copy(placement.stack, placement.stack)
     for name in placement.blocks:
-        scope = _open_stack(copy, evaluation)
-        block = next((block for block in scope.body.blocks if _name_block(block) == name), None)
-        if block is None:
+        component = _list_components(copy, evaluation, []).get(name)
+        if component is None:
             return None
-        inner = _read_block(scope, block, copy.directory, evaluation)
+        inner = _read_component(component, copy, evaluation)
         if inner is None:
             return None
         copy = inner
@@ -74,17 +102,39 @@ def place_unit(placement: Placement, evaluation: Evaluation) -> Copy | None:
     return copy
 
 
-def _open_stack(copy: Copy, evaluation: Evaluation) -> Scope:
-    return Scope(copy.directory / STACK_FILE, copy.directory, evaluation, values=copy.values)
+def find_unit_source(placement: Placement, files: RecordedFiles) -> Path | None:
+    """Return the directory that a stack copies for a unit, or None if the stack has no such local unit."""
+    with suppress(UnreadableProblem):
+        if copy := place_unit(placement, Evaluation(files=files)):
+            return copy.source
+    return None
 
 
-def _name_block(block: Block) -> tuple[str, str]:
-    return block.type, "".join(block.labels)
+def _list_components(stack: Copy, evaluation: Evaluation, gaps: list[str]) -> dict[tuple[str, str], _Component]:
+    """Return a stack's blocks by type and name. An `autoinclude` replaces a whole block."""
+    own = stack.open_file(STACK_FILE, evaluation)
+    components = {}
+    for scope in (own, *_iter_includes(own, gaps), *stack.list_overrides(_AUTOINCLUDE_FILE, evaluation)):
+        for block in scope.body.get_blocks("unit", "stack"):
+            components[block.type, "".join(block.labels)] = _Component(scope, block)
+    return components
 
 
-def _read_block(scope: Scope, block: Block, directory: Path, evaluation: Evaluation) -> Copy | None:
+def _iter_includes(stack: Scope, gaps: list[str]) -> Iterator[Scope]:
+    """An included file can only add blocks. They are evaluated as if they were in the stack's own file."""
+    for block in stack.body.get_blocks("include"):
+        try:
+            included = stack.open_include(block)
+        except UnreadableProblem as problem:
+            gaps.append(f"cannot read the `include` at {STACK_FILE}:{block.line}: {problem}")
+        else:
+            yield stack.with_body(included.body, included.path)
+
+
+def _read_component(component: _Component, stack: Copy, evaluation: Evaluation) -> Copy | None:
     """Return None if the source is remote, unknown or missing."""
-    source = evaluation.find_local_source(scope.evaluate_string(block.body, "source"), directory)
+    scope, block = component
+    source = evaluation.find_local_source(scope.evaluate_string(block.body, "source"), stack.directory)
     if source is None:
         return None
     listing = evaluation.files.list_directory(source)
@@ -92,8 +142,20 @@ def _read_block(scope: Scope, block: Block, directory: Path, evaluation: Evaluat
     if listing is None or not {UNIT_FILE, STACK_FILE}.intersection(listing.names):
         return None
 
-    # If the path is unknown, any name gives the same parent directories.
-    name = scope.evaluate_string(block.body, "path") or "".join(block.labels)
+    parent = stack.directory
     if scope.evaluate(block.body, "no_dot_terragrunt_stack") is not True:
-        directory /= _GENERATED_DIRECTORY
-    return Copy(Path(os.path.normpath(directory / name)), listing.path, scope.defer(block.body, "values"))
+        parent /= GENERATED_STACK_DIRECTORY
+    path = scope.evaluate_string(block.body, "path")
+    values = None
+    if block.body.get_values("values"):
+        values = cache(partial(scope.evaluate, block.body, "values"))
+    autoincludes = (scope.with_body(inner.body, scope.path) for inner in block.body.get_blocks("autoinclude"))
+    return Copy(
+        # If the path is unknown, any name gives the same parent directories.
+        directory=Path(os.path.normpath(parent / (path or "".join(block.labels)))),
+        source=listing.path,
+        values=values,
+        autoinclude=next(autoincludes, None),
+        unknown_settings=(*stack.unknown_settings, *iter_unknown_settings(scope, block)),
+        is_directory_known=stack.is_directory_known and path is not None,
+    )

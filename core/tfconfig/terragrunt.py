@@ -14,7 +14,6 @@ from msgspec.structs import replace
 
 from lockwarden.core.tfconfig.copy_rules import CopyExclusions, expand_alternatives
 from lockwarden.core.tfconfig.expressions import (
-    Evaluated,
     Guess,
     LazyObject,
     get_attribute,
@@ -27,15 +26,18 @@ from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.lexer import ConfigScanner, ConfigTokenKind
 from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.tfconfig.placements import Placement
-from lockwarden.core.tfconfig.stacks import place_unit
-from lockwarden.core.tfconfig.syntax import Block, Body, Table, Text, UnreadableProblem
+from lockwarden.core.tfconfig.stacks import Copy, place_unit
+from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Table, Text, UnreadableProblem
+from lockwarden.core.tfconfig.terragrunt_arguments import find_input, iter_argument_assignments, iter_upgrade_arguments
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
+from lockwarden.core.tfconfig.terragrunt_settings import UnknownSetting, iter_unknown_settings
 from lockwarden.core.tfconfig.terragrunt_unit import GeneratedFile, TerragruntSource, TerragruntUnit
 from lockwarden.core.tfconfig.unknown_paths import PathPattern, build_pattern, may_be_local
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
 
 _AUTOINCLUDE_FILE: Final = "terragrunt.autoinclude.hcl"
 _EXCLUDE: Final = "exclude_from_copy"
+_REFERENCE: Final = re.compile(r"\b(?:local|include|values|feature|read_terragrunt_config)\b")
 _EARLY_COMMANDS: Final = {
     # A variable could hold any command. Of Terragrunt's command lists, only `…_need_input()` has `init`.
     "before_hook": re.compile(r'"init"|"init-from-module"|_need_input|\b(?:local|include|values)\.'),
@@ -53,6 +55,7 @@ class _Scopes(NamedTuple):
     merged: list[Scope]
     """Later ones win."""
     failed_includes: list[tuple[Block, UnreadableProblem]]
+    unknown_settings: list[UnknownSetting]
 
 
 class UnitReader:
@@ -87,6 +90,8 @@ class UnitReader:
             generated=tuple(filter(None, (*generated.values(), backend_file))),
             exclusions=self._read_exclusions(scopes),
             early_hooks=tuple(hook for scope in scopes.merged for hook in self._iter_early_hooks(scope)),
+            unknown_settings=self._describe_unknown_settings(scopes),
+            upgrade_arguments=tuple(iter_upgrade_arguments(scopes.merged, self._list_definitions)),
             binary=binary,
             includes=tuple(included.path for included in scopes.unit.includes.values()),
             read_paths=frozenset(evaluation.read_paths),
@@ -94,6 +99,22 @@ class UnitReader:
             # An include mostly configures the backend. If it is unknown, the pins that were read still count.
             is_certain=not generate_gaps,
         )
+
+    def describe_input(self, name: str) -> str:
+        """Return text that changes when the unit's assignment of a variable is edited. May contain secrets."""
+        evaluation = Evaluation(files=self._files)
+        texts: list[str] = []
+        with suppress(UnreadableProblem):
+            scopes = self._load_scopes(evaluation)
+            texts += iter_argument_assignments(scopes.merged, name, scopes.directory, evaluation)
+            for scope in scopes.merged:
+                value = find_input(scope, name)
+                # Most changes edit some input, so all of them are compared only if this one is unknown.
+                if value is None:
+                    inputs = tuple(attribute for attribute in scope.body.attributes if attribute.name == "inputs")
+                    value = self._trace_arguments(scope, Body(inputs), inputs[0].line)
+                texts.append(value)
+        return "\n".join(filter(None, texts))
 
     def list_possible_sources(self, source: TerragruntSource) -> set[Path]:
         """Return the local directories that a conditional or partly known `source` may name.
@@ -125,11 +146,8 @@ class UnitReader:
 
     def _load_scopes(self, evaluation: Evaluation) -> _Scopes:
         """Raises UnreadableProblem if the unit's own files cannot be read."""
-        directory, values = self._place(evaluation)
-        unit = Scope(directory / UNIT_FILE, directory, evaluation, values=values)
-        overrides = []
-        if self._files.exists(self._directory / _AUTOINCLUDE_FILE):
-            overrides.append(Scope(directory / _AUTOINCLUDE_FILE, directory, evaluation, values=values))
+        copy = self._place(evaluation)
+        unit = copy.open_file(UNIT_FILE, evaluation)
 
         merged, failed_includes = [], []
         for block in unit.body.get_blocks("include"):
@@ -140,23 +158,37 @@ class UnitReader:
                 continue
             if unit.evaluate_string(block.body, "merge_strategy") != "no_merge":
                 merged.append(included)
-        return _Scopes(directory, unit, [*merged, unit, *overrides], failed_includes)
+        merged += (unit, *copy.list_overrides(_AUTOINCLUDE_FILE, evaluation))
 
-    def _place(self, evaluation: Evaluation) -> tuple[Path, Evaluated]:
-        """Return where the unit runs, and the values from its stack."""
+        unknown_settings = list(copy.unknown_settings)
+        for scope in merged:
+            for block in scope.body.get_blocks("terraform"):
+                unknown_settings += iter_unknown_settings(scope, block)
+        return _Scopes(copy.directory, unit, merged, failed_includes, unknown_settings)
+
+    def _place(self, evaluation: Evaluation) -> Copy:
+        """Return where the unit runs, and what its stack passes to it."""
         if self._placement is not None:
             with suppress(UnreadableProblem):
                 copy = place_unit(self._placement, evaluation)
                 if copy is not None and copy.source == self._directory:
-                    return copy.directory, copy.values
+                    return copy
             evaluation.copies.clear()  # In this revision, the stack does not have the unit.
-        return self._directory, None
+        return Copy(self._directory, self._directory)
 
     def _trace(self, evaluate: Callable[[_Scopes, Evaluation], object], path: Path, line: int) -> str:
         """Return what the unknown value at `path` and `line` depends on, so that a change to it can still be noticed.
 
         The files whose paths are unknown too are recorded as unknown inputs.
         """
+        evaluation = self._evaluate_with_trace(evaluate)
+        definitions = "\n".join(evaluation.trace or ())
+        for file in evaluation.unknown_files:
+            pattern = build_pattern(file.text, file.directory, definitions, locate=evaluation.locate)
+            self._files.note_unknown(pattern, path, line)
+        return definitions
+
+    def _evaluate_with_trace(self, evaluate: Callable[[_Scopes, Evaluation], object]) -> Evaluation:
         # Scopes evaluate each definition once, so only new ones show all that is needed.
         evaluation = Evaluation(files=self._files)
         with suppress(UnreadableProblem):
@@ -164,20 +196,25 @@ class UnitReader:
             evaluation.trace = []
             evaluation.unknown_files.clear()
             evaluate(scopes, evaluation)
-        definitions = "\n".join(evaluation.trace or ())
-        for file in evaluation.unknown_files:
-            pattern = build_pattern(file.text, file.directory, definitions, locate=evaluation.locate)
-            self._files.note_unknown(pattern, path, line)
-        return definitions
+        return evaluation
 
     def _trace_arguments(self, owner: Scope, body: Body, line: int) -> str:
-        def evaluate(scopes: _Scopes, _: Evaluation) -> None:
-            for scope in scopes.merged:
-                if scope.path == owner.path:
-                    for attribute in body.attributes:
-                        scope.evaluate(body, attribute.name)
+        return self._trace(partial(_evaluate_arguments, owner, body), owner.path, line)
 
-        return self._trace(evaluate, owner.path, line)
+    def _list_definitions(self, owner: Scope, attribute: Attribute) -> list[str]:
+        """Return an attribute's expression, and the expressions that it refers to."""
+        if not _REFERENCE.search(attribute.expression):
+            return [attribute.expression]  # Saves reading the unit's files again.
+        return self._evaluate_with_trace(partial(_evaluate_arguments, owner, Body((attribute,)))).trace or []
+
+    def _describe_unknown_settings(self, scopes: _Scopes) -> tuple[UnreadPart, ...]:
+        parts = []
+        for index, setting in enumerate(scopes.unknown_settings):
+            path = setting.scope.path
+            definitions = self._trace(partial(_evaluate_unknown_setting, index), path, setting.line)
+            origin = f"{setting.name}\n{definitions}"
+            parts.append(UnreadPart(reason=setting.reason, path=str(path), line=setting.line, origin=origin))
+        return tuple(parts)
 
     def _describe_unread(self, reason: str, scope: Scope, body: Body, line: int) -> UnreadPart:
         origin = self._trace_arguments(scope, body, line)
@@ -244,6 +281,18 @@ class UnitReader:
             reason = f"Lockwarden cannot evaluate the Terragrunt `generate` argument in {scope.path.name}"
             gaps.append(self._describe_unread(reason, scope, argument, attribute.line))
         return generated
+
+
+def _evaluate_arguments(owner: Scope, body: Body, scopes: _Scopes, _: Evaluation) -> None:
+    for scope in scopes.merged:
+        if scope.path == owner.path:
+            scope.evaluate_all(body)
+
+
+def _evaluate_unknown_setting(index: int, scopes: _Scopes, _: Evaluation) -> None:
+    # The setting is missing if its file could not be read a second time.
+    for setting in scopes.unknown_settings[index : index + 1]:
+        setting.scope.evaluate_all(setting.body)
 
 
 def _evaluate_include(block: Block, scopes: _Scopes, _: Evaluation) -> None:

@@ -6,15 +6,16 @@ request could use them to run commands, or to send a secret to a host as part of
 
 from __future__ import annotations
 
+import copy
 import hashlib
 import os
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Final, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
@@ -39,9 +40,13 @@ from lockwarden.core.tfconfig.expressions import (
 )
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.names import UNIT_FILE
-from lockwarden.core.tfconfig.syntax import Block, Body, UnreadableProblem
+from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, UnreadableProblem
 from lockwarden.core.tfconfig.unknown_paths import FILE_FUNCTIONS
 
+ValuesLoader: TypeAlias = Callable[[], Evaluated]
+"""Returns `values` on first use, so that a trace includes them only if they are needed."""
+
+_VALUES_FILE: Final = "terragrunt.values.hcl"
 _MAX_READ_DEPTH: Final = 4
 _MAX_PATH_LENGTH: Final = 1024
 _BLOCK_TYPES: Final = "terraform|required_providers|provider|module|variable|locals|output|resource|data|moved|import"
@@ -75,6 +80,8 @@ class Evaluation:
     """The files that functions would read, if we knew their paths."""
     copies: list[tuple[Path, Path]] = field(default_factory=list)
     """The directories that a stack generates, each with the one that it copies. Outermost first."""
+    features: list[tuple[Scope, Block]] = field(default_factory=list)
+    """The `feature` blocks of all files that were opened. One file can use a flag that another declares."""
 
     def locate(self, path: Path) -> Path:
         """Return the path in the repository that `path` is a copy of, or else the normalised path itself."""
@@ -102,12 +109,14 @@ class Scope:
     """One Terragrunt file, evaluated on behalf of a unit."""
 
     def __init__(
-        self, path: Path, unit: Path, evaluation: Evaluation, readers: tuple[Path, ...] = (), values: Evaluated = None
+        self,
+        path: Path,
+        unit: Path,
+        evaluation: Evaluation,
+        readers: tuple[Path, ...] = (),
+        load_values: ValuesLoader = lambda: None,
     ) -> None:
-        """`readers` are the directories whose `read_terragrunt_config` calls led here. Raises UnreadableProblem.
-
-        `values` are those that a stack passes to the unit.
-        """
+        """`readers` are the directories whose `read_terragrunt_config` calls led here. Raises UnreadableProblem."""
         self.path = evaluation.locate(path)
         if path.suffix == ".json" or (body := evaluation.files.parse_file(self.path)) is None:
             raise UnreadableProblem("not an HCL file")
@@ -116,7 +125,7 @@ class Scope:
         self._directory = path.parent
         self._unit = unit
         self._readers = readers
-        self._values = values
+        self._load_values = load_values
         self._evaluation = evaluation
         self._files = evaluation.files
         local_body = Body(tuple(local for block in body.get_blocks("locals") for local in block.body.attributes))
@@ -124,17 +133,29 @@ class Scope:
         self._locals = memoize(partial(self.evaluate, local_body), local_names)
         self.exports = memoize(self._export)
         """The file as `read_terragrunt_config` and an exposed `include` present it."""
+        self._features = memoize(self._trace_feature)
+        evaluation.features += ((self, block) for block in body.get_blocks("feature"))
+
+    def with_body(self, body: Body, path: Path) -> Scope:
+        """Return a scope for a body in the file at `path`, whose expressions see this file's locals and directory."""
+        scope = copy.copy(self)
+        scope.body, scope.path = body, path
+        self._evaluation.features += ((scope, block) for block in body.get_blocks("feature"))
+        return scope
 
     def load_include(self, block: Block) -> Scope:
+        """Open an included file, and expose it as `include.LABEL`. Raises UnreadableProblem."""
+        scope = self.includes["".join(block.labels)] = self.open_include(block)
+        return scope
+
+    def open_include(self, block: Block) -> Scope:
         """Raises UnreadableProblem."""
         name = self.evaluate_string(block.body, "path")
         if name is None:
             raise UnreadableProblem("Lockwarden cannot evaluate the `path` of the included file")
         path = Path(os.path.normpath(self._unit / name))
         self._reject_ignored(path)
-        scope = Scope(path, self._unit, self._evaluation, values=self._values)
-        self.includes["".join(block.labels)] = scope
-        return scope
+        return Scope(path, self._unit, self._evaluation, load_values=self._load_values)
 
     def note_if_unknown(self, path: Evaluated, *, is_relative_to_unit: bool) -> None:
         """Record a file that is needed, if its path is not fully known."""
@@ -159,6 +180,23 @@ class Scope:
             self._trace(attribute.expression, self._evaluation.trace)
         return evaluate_expression(attribute.expression, self._resolve)
 
+    def evaluate_all(self, body: Body) -> None:
+        """Add every argument of a body and of its nested blocks to the trace."""
+        for attribute in body.attributes:
+            self.evaluate(body, attribute.name)
+        for block in body.blocks:
+            self.evaluate_all(block.body)
+
+    def list_strings(self, attribute: Attribute) -> list[str]:
+        """Return the known strings in an expression that cannot be evaluated as a whole, such as a list."""
+        return list(filter(None, map(to_string, list_term_values(attribute.expression, self._resolve))))
+
+    def _trace_feature(self, name: str) -> None:
+        """A flag's value is unknown, because `--feature` can set it. A change to its default must still be noticed."""
+        for scope, block in tuple(self._evaluation.features):
+            if block.labels == (name,):
+                scope.evaluate(block.body, "default")
+
     def _trace(self, expression: str, trace: list[str]) -> None:
         """Record what an expression depends on, also inside syntax and functions that are not evaluated."""
         trace.append(expression.strip())
@@ -180,7 +218,7 @@ class Scope:
                 if data is not None and not self._files.is_ignored(path):
                     yield hashlib.sha256(data.replace(b"\r\n", b"\n")).hexdigest()
 
-    def defer(self, body: Body, name: str) -> LazyObject:
+    def _defer(self, body: Body, name: str) -> LazyObject:
         """Return an object argument without evaluating it yet, so that a trace includes it only if it is used."""
         arguments = memoize(partial(self.evaluate, body))
         return LazyObject(lambda key: merge_objects([arguments.get(name)]).get(key))
@@ -214,7 +252,7 @@ class Scope:
         # The file's own `inputs` win over those of its includes, so what we find is also what Terragrunt finds.
         # Its includes may add others, so the names remain unknown.
         if name == "inputs" and self.body.get_blocks("include"):
-            return self.defer(self.body, name)
+            return self._defer(self.body, name)
         if name == "inputs":
             return self.evaluate(self.body, name)
         return None
@@ -269,7 +307,9 @@ class Scope:
         if name == "local":
             return self._locals
         if name == "values":
-            return self._values
+            return self._load_values()
+        if name == "feature":
+            return self._features
         if name == "include" and "" in self.includes:
             return self.includes[""].exports
         if name == "include":
@@ -346,3 +386,13 @@ class Scope:
             if parent.is_relative_to(self._files.within) and self._files.exists(self._evaluation.locate(path)):
                 return str(path)
         return None
+
+
+def load_values_file(directory: Path, evaluation: Evaluation) -> Evaluated:
+    """Return the `values` of a unit or stack to which no stack passes any. Raises UnreadableProblem."""
+    path = evaluation.locate(directory / _VALUES_FILE)
+    # A file that Git ignores may hold a secret, which a change could put into a module's URL.
+    if not evaluation.files.exists(path) or evaluation.files.is_ignored(path):
+        return None
+    scope = Scope(directory / _VALUES_FILE, directory, evaluation)
+    return memoize(partial(scope.evaluate, scope.body), tuple(attribute.name for attribute in scope.body.attributes))

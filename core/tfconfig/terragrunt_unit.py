@@ -77,6 +77,13 @@ class GeneratedFile(Struct, frozen=True, kw_only=True):
         return UnreadPart(reason=reason, path=str(self.path), line=max(1, self.line), origin=self.trace())
 
 
+class UpgradeArgument(Struct, frozen=True, kw_only=True):
+    """A place where Terragrunt passes `-upgrade` to `init`."""
+
+    path: str
+    line: int
+
+
 class TerragruntUnit(Struct, frozen=True, kw_only=True):
     """A unit's configuration, merged with the files it includes."""
 
@@ -92,6 +99,8 @@ class TerragruntUnit(Struct, frozen=True, kw_only=True):
     """False if such a part is likely to replace requirements that were read."""
     early_hooks: tuple[UnreadPart, ...] = ()
     """The hooks that may change files before `init`."""
+    unknown_settings: tuple[UnreadPart, ...] = ()
+    upgrade_arguments: tuple[UpgradeArgument, ...] = ()
     binary: str | None = None
     """The value of `terraform_binary`."""
 

@@ -1,6 +1,6 @@
 """Find the directories that hold a configuration, and index how they refer to each other."""
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import islice
 from pathlib import Path
@@ -10,13 +10,14 @@ from msgspec import Struct
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.watching import TOOL_DIRECTORIES
 from lockwarden.core.tfconfig.names import (
+    GENERATED_STACK_DIRECTORY,
     STACK_FILE,
     STACK_SUFFIXES,
     TERRAGRUNT_FILES,
     UNIT_FILE,
     may_define_root,
 )
-from lockwarden.core.tfconfig.placements import Placement
+from lockwarden.core.tfconfig.placements import PlacedUnit, Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.workspace.file_trees import FileTree
 
@@ -107,17 +108,40 @@ class ConfigurationIndex:
         return _group((file, unit) for unit in self._unit_paths for file in self._read(unit).includes)
 
     @cached_property
-    def placements(self) -> dict[Path, list[Placement]]:
-        """Where Terragrunt stacks run each unit."""
+    def _placed_units(self) -> list[PlacedUnit]:
         stacks = [path for path, directory in self.directories.items() if directory.file.name == STACK_FILE]
         placed = [unit for stack in stacks for unit in self._read(stack).stack_units or ()]
         # A stack that another one copies does not run where it is defined.
         nested_stacks = {unit.source for unit in placed}
-        placements: dict[Path, list[Placement]] = {}
-        for unit in placed:
-            if unit.placement.stack not in nested_stacks:
-                placements.setdefault(unit.source, []).append(unit.placement)
-        return placements
+        return [unit for unit in placed if unit.placement.stack not in nested_stacks]
+
+    @cached_property
+    def placed_units(self) -> dict[Path, list[PlacedUnit]]:
+        """Where Terragrunt stacks run each unit."""
+        by_source: dict[Path, list[PlacedUnit]] = {}
+        for unit in self._placed_units:
+            by_source.setdefault(unit.source, []).append(unit)
+        return by_source
+
+    @cached_property
+    def placements(self) -> dict[Path, list[Placement]]:
+        return {source: [unit.placement for unit in units] for source, units in self.placed_units.items()}
+
+    @cached_property
+    def generated_units(self) -> dict[Path, Placement]:
+        """The directories that Terragrunt stacks generate for their local units, whether they exist or not."""
+        return {unit.directory: unit.placement for unit in self._placed_units if unit.directory is not None}
+
+    def list_placements(self, directory: Path) -> Sequence[Placement | None]:
+        """Return where Terragrunt stacks run a unit. None stands for a configuration's own directory."""
+        indexed = self.directories.get(directory)
+        if indexed is not None and indexed.file.name != UNIT_FILE:
+            return (None,)
+        # With `no_dot_terragrunt_stack`, a directory that has its own files may also be run without the stack.
+        may_be_generated = indexed is None or GENERATED_STACK_DIRECTORY in directory.parts
+        if may_be_generated and directory in self.generated_units:
+            return (self.generated_units[directory]._replace(is_generated_root=True),)
+        return [unit.placement for unit in self.placed_units.get(directory, ())] or (None,)
 
     def list_callers(self, directory: Path) -> Iterator[Path]:
         """Yield the configurations that read another directory, directly or through their modules."""

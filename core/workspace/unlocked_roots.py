@@ -134,6 +134,8 @@ def iter_unlocked_roots(
         path = model.files.resolve(file.parent)
         if file in ignored or model.find_caller(path) is not None:
             continue
+        if _is_locked_in_stacks(path, model, select_ignored):
+            continue
         lock_path = file.with_name(LOCK_FILE_NAME)
         # `fix` lists a lock file that roots share through symlinks under only one of its names.
         used_path = used_by_file[file]
@@ -153,6 +155,18 @@ def iter_unlocked_roots(
                 may_be_child=is_library and not required.is_unit,
                 obstacle=find_root_obstacle(file.parent, model),
             )
+
+
+def _is_locked_in_stacks(
+    unit: Path, model: RepositoryModel, select_ignored: Callable[[Iterable[Path]], Mapping[Path, IgnoreRule]]
+) -> bool:
+    """Return whether every copy that a Terragrunt stack makes of the unit has its own lock file."""
+    lock_files = []
+    for copy in model.get_index(unit).placed_units.get(unit, ()):
+        if copy.directory is None or not model.files.exists(copy.directory / LOCK_FILE_NAME):
+            return False
+        lock_files.append(copy.directory / LOCK_FILE_NAME)
+    return bool(lock_files) and not select_ignored(lock_files)
 
 
 def find_root_obstacle(directory: Path, model: RepositoryModel) -> str:
