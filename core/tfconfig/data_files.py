@@ -11,6 +11,7 @@ from functools import lru_cache
 from typing import TYPE_CHECKING, Final
 
 from lockwarden.core.tfconfig.expressions import MAX_LENGTH, Evaluated, LazyObject
+from lockwarden.core.values.json_depth import check_json_depth
 
 if TYPE_CHECKING:
     import yaml
@@ -44,6 +45,7 @@ def decode_json(text: str) -> Evaluated:
     if len(text) > MAX_LENGTH:
         return None
     try:
+        check_json_depth(text)
         return _convert_json(json.loads(text, parse_int=_Number, parse_float=_Number))
     except (ValueError, RecursionError):
         return None

@@ -20,6 +20,7 @@ from lockwarden.core.tfconfig.syntax import (
     UnreadableProblem,
     Value,
 )
+from lockwarden.core.values.json_depth import check_json_depth
 
 _LABELS: Final[Mapping[str, Mapping[str, int]]] = {
     "": {
@@ -64,6 +65,7 @@ def parse_json_body(text: str) -> Body:
         return json_object
 
     try:
+        check_json_depth(text)
         document = json.loads(text, object_pairs_hook=build_object)
     except ValueError as error:
         raise UnreadableProblem("invalid JSON", line=getattr(error, "lineno", 0)) from error
