@@ -11,8 +11,6 @@ from urllib.parse import unquote
 from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 
-_PUBLIC_PACKAGE_HOST: Final = "github.com"
-"""Both public registries list only modules that are on GitHub."""
 _URL: Final = re.compile(
     r"(?P<scheme>[a-z]+)://(?:[\w.+-]+@)?(?P<host>[a-z0-9.-]+|\[[0-9a-f:]+\])(?::(?P<port>\d+))?(?P<path>[/?].*)?",
     re.ASCII | re.IGNORECASE,
@@ -38,13 +36,6 @@ class KnownHosts:
                     return False
                 self._known.add(other)
         return bool(host)
-
-    def allows_package(self, url: str, registry: str) -> bool:
-        """Return whether a known registry may send us to the URL."""
-        if registry not in DEFAULT_REGISTRIES:
-            return True
-        # Anyone can publish on a public registry.
-        return get_contacted_host(url) == _PUBLIC_PACKAGE_HOST or self.allows(url)
 
 
 def _iter_base_hosts(logins: LoginHosts) -> Iterator[str]:

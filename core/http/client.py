@@ -119,6 +119,12 @@ class HttpClient:
         client.settings = replace(self.settings, package_retries=retries)
         return client
 
+    def with_any_redirect_host(self) -> Self:
+        """Return the same open client without `allows_redirect`. The other redirect rules still apply."""
+        client = copy(self)
+        client.settings = replace(self.settings, allows_redirect=None)
+        return client
+
     def with_tokens(self, credentials: CredentialsLookup) -> Self:
         """Return the same open client with a different token lookup."""
         client = copy(self)

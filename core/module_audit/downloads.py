@@ -7,7 +7,7 @@ import asyncio
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final, TypeAlias, TypeVar
 
 import msgspec
 from msgspec import Struct
@@ -23,20 +23,22 @@ from lockwarden.core.cache.package_files import MODULES_DIRECTORY
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.evidence.events import ModuleProgress
+from lockwarden.core.module_audit.fetch.access import decide_call_access
 from lockwarden.core.module_audit.fetch.configuration_files import iter_package_files
 from lockwarden.core.module_audit.fetch.file_spool import FileSpool, SpooledFiles
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
 from lockwarden.core.module_audit.fetch.git_settings import UserGit
-from lockwarden.core.module_audit.fetch.hosts import refuse_unknown_host
 from lockwarden.core.module_audit.fetch.resolver import ModuleResolver, ResolvedSource, SourceResolution
 from lockwarden.core.module_audit.trees import PackageTrees
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
 from lockwarden.core.modules.model.pinned_revisions import extract_pinned_revision
 from lockwarden.core.modules.model.resolution import (
+    Access,
     ArchiveUrl,
     GitRepository,
     ModuleRequest,
     PackageLocation,
+    PackageSource,
     RegistryModule,
     Unresolved,
     build_module_request,
@@ -44,12 +46,15 @@ from lockwarden.core.modules.model.resolution import (
 )
 from lockwarden.core.modules.model.sources import LocalSource, RegistryModuleSource, RemoteSource, parse_module_source
 from lockwarden.core.tfconfig.downloads import CallFailure, DownloadedModules, PackageFiles, RemoteCall, UnreadCause
+from lockwarden.core.tfconfig.requirements import UnreadCall
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.workspace.roots import RepositoryModel
 
 _Key = TypeVar("_Key")
 _Result = TypeVar("_Result")
+_PendingCalls: TypeAlias = dict[RemoteCall, set[Path]]
+"""Each call, with the downloaded packages that contain it."""
 MAX_CALLS: Final = 1_000
 """Limit on distinct module calls per run, including nested ones."""
 _CONCURRENCY: Final = 8
@@ -66,6 +71,8 @@ class FetchedModules(Struct):
     resolutions: dict[ModuleRequest, SourceResolution] = msgspec.field(default_factory=dict)
     packages: dict[tuple[PackageLocation, str], PackageFiles | Unresolved] = msgspec.field(default_factory=dict)
     """By location and revision."""
+    sources: dict[Path, PackageSource] = msgspec.field(default_factory=dict)
+    """Where each package came from, by its directory in `DownloadedModules`."""
     spool: FileSpool = msgspec.field(default_factory=FileSpool)
 
 
@@ -84,9 +91,8 @@ async def download_modules(
     if options.fetch_known_modules and not options.fetch_modules:
         runtime = _limit_to_known_hosts(runtime)
 
-    def list_pending() -> list[RemoteCall]:
-        calls = (unread for root, client in selected for unread in model.read(root, client).unread_calls)
-        return list(dict.fromkeys(unread.call for unread in calls if not unread.failure))
+    def list_pending() -> _PendingCalls:
+        return _group_pending(unread for root, client in selected for unread in model.read(root, client).unread_calls)
 
     fetched = earlier or FetchedModules()
     download = partial(
@@ -99,6 +105,17 @@ async def download_modules(
         model.apply_downloads()
         await download()
     return fetched
+
+
+def _group_pending(unread_calls: Iterable[UnreadCall]) -> _PendingCalls:
+    pending: _PendingCalls = {}
+    for unread in unread_calls:
+        if unread.failure:
+            continue
+        packages = pending.setdefault(unread.call, set())
+        if unread.package is not None:
+            packages.add(unread.package)
+    return pending
 
 
 def _limit_to_known_hosts(runtime: Runtime) -> Runtime:
@@ -129,11 +146,13 @@ async def _list_base_repositories(hosts: LoginHosts, options: AuditOptions, runt
     """Download the base's modules with every login, as `init` on the base would, and return their Git URLs."""
     downloads, fetched = DownloadedModules(), FetchedModules()
 
-    def list_pending() -> list[RemoteCall]:
-        return list(dict.fromkeys(call for calls in hosts.base_calls for call in calls.iter_pending_calls(downloads)))
+    def list_pending() -> _PendingCalls:
+        # No call gets access through its package here, because an anonymous request must not add a host for logins.
+        return {call: set() for calls in hosts.base_calls for call in calls.iter_pending_calls(downloads)}
 
     await _download_levels(list_pending, downloads, fetched, options, replace(runtime, login_hosts=None))
-    sources = (*fetched.resolutions, *(location.source for location, _ in fetched.packages))
+    locations = [location for location, _ in fetched.packages if not location.access.is_anonymous]
+    sources = (*fetched.resolutions, *(location.source for location in locations))
     return [source.url for source in sources if isinstance(source, GitRepository)]
 
 
@@ -142,7 +161,7 @@ def _drop_failures(results: Mapping[_Key, _Result]) -> dict[_Key, _Result]:
 
 
 async def _download_levels(
-    list_pending: Callable[[], list[RemoteCall]],
+    list_pending: Callable[[], _PendingCalls],
     downloads: DownloadedModules,
     fetched: FetchedModules,
     options: AuditOptions,
@@ -154,7 +173,7 @@ async def _download_levels(
     if not pending:
         return
     # The clients share module registries and Git hosts, so one client's credentials serve the whole run.
-    runtime = runtime.select_client(pending[0].client)
+    runtime = runtime.select_client(next(iter(pending)).client)
     async with (
         PackageStore(None, now=lambda: runtime.now().timestamp()) as store,
         open_network(options, runtime, store, runtime.report) as network,
@@ -194,23 +213,25 @@ class _Downloader:
         self._slots = asyncio.Semaphore(_CONCURRENCY)
         self._progress = ModuleProgress(done=0, total=0)
 
-    async def download_all(self, calls: list[RemoteCall]) -> None:
+    async def download_all(self, pending: _PendingCalls) -> None:
         """Record a directory or a failure for each call."""
+        calls = list(pending)
         capacity = max(0, MAX_CALLS - self._progress.total)
         for call in calls[capacity:]:
             self._results.failures[call] = _TOO_MANY_CALLS
         self._advance(total=len(calls[:capacity]))
         async with asyncio.TaskGroup() as group:
             for call in calls[:capacity]:
-                group.create_task(self._download(call))
+                callers = [source for package, source in self._fetched.sources.items() if package in pending[call]]
+                group.create_task(self._download(call, callers))
 
     def _advance(self, *, done: int = 0, total: int = 0) -> None:
         self._progress = ModuleProgress(done=self._progress.done + done, total=self._progress.total + total)
         self._report(self._progress)
 
-    async def _download(self, call: RemoteCall) -> None:
+    async def _download(self, call: RemoteCall, callers: list[PackageSource]) -> None:
         async with self._slots:
-            result = await self._find_directory(call)
+            result = await self._find_directory(call, callers)
         if isinstance(result, Unresolved):
             self._results.failures[call] = CallFailure(
                 cause=UnreadCause.UNSUPPORTED if result.unsupported else UnreadCause.DOWNLOAD_FAILED,
@@ -224,14 +245,14 @@ class _Downloader:
             self._results.directories[call] = result
         self._advance(done=1)
 
-    async def _find_directory(self, call: RemoteCall) -> Path | Unresolved:
+    async def _find_directory(self, call: RemoteCall, callers: list[PackageSource]) -> Path | Unresolved:
         try:
             source = parse_module_source(
                 call.source, versioned=bool(call.version), default_registry=call.client.default_registry
             )
             if isinstance(source, LocalSource):
                 return Unresolved(reason="a local module cannot have a `version`", hint="")
-            resolved = await self._resolve(source, call)
+            resolved = await self._resolve(source, call, callers)
         except ModuleSourceError as error:
             return Unresolved(reason=error.message, hint=error.hint, unsupported=True)
         if isinstance(resolved, Unresolved):
@@ -250,7 +271,9 @@ class _Downloader:
             reason=f"the package has no module in “{subdirectory}”", hint="check the path after `//` in `source`"
         )
 
-    async def _resolve(self, source: RegistryModuleSource | RemoteSource, call: RemoteCall) -> SourceResolution:
+    async def _resolve(
+        self, source: RegistryModuleSource | RemoteSource, call: RemoteCall, callers: list[PackageSource]
+    ) -> SourceResolution:
         request: ModuleRequest | Unresolved
         if isinstance(source, RegistryModuleSource):
             request = RegistryModule(replace(source, subdirectory=""), call.version or "", call.backend_host)
@@ -258,22 +281,32 @@ class _Downloader:
             request = build_module_request(source, call.source)
         if isinstance(request, Unresolved):
             return request
-        if refusal := await refuse_unknown_host(request, self._known_hosts):
-            return refusal
+        access = await decide_call_access(self._known_hosts, request, callers)
+        if isinstance(access, Unresolved):
+            return access
         revision = extract_pinned_revision(source)
         if revision and isinstance(request, GitRepository | ArchiveUrl | OciModuleSource):
             # The download is verified against the pinned revision, and a cached one needs no request at all.
             package = request.repository_source if isinstance(request, OciModuleSource) else request
-            return ResolvedSource(revision=revision, description="", location=PackageLocation(source=package))
-        async with self._locks.setdefault(request, asyncio.Lock()):
-            if request not in self._fetched.resolutions:
-                self._fetched.resolutions[request] = await self._resolvers[call.client].resolve(request)
-        resolved = self._fetched.resolutions[request]
+            location = PackageLocation(source=package, access=access)
+            return ResolvedSource(revision=revision, description="", location=location)
+        resolved = await self._resolve_once(request, access, call.client)
         needs_clone = isinstance(resolved, Unresolved) and resolved.unsupported
         if isinstance(request, GitRepository) and needs_clone and is_short_commit(request.ref):
             # No tag or branch points to the commit, so only a full clone can find it.
-            return ResolvedSource(revision=request.ref, description="", location=PackageLocation(source=request))
+            location = PackageLocation(source=request, access=access)
+            return ResolvedSource(revision=request.ref, description="", location=location)
         return resolved
+
+    async def _resolve_once(self, request: ModuleRequest, access: Access, client: Client) -> SourceResolution:
+        resolver = self._resolvers[client]
+        if access.is_anonymous:
+            # The module lock check may log in, so it must not reuse this result.
+            return await resolver.resolve(request, access)
+        async with self._locks.setdefault(request, asyncio.Lock()):
+            if request not in self._fetched.resolutions:
+                self._fetched.resolutions[request] = await resolver.resolve(request, access)
+        return self._fetched.resolutions[request]
 
     async def _get_package(self, location: PackageLocation, revision: str) -> Path | Unresolved:
         key = location, revision
@@ -281,14 +314,17 @@ class _Downloader:
         async with self._locks.setdefault(identity, asyncio.Lock()):
             known = self._fetched.packages
             if key not in known:
-                # Two tags of a repository can name the same commit.
-                same = (files for other, files in known.items() if _identify_package(*other) == identity)
+                # Two tags of a repository can name the same commit. A failure may be due to the other call's access.
+                same = (
+                    files for other, files in _drop_failures(known).items() if _identify_package(*other) == identity
+                )
                 known[key] = next(same, None) or await self._read_package(location, revision, identity)
         files = self._fetched.packages[key]
         if isinstance(files, Unresolved):
             return files
         if key not in self._directories:
             self._directories[key] = self._results.add_package(files)
+            self._fetched.sources[self._directories[key]] = location.source
         return self._directories[key]
 
     async def _read_package(self, location: PackageLocation, revision: str, identity: str) -> PackageFiles | Unresolved:

@@ -14,6 +14,7 @@ from lockwarden.core.audit.network import Network, open_network
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.packages import PackageStore
+from lockwarden.core.module_audit.fetch.access import explain_withheld_login, select_http_client
 from lockwarden.core.module_audit.fetch.git_packages import GitPackages
 from lockwarden.core.module_audit.fetch.git_settings import UserGit
 from lockwarden.core.module_audit.fetch.hosts import ModuleHosts
@@ -24,6 +25,7 @@ from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
 from lockwarden.core.modules.model.resolution import (
+    Access,
     ArchiveUrl,
     GitRepository,
     PackageLocation,
@@ -113,25 +115,28 @@ class PackageTrees:
             with tempfile.TemporaryDirectory(prefix="lockwarden-", dir=get_temp_dir()) as name:
                 directory = Path(name)
                 try:
-                    download = partial(self._download, package.source, revision, directory, exact=exact)
+                    download = partial(self._download, package, revision, directory, exact=exact)
                     missing = await self.hosts.contact(package.source, download)
                     if missing is not None:
-                        return missing
+                        return explain_withheld_login(missing, package.access)
                     return await asyncio.to_thread(reader, enter_subdirectories(directory, package.subdirectories))
                 except ArchiveError as error:
                     return Unresolved(reason=error.message, hint=error.hint)
 
     async def _download(
-        self, package: PackageSource, revision: str, directory: Path, *, exact: bool
+        self, location: PackageLocation, revision: str, directory: Path, *, exact: bool
     ) -> Unresolved | None:
         """Download a package into an empty directory. Raises SourceError or ArchiveError."""
+        package, access = location.source, location.access
         if isinstance(package, GitRepository):
-            return await self._git.check_out(package, revision, directory, exact=exact)
+            return await self._git.check_out(
+                package, revision, directory, exact=exact, is_anonymous=access.is_anonymous
+            )
         async with self._store_lock:
-            return await self._download_archive(package, revision, directory)
+            return await self._download_archive(package, access, revision, directory)
 
     async def _download_archive(
-        self, package: OciModuleSource | ArchiveUrl, revision: str, directory: Path
+        self, package: OciModuleSource | ArchiveUrl, access: Access, revision: str, directory: Path
     ) -> Unresolved | None:
         if isinstance(package, OciModuleSource):
             packages = OciPackages(self._network.oci_registries, self._store)
@@ -141,7 +146,8 @@ class PackageTrees:
         expected = zh_of_digest(bytes.fromhex(Digest.parse(revision).value))
         if await self._store.unpack(expected, directory, kind=package.kind) is not None:
             return None  # Resolving the source has already downloaded the archive.
-        digest = await fetch_archive_digest(self._network.http_with_netrc, self._store, package, expected=expected)
+        http = select_http_client(self._network, access)
+        digest = await fetch_archive_digest(http, self._store, package, expected=expected)
         if digest != revision:
             return Unresolved(
                 reason=f"the module archive has changed on the server: expected {revision}, got {digest}",

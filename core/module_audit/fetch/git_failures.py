@@ -62,11 +62,9 @@ def describe_git_failure(
     `scoping_hint` is set if a login that names no host was withheld.
     """
     stderr = result.stderr.lower()
-    status = None
+    status = find_http_status(result)
     if any(marker in stderr for marker in _LOGIN_FAILURES):
         status, hint = 401, _LOGIN_HINT
-    elif match := _HTTP_STATUS.search(stderr):
-        status = int(match[1])
     if scoping_hint:
         hint = scoping_hint
     if ignored:
@@ -92,6 +90,13 @@ def log_git_failure(result: GitOutput, operation: str, environ: Mapping[str, str
     for line in result.stderr.splitlines():
         if _SSH_FAILURE.match(line):
             LOG.debug("SSH failed: %s", _redact(line, environ))
+
+
+def find_http_status(result: GitOutput) -> int | None:
+    match = _HTTP_STATUS.search(result.stderr)
+    if match is None:
+        return None
+    return int(match[1])
 
 
 def may_need_login(result: GitOutput) -> bool:

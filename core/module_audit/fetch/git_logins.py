@@ -97,6 +97,11 @@ def _apply_rewrite(rewrite: GitSetting, url: str) -> str:
     return rewrite.subsection + url.removeprefix(rewrite.value)
 
 
+def suggest_machine_entry(url: str) -> str:
+    advice = UnscopedLogin.NETRC.advice.format(hostname=get_login_host(url).partition(":")[0])
+    return f"`--fetch-known-modules` does not send {UnscopedLogin.NETRC.label}. If Git needs that login, {advice}"
+
+
 def suggest_scoping(logins: Sequence[UnscopedLogin], url: str) -> str:
     host = get_login_host(url)
     labels = " or ".join(login.label for login in logins)

@@ -41,20 +41,21 @@ class GitPackages:
         self._limits = limits
 
     async def check_out(
-        self, repository: GitRepository, commit: str, directory: Path, *, exact: bool = True
+        self, repository: GitRepository, commit: str, directory: Path, *, exact: bool = True, is_anonymous: bool = False
     ) -> Unresolved | None:
         """Check out `commit` into an empty private directory. Return None on success, or else the reason.
 
         With `exact`, submodules and Git LFS are rejected, because `init` would install more than this checkout has.
         """
-        return await asyncio.to_thread(self._download, repository.url, commit, directory, exact=exact)
+        user = self._user.for_request(is_anonymous=is_anonymous)
+        return await asyncio.to_thread(self._download, user, repository.url, commit, directory, exact=exact)
 
-    def _download(self, url: str, commit: str, directory: Path, *, exact: bool) -> Unresolved | None:
-        object_format = self._find_object_format(url, commit)
+    def _download(self, user: UserGit, url: str, commit: str, directory: Path, *, exact: bool) -> Unresolved | None:
+        object_format = self._find_object_format(user, url, commit)
         if isinstance(object_format, Unresolved):
             return object_format
         operation = f"fetch {commit} from {redact_source(url)}"
-        scratch = ScratchRepository(self._user, directory, url, limits=self._limits, operation=operation)
+        scratch = ScratchRepository(user, directory, url, limits=self._limits, operation=operation)
         try:
             created = scratch.create(object_format)
             if created.exit_code != 0:
@@ -63,11 +64,11 @@ class GitPackages:
         except (GitError, ToolError) as error:
             return describe_git_error(error, _HINT)
 
-    def _find_object_format(self, url: str, commit: str) -> str | Unresolved:
+    def _find_object_format(self, user: UserGit, url: str, commit: str) -> str | Unresolved:
         """Return the remote's hash algorithm, which the length of any full object ID shows."""
         digits = len(commit)
         if is_short_commit(commit):
-            listing = list_remote_refs(self._user, url, BRANCHES_AND_TAGS, self._limits)
+            listing = list_remote_refs(user, url, BRANCHES_AND_TAGS, self._limits)
             if isinstance(listing, Unresolved):
                 return listing
             digits = len(listing.partition(b"\t")[0])

@@ -33,18 +33,21 @@ class GitRemotes:
         self._user = user
         self._limits = limits
 
-    async def resolve_ref(self, repository: GitRepository) -> tuple[str, str] | Unresolved:
+    async def resolve_ref(
+        self, repository: GitRepository, *, is_anonymous: bool = False
+    ) -> tuple[str, str] | Unresolved:
         """Return the ref's current commit and a description of the matched ref. The ref can move at any time."""
-        return await asyncio.to_thread(self._resolve_ref, repository)
+        user = self._user.for_request(is_anonymous=is_anonymous)
+        return await asyncio.to_thread(self._resolve_ref, user, repository)
 
-    def _resolve_ref(self, repository: GitRepository) -> tuple[str, str] | Unresolved:
+    def _resolve_ref(self, user: UserGit, repository: GitRepository) -> tuple[str, str] | Unresolved:
         patterns = [name for name, _ in list_candidate_refs(repository.ref)]
         if patterns and is_short_commit(repository.ref):
             patterns = list(BRANCHES_AND_TAGS)
         if not patterns:
             return find_ref_commit(b"", repository.ref)
         patterns += [f"{name}^{{}}" for name in patterns if not name.endswith("*")]
-        listing = list_remote_refs(self._user, repository.url, patterns, self._limits)
+        listing = list_remote_refs(user, repository.url, patterns, self._limits)
         if isinstance(listing, Unresolved):
             return listing
         return find_ref_commit(listing, repository.ref)

@@ -5,9 +5,12 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.audit.login_hosts import get_login_host
 from lockwarden.core.git.executable import find_git
 from lockwarden.core.git.process import GitOutput, run_git_process
+from lockwarden.core.module_audit.fetch.git_anonymous import remove_logins
 from lockwarden.core.module_audit.fetch.git_failures import (
     describe_git_failure,
     find_login_prompt,
@@ -15,13 +18,24 @@ from lockwarden.core.module_audit.fetch.git_failures import (
     may_need_login,
 )
 from lockwarden.core.module_audit.fetch.git_logins import (
+    UnscopedLogin,
     find_unscoped_logins,
     iter_rewrites,
     rewrite_url,
     select_scoped_settings,
+    suggest_machine_entry,
     suggest_scoping,
 )
 from lockwarden.core.module_audit.fetch.git_netrc import hide_default_entry
+from lockwarden.core.module_audit.fetch.git_redirects import (
+    MAX_GIT_REDIRECTS,
+    MAX_TRACE_BYTES,
+    TOO_MANY_REDIRECTS,
+    TRACE_VARIABLES,
+    find_moved_repository,
+    is_redirect,
+    redirect_settings,
+)
 from lockwarden.core.module_audit.fetch.git_settings import GitSetting, UserGit, parse_settings, replace_settings
 from lockwarden.core.modules.model.resolution import Unresolved
 from lockwarden.core.system.log import LOG
@@ -52,6 +66,7 @@ class ScratchRepository:
         self._operation = operation
         self._ignored = {name for name in user.ignored_variables if name.startswith(("GIT_", "SSH_"))}
         self._scoping_hint = ""
+        self._refused_redirect: Unresolved | None = None
 
     def create(self, object_format: str = "sha1") -> GitOutput:
         """Git's default format depends on its version, and a fetch fails unless the remote has the same one."""
@@ -84,6 +99,38 @@ class ScratchRepository:
             settings = [setting for setting in settings if setting not in ignored]
             environ = replace_settings(environ, settings)
 
+        if self._user.is_anonymous:
+            return self._request(*remove_logins(environ, settings), arguments)
+        if self._user.limits_hosts and UnscopedLogin.NETRC in find_unscoped_logins(environ, settings, self.url):
+            return self._request_without_default_entry(environ, settings, arguments)
+        return self._request_with_allowed_logins(environ, settings, arguments)
+
+    def describe_failure(self, result: GitOutput, hint: str) -> Unresolved:
+        refusal = self._refused_redirect
+        if refusal is not None and is_redirect(result):
+            return replace(refusal, reason=f"git could not {self._operation}: {refusal.reason}")
+        return describe_git_failure(
+            result,
+            self._operation,
+            hint,
+            environ=self._user.environ,
+            ignored=self._ignored,
+            scoping_hint=self._scoping_hint,
+        )
+
+    def _request_without_default_entry(
+        self, environ: Mapping[str, str], settings: Sequence[GitSetting], arguments: Sequence[str]
+    ) -> GitOutput:
+        with hide_default_entry(environ) as home:
+            # Git would evaluate `includeIf "gitdir:~/…"` differently in another home directory.
+            result = self._request_with_allowed_logins(replace_settings(environ, settings) | home, settings, arguments)
+        if find_login_prompt(result) and not self._scoping_hint:
+            self._scoping_hint = suggest_machine_entry(rewrite_url(settings, self.url))
+        return result
+
+    def _request_with_allowed_logins(
+        self, environ: Mapping[str, str], settings: Sequence[GitSetting], arguments: Sequence[str]
+    ) -> GitOutput:
         hosts = self._user.login_hosts
         if hosts is None or not (unscoped := find_unscoped_logins(environ, settings, self.url)):
             return self._request(environ, settings, arguments)
@@ -113,16 +160,6 @@ class ScratchRepository:
             arguments = ("-c", "http.followRedirects=false", *arguments)
         return self._request(environ, settings, arguments)
 
-    def describe_failure(self, result: GitOutput, hint: str) -> Unresolved:
-        return describe_git_failure(
-            result,
-            self._operation,
-            hint,
-            environ=self._user.environ,
-            ignored=self._ignored,
-            scoping_hint=self._scoping_hint,
-        )
-
     def _request_with_scoped_logins(
         self, environ: Mapping[str, str], settings: Sequence[GitSetting], arguments: Sequence[str]
     ) -> GitOutput:
@@ -144,16 +181,45 @@ class ScratchRepository:
         variables |= _choose_certificates(environ, settings, self.url)
         variables |= _choose_ssh_command(environ, settings)
         variables |= _choose_protocols(environ, settings, self.url)
-        if not self._user.follows_redirects:
-            arguments = ("-c", "http.followRedirects=false", *arguments)
-        result = self._run_as_clone(variables, arguments)
+        if self._user.limits_hosts:
+            result = self._run_within_host(variables, settings, arguments)
+        else:
+            result = self._run_as_clone(variables, arguments)
         if result.exit_code != 0:
             log_git_failure(result, self._operation, self._user.environ)
         return result
 
-    def _run_as_clone(self, environ: Mapping[str, str], arguments: Sequence[str]) -> GitOutput:
+    def _run_within_host(
+        self, environ: Mapping[str, str], settings: Sequence[GitSetting], arguments: Sequence[str]
+    ) -> GitOutput:
+        """Run a command, and repeat it for each redirect to the same scheme, host and port."""
+        arguments = ("-c", "http.followRedirects=false", *arguments)
+        # The user's setting for one URL would take precedence over that option.
+        if overrides := [setting for setting in settings if setting.name == "http.followredirects"]:
+            settings = [setting for setting in settings if setting not in overrides]
+            environ = replace_settings(environ, settings)
+
+        trace_limits = replace(self._limits, stderr_bytes=MAX_TRACE_BYTES)
+        for _ in range(MAX_GIT_REDIRECTS + 1):
+            result = self._run_as_clone(environ, arguments)
+            if not is_redirect(result):
+                return result
+            # A separate run keeps the trace out of every error message.
+            trace = self._run_as_clone({**environ, **TRACE_VARIABLES}, arguments, trace_limits).stderr
+            target = find_moved_repository(rewrite_url(settings, self.url), trace)
+            if isinstance(target, Unresolved):
+                self._refused_redirect = target
+                return result
+            settings = redirect_settings(settings, self.url, target)
+            environ = replace_settings(environ, settings)
+        self._refused_redirect = TOO_MANY_REDIRECTS
+        return result
+
+    def _run_as_clone(
+        self, environ: Mapping[str, str], arguments: Sequence[str], limits: ProcessLimits | None = None
+    ) -> GitOutput:
         """A clone has a remote, which `includeIf "hasconfig:remote.*.url:…"` tests."""
-        return self._run(environ, ("-c", f"remote.origin.url={self.url}", *arguments))
+        return self._run(environ, ("-c", f"remote.origin.url={self.url}", *arguments), limits)
 
     def _name_git_dir(self) -> str:
         """Return a path to this repository that leads through the user's directory, as in `/src/../tmp/x/.git`.
@@ -164,14 +230,16 @@ class ScratchRepository:
         start = os.path.realpath(self._user.directory)
         return str(Path(start, os.path.relpath(os.path.realpath(self.directory), start), ".git"))
 
-    def _run(self, environ: Mapping[str, str], arguments: Sequence[str]) -> GitOutput:
+    def _run(
+        self, environ: Mapping[str, str], arguments: Sequence[str], limits: ProcessLimits | None = None
+    ) -> GitOutput:
         overrides = [part for setting in _CONFIG_OVERRIDES for part in ("-c", setting)]
         return run_git_process(
             [str(find_git(environ)), *overrides, *arguments],
             environ=environ,
             directory=self.directory,
             stdin=b"",
-            limits=self._limits,
+            limits=limits or self._limits,
             operation=self._operation,
         )
 

@@ -7,6 +7,7 @@ removes what selects a repository or points into a checkout.
 import os
 import re
 from collections.abc import Iterable, Iterator, Mapping
+from copy import copy
 from pathlib import Path
 from string import Template
 from typing import Final
@@ -123,13 +124,15 @@ class UserGit:
         checkouts: UntrustedPaths,
         is_under_review: bool,
         login_hosts: LoginHosts | None = None,
-        follows_redirects: bool = True,
+        limits_hosts: bool = False,
     ) -> None:
         """`directory` is the one in which the user would run `init`."""
         self.directory = directory
         self.login_hosts = login_hosts
         """None if every host may receive every login."""
-        self.follows_redirects = follows_redirects
+        self.limits_hosts = limits_hosts
+        """Whether the rules of `--fetch-known-modules` apply."""
+        self.is_anonymous = False
         self._original = environ
         self._checkouts = checkouts
         self._is_under_review = is_under_review
@@ -154,8 +157,14 @@ class UserGit:
             checkouts=checkouts,
             is_under_review=is_under_review,
             login_hosts=runtime.login_hosts,
-            follows_redirects=runtime.known_hosts is None,  # Git cannot limit them to some hosts.
+            limits_hosts=runtime.known_hosts is not None,
         )
+
+    def for_request(self, *, is_anonymous: bool) -> "UserGit":
+        """Return a copy with which Git sends no login at all if `is_anonymous`."""
+        user = copy(self)
+        user.is_anonymous = is_anonymous
+        return user
 
     def is_ignored(self, setting: GitSetting) -> bool:
         """Return whether a setting is in a checkout or points into one."""

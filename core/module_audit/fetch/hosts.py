@@ -7,7 +7,6 @@ from urllib.parse import urlsplit
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.known_hosts import KnownHosts
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
 from lockwarden.core.modules.model.resolution import (
     ArchiveUrl,
@@ -17,7 +16,7 @@ from lockwarden.core.modules.model.resolution import (
     RegistryModule,
     Unresolved,
 )
-from lockwarden.core.values import Action, Hint, ProblemCode
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import NotThereError, SourceError
 
 _Result = TypeVar("_Result")
@@ -76,29 +75,6 @@ async def _attempt(operation: Callable[[], Awaitable[_Result]], host: str) -> _R
             status=error.status,
         )
     return replace(result, host=host) if isinstance(result, Unresolved) else result
-
-
-async def refuse_unknown_host(
-    request: ModuleRequest, known: KnownHosts | None, registry: str = ""
-) -> Unresolved | None:
-    """Apply `--fetch-known-modules`, if `known` is set. `registry` is the host that has sent us to the request."""
-    if known is None:
-        return None
-    host = get_request_host(request)
-    url = f"https://{host}"
-    if isinstance(request, ArchiveUrl | PageUrl | GitRepository):
-        url = request.url
-    if registry:
-        is_allowed = await asyncio.to_thread(known.allows_package, url, registry)
-    else:
-        is_allowed = await asyncio.to_thread(known.allows, url)
-    if is_allowed:
-        return None
-    return Unresolved(
-        reason=f"{host} was not contacted, because the base uses no module from that host",
-        hint=Hint("if you trust that host, check this change with `--fetch-modules`", Action.FETCH_MODULES),
-        host=host,
-    )
 
 
 def get_request_host(request: ModuleRequest) -> str:

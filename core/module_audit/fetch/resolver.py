@@ -15,8 +15,14 @@ from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.downloads import download
+from lockwarden.core.module_audit.fetch.access import (
+    decide_package_access,
+    decide_page_access,
+    explain_withheld_login,
+    select_http_client,
+)
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
-from lockwarden.core.module_audit.fetch.hosts import ModuleHosts, get_request_host, refuse_unknown_host
+from lockwarden.core.module_audit.fetch.hosts import ModuleHosts, get_request_host
 from lockwarden.core.module_audit.fetch.oci_packages import OciPackages
 from lockwarden.core.module_audit.fetch.registries import ModuleRegistries
 from lockwarden.core.modules.model.indirection import (
@@ -27,6 +33,8 @@ from lockwarden.core.modules.model.indirection import (
 )
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
 from lockwarden.core.modules.model.resolution import (
+    DEFAULT_ACCESS,
+    Access,
     ArchiveUrl,
     GitRepository,
     ModuleRequest,
@@ -66,6 +74,7 @@ class ResolvedSource(Struct, frozen=True, kw_only=True):
 
 
 SourceResolution: TypeAlias = ResolvedSource | Unresolved
+_DecideAccess: TypeAlias = Callable[[ModuleRequest], Awaitable[Access | Unresolved]]
 
 
 class ModuleResolver:
@@ -81,64 +90,66 @@ class ModuleResolver:
         runtime: Runtime,
     ) -> None:
         """Git repositories are not queried if `remotes` is None. `client` selects the `host` blocks that apply."""
-        self._http = network.http_with_netrc
+        self._network = network
         self._store = store
         self._packages = OciPackages(network.oci_registries, store)
         self._registries = ModuleRegistries(network.http, network.get_service_overrides(client), runtime)
         self._remotes = remotes
         self._hosts = hosts
         self._known_hosts = runtime.known_hosts
-        self._locks: dict[ModuleRequest, asyncio.Lock] = {}
-        self._results: dict[ModuleRequest, SourceResolution] = {}
+        self._locks: dict[tuple[ModuleRequest, Access], asyncio.Lock] = {}
+        self._results: dict[tuple[ModuleRequest, Access], SourceResolution] = {}
 
-    async def resolve(self, request: ModuleRequest) -> SourceResolution:
-        return await self._resolve(request, MAX_HOPS)
+    async def resolve(self, request: ModuleRequest, access: Access = DEFAULT_ACCESS) -> SourceResolution:
+        return await self._resolve(request, access, MAX_HOPS)
 
-    async def _resolve(self, request: ModuleRequest, hops: int) -> SourceResolution:
+    async def _resolve(self, request: ModuleRequest, access: Access, hops: int) -> SourceResolution:
         match request:
             case OciModuleSource():
-                return await self._query_once(request, partial(self._resolve_oci, request))
+                return await self._query_once(request, access, partial(self._resolve_oci, request))
             case ArchiveUrl():
-                return await self._query_once(request, partial(self._resolve_archive, request))
+                return await self._query_once(request, access, partial(self._resolve_archive, request, access))
             case GitRepository() if is_full_commit(request.ref):
                 # The public registries point to commit IDs, which `git ls-remote` cannot look up.
-                location = PackageLocation(source=request)
+                location = PackageLocation(source=request, access=access)
                 return ResolvedSource(revision=request.ref.lower(), description="a commit ID", location=location)
             case GitRepository():
-                return await self._query_once(request, partial(self._resolve_git, request))
+                return await self._query_once(request, access, partial(self._resolve_git, request, access))
             case PageUrl():
-                return await self._resolve_page(request, hops)
+                return await self._resolve_page(request, access, hops)
             case RegistryModule():
                 return await self._resolve_registry(request, hops)
             case _:
                 assert_never(request)
 
     async def _query_once(
-        self, request: ModuleRequest, query: Callable[[], Awaitable[SourceResolution]]
+        self, request: ModuleRequest, access: Access, query: Callable[[], Awaitable[SourceResolution]]
     ) -> SourceResolution:
         """Different version constraints often lead to the same archive or tag."""
-        async with self._locks.setdefault(request, asyncio.Lock()):
-            if request not in self._results:
-                self._results[request] = await self._hosts.contact(request, query)
-        return self._results[request]
+        key = request, access
+        async with self._locks.setdefault(key, asyncio.Lock()):
+            if key not in self._results:
+                self._results[key] = explain_withheld_login(await self._hosts.contact(request, query), access)
+        return self._results[key]
 
-    async def _resolve_archive(self, archive: ArchiveUrl) -> SourceResolution:
+    async def _resolve_archive(self, archive: ArchiveUrl, access: Access) -> SourceResolution:
         return ResolvedSource(
-            revision=await fetch_archive_digest(self._http, self._store, archive),
+            revision=await fetch_archive_digest(select_http_client(self._network, access), self._store, archive),
             description="the archive at the module's download URL",
-            location=PackageLocation(source=archive),
+            location=PackageLocation(source=archive, access=access),
         )
 
-    async def _resolve_git(self, repository: GitRepository) -> SourceResolution:
+    async def _resolve_git(self, repository: GitRepository, access: Access) -> SourceResolution:
         if self._remotes is None:
             return Unresolved(
                 reason="the module source was not queried because of `--offline`",
                 hint=Hint("run without `--offline`", Action.GO_ONLINE),
             )
-        result = await self._remotes.resolve_ref(repository)
+        result = await self._remotes.resolve_ref(repository, is_anonymous=access.is_anonymous)
         if isinstance(result, Unresolved):
             return result
-        return ResolvedSource(revision=result[0], description=result[1], location=PackageLocation(source=repository))
+        location = PackageLocation(source=repository, access=access)
+        return ResolvedSource(revision=result[0], description=result[1], location=location)
 
     async def _resolve_oci(self, source: OciModuleSource) -> SourceResolution:
         package = await self._packages.resolve(source)
@@ -162,18 +173,19 @@ class ModuleResolver:
                 "downloads",
                 unsupported=True,
             )
-        registry = get_request_host(module)
+        decide = partial(decide_package_access, self._known_hosts, module=module)
         if location.direct:
-            archive = await self._resolve_next(ArchiveUrl(location.address), hops, registry)
+            archive = await self._resolve_next(ArchiveUrl(location.address), hops, decide)
             result, subdirectory = _add_referrer(archive, f"version {version}", location.address), ""
         else:
-            result, subdirectory = await self._follow(location.address, f"version {version}", hops, registry)
+            result, subdirectory = await self._follow(location.address, f"version {version}", hops, decide)
         return result if isinstance(result, Unresolved) else replace(result, version=version, subdirectory=subdirectory)
 
-    async def _resolve_page(self, page: PageUrl, hops: int) -> SourceResolution:
+    async def _resolve_page(self, page: PageUrl, access: Access, hops: int) -> SourceResolution:
         async def get_page() -> HttpDocument:
-            headers = self._http.build_login_headers(page.url)
-            return await self._http.get_document(page.url, stage=Stage.METADATA, limit=_PAGE_LIMIT, headers=headers)
+            http = select_http_client(self._network, access)
+            headers = http.build_login_headers(page.url)
+            return await http.get_document(page.url, stage=Stage.METADATA, limit=_PAGE_LIMIT, headers=headers)
 
         document = await self._hosts.contact(page, get_page)
         if isinstance(document, Unresolved):
@@ -181,13 +193,14 @@ class ModuleResolver:
         display_url = redact_url(page.url)
         if document.status not in _SUCCESS:
             reason = f"{display_url} returned HTTP {document.status} {get_status_phrase(document.status)}".rstrip()
-            return Unresolved(
+            failure = Unresolved(
                 reason=reason,
                 hint=_LOGIN_HINT if document.status in _NO_ACCESS else _CONTACT_HINT,
                 absent=document.status in _GONE,
                 host=get_request_host(page),
                 status=document.status,
             )
+            return explain_withheld_login(failure, access)
         address = document.headers.get(TERRAFORM_GET_HEADER, "") or extract_meta_address(document.body)
         if not address:
             return Unresolved(
@@ -195,14 +208,17 @@ class ModuleResolver:
                 "`terraform-get` meta tag)",
                 hint=_CONTACT_HINT,
             )
-        result, subdirectory = await self._follow(address, "the server", hops)
+        decide = partial(decide_page_access, self._known_hosts, page_urls=(page.url, document.url), page_access=access)
+        result, subdirectory = await self._follow(address, "the server", hops, decide)
         if isinstance(result, Unresolved) or not subdirectory:
             return result
         # For a page, `init` copies only the subdirectory. For a registry, it installs the whole package.
         location = result.location
         return replace(result, location=replace(location, subdirectories=(*location.subdirectories, subdirectory)))
 
-    async def _follow(self, address: str, referrer: str, hops: int, registry: str = "") -> tuple[SourceResolution, str]:
+    async def _follow(
+        self, address: str, referrer: str, hops: int, decide: _DecideAccess
+    ) -> tuple[SourceResolution, str]:
         """Resolve an address returned by a registry or server, and also return its subdirectory."""
         if hops < 1:
             return Unresolved(reason=f"the module source redirected more than {MAX_HOPS} times", hint=_CONTACT_HINT), ""
@@ -215,13 +231,15 @@ class ModuleResolver:
             ), ""
         if isinstance(request, Unresolved):
             return _add_referrer(request, referrer, address), source.subdirectory
-        result = await self._resolve_next(request, hops - 1, registry)
+        result = await self._resolve_next(request, hops - 1, decide)
         return _add_referrer(result, referrer, address), source.subdirectory
 
-    async def _resolve_next(self, request: ModuleRequest, hops: int, registry: str) -> SourceResolution:
+    async def _resolve_next(self, request: ModuleRequest, hops: int, decide: _DecideAccess) -> SourceResolution:
         """Resolve a request that a server has chosen."""
-        refusal = await refuse_unknown_host(request, self._known_hosts, registry)
-        return refusal or await self._resolve(request, hops)
+        access = await decide(request)
+        if isinstance(access, Unresolved):
+            return access
+        return await self._resolve(request, access, hops)
 
 
 def _add_referrer(result: SourceResolution, referrer: str, address: str) -> SourceResolution:

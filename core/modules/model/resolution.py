@@ -35,12 +35,25 @@ class ArchiveUrl(Struct, frozen=True):
 PackageSource: TypeAlias = OciModuleSource | GitRepository | ArchiveUrl
 
 
+class Access(Struct, frozen=True, kw_only=True):
+    """How `--fetch-known-modules` sends one request."""
+
+    is_anonymous: bool = False
+    """Whether every login is withheld, even one that is configured for the host."""
+    follows_any_redirect: bool = False
+    """Whether an HTTP download may be redirected to a host that is not known."""
+
+
+DEFAULT_ACCESS: Final = Access()
+
+
 class PackageLocation(Struct, frozen=True, kw_only=True):
     """A package's location after all indirections. May contain secrets."""
 
     source: PackageSource
     subdirectories: tuple[str, ...] = ()
     """Nested subdirectories from `terraform-get` pages. The innermost is the package."""
+    access: Access = DEFAULT_ACCESS
 
 
 class Resolved(Struct, frozen=True, kw_only=True):
