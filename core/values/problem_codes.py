@@ -68,6 +68,7 @@ class ProblemCode(StrEnum):
     PROVIDER_TYPE_MISMATCH = "provider-type-mismatch", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION
     REQUIREMENT_INVALID = "requirement-invalid", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION
     REQUIREMENTS_INCOMPLETE = ("requirements-incomplete", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION)
+    LOCK_FILE_BYPASSED = "lock-file-bypassed", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION
     LOCK_FILE_UNUSED = "lock-file-unused", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION
     MODULE_CHANGE_UNCHECKED = ("module-change-unchecked", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION)
     MODULE_NOT_READ = "module-not-read", Exit.INCOMPLETE, Fix.REVIEW, Ignore.NEVER, Group.CONFIGURATION

@@ -111,7 +111,11 @@ class ConfigurationChecker:
         path, client = Path(lock_file.path), self.model.get_client(lock_file)
         required, real_directory = self.model.read_for_lock_file(path, client), self.model.files.resolve(path.parent)
         # The TUI compares contexts after a reload. A new file without requirements must not make them differ.
-        required = ConfigurationRequirements(requirements=required.requirements)
+        required = ConfigurationRequirements(
+            requirements=required.requirements,
+            unread_parts=tuple(part for part in required.unread_parts if part.has_syntax_error),
+            unassigned_constraints=required.unassigned_constraints,
+        )
         return RootConstraints(required=required, client=client, directory=path.parent, real_directory=real_directory)
 
     def _find_problems(
@@ -296,4 +300,4 @@ class ConfigurationChecker:
 def summarize_requirements(required: ConfigurationRequirements) -> set[object]:
     providers = {(requirement.addresses, requirement.constraints) for requirement in required.requirements}
     calls = {unread.origin for unread in required.unread_calls}
-    return {*providers, *calls, required.client, ("backend", required.backend_host)}
+    return {*providers, *calls, required.client, ("backend", required.backend_host), ("upgrade", bool(required.upgrade_arguments))}

@@ -124,10 +124,6 @@ class ConfigurationIndex:
         return by_source
 
     @cached_property
-    def placements(self) -> dict[Path, list[Placement]]:
-        return {source: [unit.placement for unit in units] for source, units in self.placed_units.items()}
-
-    @cached_property
     def generated_units(self) -> dict[Path, Placement]:
         """The directories that Terragrunt stacks generate for their local units, whether they exist or not."""
         return {unit.directory: unit.placement for unit in self._placed_units if unit.directory is not None}

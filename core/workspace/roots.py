@@ -102,9 +102,10 @@ class RepositoryModel:
 
     def list_placements(self, directory: Path) -> Sequence[Placement | None]:
         """Return where Terragrunt stacks run a unit. None stands for a configuration's own directory."""
-        if not self.files.exists(directory / UNIT_FILE):
+        # In a fresh checkout, a directory that a stack generates has only its lock file.
+        if not self.files.exists(directory / UNIT_FILE) and not self.files.exists(directory / LOCK_FILE_NAME):
             return (None,)
-        return self.get_index(directory).placements.get(directory, (None,))
+        return self.get_index(directory).list_placements(directory)
 
     def inspect(self, directory: Path) -> ConfigurationRequirements:
         """Return a directory's configuration for questions about its role, which do not depend on the client."""

@@ -39,6 +39,12 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "whatever the lock file has.",
         "Give the provider the same `source` in both modules.",
     ),
+    ProblemCode.LOCK_FILE_BYPASSED: ProblemDescription(
+        "Terragrunt upgrades providers during init",
+        "Terragrunt's `extra_arguments` pass `-upgrade` to `init`. The client then ignores the locked versions, and "
+        "installs the newest that the constraints allow. That release may be denied or signed by another key.",
+        "Remove `-upgrade`, and change versions with `lockwarden upgrade`.",
+    ),
     ProblemCode.REQUIREMENT_INVALID: ProblemDescription(
         "invalid provider requirement",
         "`init` rejects a provider's `version` or `source`, such as `^2.0` or a URL. The lock file was not compared "

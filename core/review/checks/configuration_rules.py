@@ -20,6 +20,7 @@ from lockwarden.core.tfconfig.requirements import (
     ProviderRequirement,
     UnreadCall,
 )
+from lockwarden.core.tfconfig.terragrunt_unit import UpgradeArgument
 from lockwarden.core.tfconfig.unknown_constraints import SYNTAX_HINT, UnknownConstraint
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.clients import CLIENT_NAMES
@@ -112,9 +113,23 @@ def check_configuration(
             line=invalid.line,
         )
     yield from (_report_mismatch(passed, client, format_path) for passed in required.mismatched_providers)
+    yield from (_report_upgrade(argument, format_path) for argument in required.upgrade_arguments)
     if not is_complete and not _has_only_invalid_parts(required):
         others = tuple(unread for unread in required.unread_calls if unread not in reported_calls)
         yield _report_incomplete(replace(required, unread_calls=others), format_path, can_fetch=can_fetch)
+
+
+def _report_upgrade(argument: UpgradeArgument, format_path: Callable[[str], str]) -> Problem:
+    """The finding names no root, so that a report gives it once for all units that include the file."""
+    return Problem(
+        code=ProblemCode.LOCK_FILE_BYPASSED,
+        severity=Severity.WARNING,
+        message="Terragrunt passes `-upgrade` to `init`, which then ignores the locked versions. It can install a "
+        "release that is denied or was never checked",
+        hint="remove `-upgrade` from `extra_arguments`",
+        path=format_path(argument.path),
+        line=argument.line,
+    )
 
 
 def _report_mismatch(passed: PassedProvider, client: Client, format_path: Callable[[str], str]) -> Problem:
