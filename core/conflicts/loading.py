@@ -5,6 +5,7 @@ the other's hashes. Entries that the user has already edited by hand come from t
 """
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -35,6 +36,7 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file, read_lock_file_bytes
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.roots import format_path_from
 
 
 def find_conflict(
@@ -110,7 +112,8 @@ def resolve_lock_file(
     """
     second_reader, checker = finder.second_reader, finder.configurations
     required = checker.model.read_for_lock_file(Path(conflict.path), conflict.client) if checker else NOTHING_REQUIRED
-    result = resolve_conflict(conflict, reviews, choices, required=required)
+    format_path = partial(format_path_from, Path(conflict.path).parent)
+    result = resolve_conflict(conflict, reviews, choices, required=required, format_path=format_path)
     if result.unresolved:
         return ResolvedFile(resolution=result, after=None, review=None)
     data = result.render_lock_file(second_reader)

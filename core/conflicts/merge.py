@@ -120,6 +120,8 @@ class ResolvedProvider(Struct, frozen=True, kw_only=True):
     omitted: tuple[OmittedHash, ...]
     notes: tuple[str, ...] = ()
     may_be_replaced: bool = False
+    unknown_constraint: str = ""
+    """Describes the constraint that prevents selecting a version, if there is one. `entry` is then None."""
 
     @property
     def address(self) -> ProviderAddress:
@@ -181,6 +183,16 @@ def select_version(
         if versions[-1] == base:
             return versions[-2], "the version that changed since the merge base"
     return versions[-1], "the higher version"
+
+
+def is_version_open(candidates: Sequence[Candidate], choices: MergeChoices, allows: Callable[[Version], bool]) -> bool:
+    """Return whether neither the user nor the readable constraints decide between the sides' versions."""
+    versions = {candidate.entry.version for candidate in candidates}
+    sides = {candidate.side for candidate in candidates}
+    choice, _ = choices.get_choice(candidates[0].entry.address)
+    if choice in {*VersionPreference, *versions, *sides}:
+        return False
+    return len(set(filter(allows, versions)) or versions) > 1
 
 
 def merge_entries(

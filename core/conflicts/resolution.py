@@ -1,16 +1,18 @@
 """Resolve every provider in a conflicted lock file."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.conflicts.merge import (
     Candidate,
     MergeChoices,
     ResolvedProvider,
     has_conflict,
+    is_version_open,
     merge_entries,
     resolve_provider,
     restore_platforms,
@@ -78,6 +80,7 @@ def resolve_conflict(
     choices: MergeChoices,
     *,
     required: ConfigurationRequirements = NOTHING_REQUIRED,
+    format_path: Callable[[str], str] = str,
 ) -> Resolution:
     """Resolve a conflict from the reviews of its sides. Raises InputError as `select_version` does."""
     by_address: defaultdict[ProviderAddress, list[tuple[int, Candidate]]] = defaultdict(list)
@@ -103,7 +106,14 @@ def resolve_conflict(
         number, selected = next(pair for pair in entries if pair[1].entry.version == version)
         evaluated = reviews[number].evaluate_entry(selected.review, merged)
         evaluated = restore_platforms(candidates, evaluated, reviews[number])
-        providers.append(resolve_provider(candidates, evaluated, reason=reason, required=constraints))
+        resolved = resolve_provider(candidates, evaluated, reason=reason, required=constraints)
+        # A constraint that cannot be read may exclude either version, so only the user can choose.
+        unknown = required.find_unknown_constraint(address)
+        if unknown is not None and is_version_open(candidates, choices, allows):
+            resolved = replace(
+                resolved, entry=None, omitted=(), notes=(), unknown_constraint=unknown.describe(format_path)
+            )
+        providers.append(resolved)
     return Resolution(
         conflict=conflict,
         reviews=tuple(reviews),

@@ -38,6 +38,10 @@ def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
         yield ""
         yield from render_resolved_provider(provider)
     yield ""
+    if undecided := [str(provider.address) for provider in result.unresolved if provider.unknown_constraint]:
+        yield f"Cannot write the lock file: no version was selected for {', '.join(undecided)}"
+        yield "  help: correct the configuration first, or choose a version with `--take`"
+        return
     if resolved_file.after is None:
         names = ", ".join(str(resolved_provider.address) for resolved_provider in result.unresolved)
         refused = any(provider.has_withheld_hashes or provider.may_be_replaced for provider in result.unresolved)
@@ -90,6 +94,8 @@ def format_row_verdicts(rows: Iterable[HashRow]) -> str:
 
 
 def format_selected_version(provider: ResolvedProvider) -> str:
+    if provider.unknown_constraint:
+        return f"✗ no version was selected: {provider.unknown_constraint}"
     if provider.may_be_replaced:
         return (
             f"✗ the packages of {provider.version} may have been replaced since they were locked. Review the "

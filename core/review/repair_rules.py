@@ -158,6 +158,7 @@ def _add_hint(provider: ProviderReview, text: str, *, exclusive: bool) -> Provid
 def may_allow(required: ConfigurationRequirements, client: Client, address: ProviderAddress, version: Version) -> bool:
     """Return False if the requirements exclude the version, even if only some of them could be read."""
     known = required.group_by_provider(client).get(address, ())
-    terms = tuple(term for requirement in known if (parsed := requirement.parse_constraints()) for term in parsed.terms)
+    constraints = (requirement.read_constraints() for requirement in known)
+    terms = tuple(term for item in constraints if isinstance(item, VersionConstraints) for term in item.terms)
     is_complete = known and required.is_complete  # An unread module could select a pre-release.
     return VersionConstraints(terms).allows(version) if is_complete else all(term.allows(version) for term in terms)

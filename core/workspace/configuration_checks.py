@@ -300,4 +300,10 @@ class ConfigurationChecker:
 def summarize_requirements(required: ConfigurationRequirements) -> set[object]:
     providers = {(requirement.addresses, requirement.constraints) for requirement in required.requirements}
     calls = {unread.origin for unread in required.unread_calls}
-    return {*providers, *calls, required.client, ("backend", required.backend_host), ("upgrade", bool(required.upgrade_arguments))}
+    return {
+        *providers,
+        *calls,
+        required.client,
+        ("backend", required.backend_host),
+        ("upgrade", bool(required.upgrade_arguments)),
+    }

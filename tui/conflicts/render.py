@@ -51,6 +51,8 @@ def render_conflict_row(provider: ResolvedProvider, width: int) -> Content:
 
 
 def _describe_unresolved(*providers: ResolvedProvider) -> str:
+    if any(provider.unknown_constraint for provider in providers):
+        return "no selected version"
     refused = any(provider.has_withheld_hashes or provider.may_be_replaced for provider in providers)
     return "no acceptable hashes" if refused else "no confirmed hashes"
 
@@ -90,7 +92,10 @@ def render_conflict_detail(provider: ResolvedProvider, width: int) -> Iterator[C
         text = format_row_verdicts(row for row in candidate.review.rows if row.locked) or "no hashes"
         yield from render_field("", render_plain(text, QUIET), width)
     indicator = TONES[Tone.AGAINST if provider.entry is None else Tone.FOR]
-    yield from render_field("Selected", render_plain(f"{provider.version}, {provider.reason}", indicator.style), width)
+    selected = f"{provider.version}, {provider.reason}"
+    if provider.unknown_constraint:
+        selected = f"none: {provider.unknown_constraint}"
+    yield from render_field("Selected", render_plain(selected, indicator.style), width)
     if len(list_candidate_versions(provider)) > 1:
         yield from render_field("", render_plain(expand_keys("press ⟨switch version⟩ to switch version"), QUIET), width)
     for note in provider.notes:

@@ -97,7 +97,7 @@ def test_generated_files_replace_requirements(
 def test_generated_requirement_is_located_in_its_block(tmp_path: Path) -> None:
     (requirement,) = read(tmp_path, {UNIT: generate(declare("1.0.0-${local.x}"))}).requirements
     assert (Path(requirement.path), requirement.line) == (tmp_path / UNIT, 7)
-    assert requirement.parse_constraints() is None
+    assert requirement.has_unknown_constraint
 
 
 def test_parent_configuration_generates_nothing_beside_itself(tmp_path: Path) -> None:

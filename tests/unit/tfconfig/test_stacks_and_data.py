@@ -92,7 +92,7 @@ def read_constraints(top: Path, files: dict[str, str], unit: str = "catalog/unit
     model = RepositoryModel({}, Client.TERRAFORM)
     model.list_directories(top)
     requirements = [item for item in model.inspect(top / unit).requirements if item.is_certain]
-    return {item.parse_constraints() and str(item.parse_constraints()) for item in requirements}
+    return {None if item.has_unknown_constraint else str(item.read_constraints()) for item in requirements}
 
 
 @pytest.mark.parametrize(

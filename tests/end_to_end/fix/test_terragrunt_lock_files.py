@@ -1,0 +1,52 @@
+"""Lock files that a Terragrunt stack generates, and those that `init -upgrade` ignores."""
+
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.fix_project import Project, list_codes, require_widget
+
+CHANGE = ("-r", "--affected-only", "--base", "HEAD")
+GENERATED = "live/.terragrunt-stack/app"
+STACK = 'unit "app" {\n  source = "../units/app"\n  path = "app"\n}\n'
+
+
+def test_generated_lock_file_follows_its_unit(project: Project) -> None:
+    project.publish("old", "new")
+    project.write(
+        {
+            "live/terragrunt.stack.hcl": STACK,
+            "units/app/terragrunt.hcl": "",
+            "units/app/main.tf": require_widget("1.0.0"),
+            f"{GENERATED}/{LOCK_FILE}": project.render("old", constraints="1.0.0"),
+        }
+    )
+    project.commit()
+    project.write({"units/app/main.tf": require_widget("1.1.0")})
+    assert list_codes(project.check(*CHANGE, expected=1).out) == ["version-not-allowed"]
+
+    project.run("fix", "-r")
+    assert project.read_lock(GENERATED) == project.render("new", constraints="1.1.0")
+    assert not (project.directory / "units/app" / LOCK_FILE).exists()
+
+    # A second copy needs a lock file too, and one that Git ignores does not count.
+    project.write({"other/terragrunt.stack.hcl": STACK})
+    assert list_codes(project.check(*CHANGE).out) == ["lock-file-missing"]
+    project.write({"other/.gitignore": ".terragrunt-stack\n", f"other/.terragrunt-stack/app/{LOCK_FILE}": ""})
+    assert list_codes(project.check(*CHANGE).out) == ["lock-file-missing"]
+
+
+def test_upgrade_argument_is_reported_once(project: Project) -> None:
+    project.publish("old")
+    for name in ("a", "b"):
+        project.write(
+            {
+                "live/root.hcl": "",
+                f"live/{name}/terragrunt.hcl": 'include {\n  path = "../root.hcl"\n}\n',
+                f"live/{name}/main.tf": require_widget(),
+                f"live/{name}/{LOCK_FILE}": project.render("old"),
+            }
+        )
+    project.commit()
+    arguments = 'extra_arguments "a" {\ncommands = ["init"]\narguments = ["-upgrade"]\n}\n'
+    project.write({"live/root.hcl": f"terraform {{\n{arguments}}}\n"})
+    output = project.check(*CHANGE).out
+    assert list_codes(output) == ["lock-file-bypassed"]
+    assert "live/root.hcl:4" in output
