@@ -47,7 +47,7 @@ class Copy(NamedTuple):
         """Return the `autoinclude` block, or else the file that it would replace. Raises UnreadableProblem."""
         if self.autoinclude is not None:
             return [self.autoinclude]
-        if evaluation.files.exists(self.source / name):
+        if evaluation.has_file(self.directory / name):
             return [self.open_file(name, evaluation)]
         return []
 

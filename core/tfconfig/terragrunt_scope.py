@@ -91,6 +91,10 @@ class Evaluation:
                 return source / path.relative_to(directory)
         return path
 
+    def has_file(self, path: Path) -> bool:
+        """Return whether a path exists once the stacks are generated. Raises UnreadableProblem."""
+        return self.files.exists(self.locate(path))
+
     def find_local_source(self, source: str | None, directory: Path) -> Path | None:
         """Return the directory that a `source` in `directory` names, or None if it is remote or unknown."""
         if source is None or not source.startswith((".", "/")):
@@ -383,7 +387,7 @@ class Scope:
     def _find_in_parents(self, name: str) -> str | None:
         for parent in self._unit.parents:
             path = parent / name
-            if parent.is_relative_to(self._files.within) and self._files.exists(self._evaluation.locate(path)):
+            if parent.is_relative_to(self._files.within) and self._evaluation.has_file(path):
                 return str(path)
         return None
 
@@ -392,7 +396,7 @@ def load_values_file(directory: Path, evaluation: Evaluation) -> Evaluated:
     """Return the `values` of a unit or stack to which no stack passes any. Raises UnreadableProblem."""
     path = evaluation.locate(directory / _VALUES_FILE)
     # A file that Git ignores may hold a secret, which a change could put into a module's URL.
-    if not evaluation.files.exists(path) or evaluation.files.is_ignored(path):
+    if not evaluation.has_file(directory / _VALUES_FILE) or evaluation.files.is_ignored(path):
         return None
     scope = Scope(directory / _VALUES_FILE, directory, evaluation)
     return memoize(partial(scope.evaluate, scope.body), tuple(attribute.name for attribute in scope.body.attributes))
