@@ -10,6 +10,7 @@ from benchmarks.bumps import measure_opentofu_bump, measure_small_bump, measure_
 from benchmarks.everyday import EVERYDAY_PROVIDERS, measure_everyday_checks
 from benchmarks.fill_mirror import MIRRORED_PROVIDERS, measure_fill_mirror
 from benchmarks.machine import find_clients
+from benchmarks.pins import measure_pin_edits
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
 from benchmarks.releases import HOST, OPENTOFU_HOST, PLATFORMS, TERRAFORM_HOST, ProviderSet, Release
 from benchmarks.roots import COMMIT_ALL, verify_lock_file, write_root, write_tree
@@ -175,6 +176,7 @@ SCENARIOS: Final = {
     "start-up": Scenario(EVERYDAY_PROVIDERS, measure_start_up),
     "upgrade-one": Scenario(MANY_PROVIDERS, measure_upgrade_of_one),
     "upgrade": Scenario(_UPGRADED, _measure_upgrade),
+    "pins": Scenario(_UPGRADED, measure_pin_edits, TERRAFORM_HOST),
     "bump-small": Scenario(_UPGRADED, measure_small_bump, TERRAFORM_HOST),
     "bump-terraform": Scenario(_BUMPED, measure_terraform_bump, TERRAFORM_HOST),
     "bump-opentofu": Scenario(_BUMPED, measure_opentofu_bump, OPENTOFU_HOST),

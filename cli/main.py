@@ -28,7 +28,7 @@ from lockwarden.cli.definitions import (
 )
 from lockwarden.cli.definitions.base import write_examples, write_options
 from lockwarden.cli.definitions.short_help import note_help_flag, shorten_options, wants_short_help
-from lockwarden.cli.definitions.suggestions import ALIASES, suggest_command
+from lockwarden.cli.definitions.suggestions import ALIASES, COMMAND_ADVICE, suggest_command
 from lockwarden.cli.shared.exit_handling import run_command
 from lockwarden.cli.shared.options import add_color_option
 from lockwarden.cli.shared.process_tuning import block_unneeded_imports, tune_gc
@@ -98,6 +98,8 @@ class _PathOrCommand(click.Group):
 
     def _reject_unknown_command(self, ctx: click.Context, word: str, rest: Sequence[str]) -> None:
         message = f"“{word}” is not a command or a path"
+        if advice := COMMAND_ADVICE.get(word):
+            raise click.UsageError(f"{message}. {advice}", ctx)
         if suggestion := suggest_command(word, self.commands):
             raise click.UsageError(f"{message}. Did you mean `lockwarden {suggestion}`?", ctx)
         # With a base, the word may be a root that the change has deleted.

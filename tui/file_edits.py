@@ -11,7 +11,8 @@ from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.state.history import WrittenFile
 from lockwarden.tui.state.ports import ContextStore
@@ -86,3 +87,11 @@ def name_files(paths: Sequence[Path]) -> str:
     if len(paths) > _MAX_NAMED_EDITS:
         return format_count(len(paths), "file")
     return ", ".join(map(format_relative_path, paths))
+
+
+def add_written_files(error: LockwardenError, written: Sequence[WrittenFile], *, total: int) -> LockwardenError:
+    """If a write of several files fails, the user must learn which of them have changed."""
+    if total == 1:
+        return error
+    names = summarize_names((format_relative_path(file.path) for file in written), None) or "nothing"
+    return LockwardenError(f"{error.message} (written before this error: {names})", hint=error.hint)

@@ -10,10 +10,9 @@ from typing import Any
 from msgspec.structs import replace
 from textual.app import App
 
-from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockFileChangedError, LockwardenError
-from lockwarden.tui.file_edits import FileEdit
-from lockwarden.tui.render.text import format_relative_path
+from lockwarden.tui.file_edits import FileEdit, add_written_files
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
@@ -57,10 +56,7 @@ class LockFileWriter:
                 await asyncio.to_thread(edit.save, edit.after)
                 written.append(edit.describe_write())
         except LockwardenError as error:
-            if len(edits) == 1:
-                raise
-            names = summarize_names((format_relative_path(file.path) for file in written), None) or "nothing"
-            raise LockwardenError(f"{error.message} (written before this error: {names})", hint=error.hint) from error
+            raise add_written_files(error, written, total=len(edits)) from None
         finally:
             await self.record(Write(name=name, files=tuple(written), approved=approved))
 

@@ -15,9 +15,10 @@ from lockwarden.cli.shared.report_files import ReportFile, parse_report_option
 from lockwarden.cli.shared.signals import defer_signals, run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import RawOptions
-from lockwarden.core.commands.fix import fix_lock_files, save_fixes
+from lockwarden.core.commands.fix import fix_lock_files
+from lockwarden.core.commands.fix_saving import save_fixes
 from lockwarden.core.commands.hooks import FixHook
-from lockwarden.core.fix.model import FixResult
+from lockwarden.core.fix.model import FixResult, Level, list_configuration_edits
 from lockwarden.core.fix.summary import describe_next_steps, summarize_edits
 from lockwarden.core.reports.model.edits import Edits
 from lockwarden.core.reports.model.result import RunResult
@@ -47,6 +48,8 @@ def run_fix(
     drop_platforms: tuple[str, ...],
     requires_modules: bool,
     only_upgrades: bool = False,
+    level: str = Level.MAJOR,
+    edits_constraints: bool = False,
     changed_only: bool = False,
     prune: bool = False,
     is_hook: bool = False,
@@ -76,6 +79,9 @@ def run_fix(
             upgrade=upgrade,
             upgrade_all=upgrade_all,
             only_upgrades=only_upgrades,
+            level=Level(level),
+            edits_constraints=edits_constraints,
+            is_hook=is_hook,
             drop_platforms=drop_platforms,
             prune=prune,
             requires_modules=requires_modules,
@@ -114,13 +120,14 @@ def _list_written(result: FixResult, planned: FixResult, *, is_interrupted: bool
     reason = "Interrupted" if is_interrupted else "Some lock files could not be written"
     yield f"{reason}. Changed {len(result.changed)} of {format_count(len(planned.changed), 'lock file')}."
     yield from (f"  {file.result.path}" for file in result.changed)
+    yield from (f"  {edit.path}" for edit in list_configuration_edits(result.changed))
 
 
 def _write_reports(run: RunResult, edits: Edits, output: Output, files: Sequence[ReportFile]) -> None:
     run = replace(run, edits=edits)
     if output.output_format == "text":
         if output.verbose:
-            write_stdout(join_escaped(format_diffs(edits.files)))
+            write_stdout(join_escaped(format_diffs((*edits.configuration_files, *edits.files))))
         on_stdout = replace(run, left_out=())  # The skipped paths were reported on stderr.
         print_styled(render_text_report(on_stdout, every_hash=output.verbose, quiet=output.quiet))
     else:

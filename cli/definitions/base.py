@@ -9,7 +9,12 @@ import click
 
 from lockwarden.cli.definitions.examples import format_examples
 from lockwarden.cli.definitions.short_help import note_help_flag, select_everyday_options, wants_short_help
-from lockwarden.cli.definitions.suggestions import reject_bare_upgrade, reject_provider_as_path, suggest_option
+from lockwarden.cli.definitions.suggestions import (
+    reject_bare_upgrade,
+    reject_provider_as_path,
+    select_similar_options,
+    suggest_option,
+)
 
 _OPTION_GROUPS: Final = {
     "Network and cache options": {"offline", "no_cache", "fresh", "jobs", "timeout", "insecure_http", "token_host"},
@@ -75,11 +80,12 @@ class Command(click.Command):
         reject_bare_upgrade(ctx, options)
         try:
             return super().parse_args(ctx, list(args))  # Click consumes the list.
-        except click.NoSuchOption:
+        except click.NoSuchOption as error:
             for argument in options:
                 if suggestion := suggest_option(ctx, argument):
                     raise click.UsageError(f"unknown option “{argument}”. Did you mean `{suggestion}`?", ctx) from None
-            raise
+            similar = select_similar_options(error.option_name, error.possibilities or ())
+            raise click.NoSuchOption(error.option_name, possibilities=similar, ctx=ctx) from None
 
     def invoke(self, ctx: click.Context) -> object:
         # Commands compare the paths with those that a search finds, so both need the same spelling.

@@ -15,6 +15,7 @@ _EXAMPLES: Final = {
     },
     "upgrade": {
         "upgrade hashicorp/aws": "Upgrade one provider in every root that uses it",
+        "upgrade aws --level minor --edit-constraints": "Move pinned versions, within their major version",
         "upgrade hashicorp/aws=6.1.0 envs/dev": "Lock one version in one root",
         "upgrade --all --report markdown:body.md": "Upgrade everything, and write the body of a pull request",
     },

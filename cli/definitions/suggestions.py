@@ -2,7 +2,7 @@
 
 import os
 import shlex
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
 import click
@@ -20,6 +20,7 @@ _COMMAND_EQUIVALENTS: Final = {
     "diff": "check --base HEAD",
     "backfill": "registry backfill",
     "providers": "lock",
+    "prune": "fix --prune",
     "ls": "list",
     "outdated": "list --outdated",
 }
@@ -28,7 +29,23 @@ _OPTION_EQUIVALENTS: Final = {
     "no-color": ("--color", "never"),
     "net-mirror": ("--source", ""),
     "fs-mirror": ("--source", ""),
+    **{name: ("--level", name) for name in ("patch", "minor", "major")},
+    "latest": ("--edit-constraints", ""),
 }
+_OPTIONS_OF_OTHER_COMMANDS: Final = {
+    ("check", "fix"): "fix",
+    ("review", "fix"): "fix",
+    **{("fix", name): f"upgrade PROVIDER --level {name}" for name in ("patch", "minor", "major")},
+    ("fix", "level"): "upgrade PROVIDER --level LEVEL",
+    **{("fix", name): "upgrade PROVIDER --edit-constraints" for name in ("latest", "edit-constraints")},
+    ("list", "latest"): "list --outdated",
+}
+COMMAND_ADVICE: Final = dict.fromkeys(
+    ("ban", "deny"),
+    "To ban a release, add a `deny` block to .lockwarden.hcl. `lockwarden explain version-denied` describes the rule",
+)
+"""For tasks that have no command."""
+_MIN_SIMILARITY: Final = 0.7
 
 
 _FOR_ONE_PROVIDER: Final = {"check": "check --explain", "keys": "list", "fix": "upgrade", "lock": "upgrade"}
@@ -83,6 +100,8 @@ def suggest_option(ctx: click.Context, argument: str) -> str:
     replacement = shlex.join(filter(None, (flag, choice or value)))
     if _accepts(ctx, ctx.command, flag, choice):
         return replacement
+    if command := _OPTIONS_OF_OTHER_COMMANDS.get((ctx.command.name or "", name)):
+        return f"lockwarden {command}"
     root = ctx.find_root().command
     if _accepts(ctx, root, flag):
         return f"lockwarden {flag}"
@@ -90,6 +109,18 @@ def suggest_option(ctx: click.Context, argument: str) -> str:
     if is_review and isinstance(root, click.Group) and _accepts(ctx, root.commands["check"], flag, choice):
         return f"lockwarden check {replacement}"
     return ""
+
+
+def select_similar_options(typed: str, options: Iterable[str]) -> list[str]:
+    """Keep the likely corrections. Click also compares the dashes, which makes `--major` resemble `--jobs`."""
+    from difflib import SequenceMatcher
+
+    name = typed.lstrip("-")
+    return [
+        option
+        for option in options
+        if name in option or SequenceMatcher(None, name, option.lstrip("-")).ratio() >= _MIN_SIMILARITY
+    ]
 
 
 def _accepts(ctx: click.Context, command: click.Command, flag: str, choice: str = "") -> bool:

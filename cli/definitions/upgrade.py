@@ -27,12 +27,40 @@ class _Upgrade(Command):
             providers.append(arguments.pop(0))
         providers += (argument for argument in arguments if not is_path_argument(argument))
         ctx.params.update(providers=tuple(providers), paths=tuple(filter(is_path_argument, arguments)))
+        if not ctx.params["upgrade_all"]:
+            _warn_about_ambiguous_paths(ctx.params["paths"])
         return super().invoke(ctx)
+
+
+def _warn_about_ambiguous_paths(paths: tuple[str, ...]) -> None:
+    from lockwarden.cli.shared.locked_names import list_locked_names
+    from lockwarden.cli.shared.output import print_diagnostic
+
+    bare_paths = [path for path in paths if not path.startswith((".", "/")) and path.count("/") <= 1]
+    if not bare_paths:
+        return
+    for name in list_locked_names():
+        for path in bare_paths:
+            if f"/{name}".endswith(f"/{path}"):
+                print_diagnostic(
+                    f"“{path}” was taken for a directory, although the provider {name} is locked",
+                    hint=f"to upgrade that provider, name it first. For the directory, write ./{path}",
+                    prefix="lockwarden: warning: ",
+                )
 
 
 @click.command(cls=_Upgrade)
 @click.argument("paths", metavar="PROVIDER[=VERSION]... [PATH]...", nargs=-1, shell_complete=complete_providers)
 @click.option("--all", "upgrade_all", is_flag=True, help="Upgrade every provider, like `init -upgrade`.")
+@click.option(
+    "--level",
+    type=click.Choice(["patch", "minor", "major"]),
+    default="major",
+    help="The largest step from each root's locked version. By default, there is no limit.",
+)
+@click.option(
+    "--edit-constraints", is_flag=True, help="Also edit the version constraints that exclude the new version."
+)
 @recursive_option
 @version_change_options
 @dry_run_option
@@ -45,6 +73,8 @@ def upgrade(
     paths: tuple[str, ...],
     providers: tuple[str, ...],
     upgrade_all: bool,
+    level: str,
+    edit_constraints: bool,
     recursive: bool,
     drop_platforms: tuple[str, ...],
     dry_run: bool,
@@ -58,6 +88,8 @@ def upgrade(
 
     Locks the newest version that each root's constraints allow, or VERSION. Other providers are neither changed nor
     checked. After the first PROVIDER, an argument that exists on disk is a PATH, which limits the roots.
+
+    With `--edit-constraints`, pinned roots move too. Roots that share an edited constraint move together or not at all.
 
     A root keeps its version, with exit code 1, if `fix` would refuse the new one, for example because its signing key
     changed or the policy denies it.
@@ -77,6 +109,8 @@ def upgrade(
         upgrade=providers,
         upgrade_all=upgrade_all,
         only_upgrades=True,
+        level=level,
+        edits_constraints=edit_constraints,
         drop_platforms=drop_platforms,
         requires_modules=context.get_parameter_source("fetch_modules") is not ParameterSource.DEFAULT,
     )

@@ -13,6 +13,7 @@ from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.fix.version_choices import VersionChoice
 from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.argument_lists import split_release
 
 
 class FixesOnDisk:
@@ -31,8 +32,16 @@ class FixesOnDisk:
         options = apply_session_choice(self._options, self._runtime, sources, platforms)
         is_implied = options.is_recursion_implied or selection.is_recursion_implied
         options = replace(options, fetch_modules=True, is_recursion_implied=is_implied)
+        # The user has picked this version, although the list marks it if a constraint excludes it.
+        names_version = any(split_release(argument)[1] is not None for argument in upgrade)
         return await fix_lock_files(
-            selection.paths, options, self._runtime, recursive=selection.recursive, upgrade=upgrade, dry_run=True
+            selection.paths,
+            options,
+            self._runtime,
+            recursive=selection.recursive,
+            upgrade=upgrade,
+            edits_constraints=names_version,
+            dry_run=True,
         )
 
     async def list_versions(
@@ -43,7 +52,7 @@ class FixesOnDisk:
         options = apply_session_choice(self._options, self._runtime, sources, self._options.platforms)
         return await list_version_choices(lock_files, address, options, self._runtime)
 
-    def save(self, file: FixedFile) -> None:
-        from lockwarden.core.commands.fix import save_fixed_file
+    def save(self, files: Sequence[FixedFile]) -> None:
+        from lockwarden.core.commands.fix_saving import save_group
 
-        save_fixed_file(file)
+        save_group(files)

@@ -5,7 +5,7 @@ A fresh `init` may get a newer version of a module than the installed one, and t
 """
 
 import os
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -18,21 +18,24 @@ from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, reject_misspelled_platforms
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.commands.fix_saving import report_not_written, save_fixes
 from lockwarden.core.commands.fix_targets import load_with_modules
 from lockwarden.core.commands.pin_advice import PinAdvisor
 from lockwarden.core.commands.unchanged_roots import UnchangedRoots
 from lockwarden.core.evidence.events import EventCallback, ignore_event
-from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.editing import write_entries
+from lockwarden.core.fix.groups import group_by_shared_files
+from lockwarden.core.fix.jobs import FixJob
 from lockwarden.core.fix.model import (
     EntryFix,
     FixedFile,
     FixResult,
     FixTarget,
+    Level,
     OutdatedRoot,
 )
 from lockwarden.core.fix.releases import Releases
-from lockwarden.core.fix.steps import FixJob, fix_entries, review_file, uses_any
+from lockwarden.core.fix.steps import fix_entries, review_file, uses_any
 from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.targets import load_targets
 from lockwarden.core.fix.upgrades import describe_unlocked_roots, is_upgradable, limit_to_upgrades, match_upgrades
@@ -41,15 +44,15 @@ from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.context import FixRun
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.rows import UNKNOWN_PLATFORM
-from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.tfconfig.names import UNIT_FILE
-from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.argument_lists import split_lists
-from lockwarden.core.values.errors import LockwardenError, SaveError
+from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.affected_roots import AffectedRoots
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.installed_providers import locate_installed_providers
+from lockwarden.core.workspace.roots import resolve_path
 from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots, find_ignored, report_ignored_lock_file
 
 
@@ -64,6 +67,9 @@ async def fix_lock_files(
     upgrade: Sequence[str] = (),
     upgrade_all: bool = False,
     only_upgrades: bool = False,
+    level: Level = Level.MAJOR,
+    edits_constraints: bool = False,
+    is_hook: bool = False,
     drop_platforms: Sequence[str] = (),
     prune: bool = False,
     requires_modules: bool = False,
@@ -88,6 +94,11 @@ async def fix_lock_files(
     # Other machines run a fresh `init`, whose modules may need a provider that the installed ones do not.
     checker.model.downloads.replace_installed = prune and fetches_modules
     checker.model.reads_all_roots = not changed_only
+    # A search or a hook also finds the lock files that modules have by accident.
+    if not recursive and not is_hook:
+        checker.model.named_roots = frozenset(
+            resolve_path(path) for path in map(Path, paths or ["."]) if is_directory(str(path))
+        )
     affected = AffectedRoots(finder, options.base)
     unchanged = UnchangedRoots(affected, finder, options, runtime)
     requests_changes = bool(upgrade) or upgrade_all or prune or requires_modules
@@ -107,7 +118,11 @@ async def fix_lock_files(
     targets, unreadable, skipped = await load_with_modules(load, checker, options, runtime_with_progress, needs_modules)
 
     # 3. Apply the user's requests.
-    upgrades = match_upgrades(upgrade, targets, upgrade_all=upgrade_all) if targets else {}
+    upgrades = {}
+    if targets:
+        upgrades = match_upgrades(
+            upgrade, targets, upgrade_all=upgrade_all, level=level, edits_constraints=edits_constraints
+        )
     targets = [
         replace(target, dropped_platforms=dropped, drops_leftovers=UNKNOWN_PLATFORM in names, prunes=prune)
         for target in targets
@@ -136,7 +151,7 @@ async def fix_lock_files(
         audits = (audit for releases in {job.releases for job in jobs} for audit in releases.audits.values())
         reject_misspelled_platforms(options.platforms, audits)
         files = [FixedFile(result=result) for result in unreadable]
-        files += [await _finish_file(job, finder, upgrades) for job in jobs]
+        files += _cancel_incomplete_groups([await _finish_file(job, finder, upgrades) for job in jobs])
 
     advisor = PinAdvisor(finder)
     files = [replace(file, result=advisor.advise(file.result)) for file in _warn_about_ignored(files, finder)]
@@ -154,6 +169,16 @@ async def fix_lock_files(
     # 5. Write.
     result = FixResult(run=run, files=tuple(files))
     return result if dry_run else save_fixes(result)
+
+
+def _cancel_incomplete_groups(files: Sequence[FixedFile]) -> list[FixedFile]:
+    """If a lock file cannot be edited, its constraints must stay, and so must the other lock files that need them."""
+    cancelled = {}
+    for group in group_by_shared_files([file for file in files if file.constraint_edits]):
+        if failed := [file.result for file in group if file.after is None]:
+            for file in group:
+                cancelled[file.result.path] = FixedFile(result=replace(failed[0], path=file.result.path))
+    return [cancelled.get(file.result.path, file) for file in files]
 
 
 def _warn_about_ignored(files: Sequence[FixedFile], finder: ContextFinder) -> Iterator[FixedFile]:
@@ -189,13 +214,13 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
             lock_file = finder.with_base("").apply_client_rules(edited)
             await releases.audit(job.request(entry) for entry in lock_file.moved if target.selects(entry.address))
     except LockwardenError as error:
-        return _report_not_written(lock_file.path, error)
+        return replace(report_not_written(lock_file.path, error), constraint_edits=tuple(job.constraint_edits))
     review = review_file(job, lock_file, None if stays_missing else finder)
     was_emptied = target.original is not None and not target.original.strip() and bool(job.problems)
     if target.original is None or was_emptied:
         is_changed = bool(lock_file.providers) and not stays_missing
     else:
-        is_changed = lock_file.data != target.original
+        is_changed = lock_file.data != target.original or bool(job.constraint_edits)
     outgoing = (entry.address for entry in target.entries if not job.keeps_version(entry))
     review = review.with_hint_facts(fix_run=FixRun(frozenset(upgrades), frozenset(outgoing), stays_missing))
     return FixedFile(
@@ -209,6 +234,9 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
         holds=tuple(job.holds),
         lags=tuple(job.lags.items()),
         too_new=job.too_new,
+        denied=job.denied,
+        beyond_level=job.beyond_level,
+        constraint_edits=tuple(job.constraint_edits),
         outdated_roots=tuple(_find_outdated_roots(target, fixes, finder.environ)),
     )
 
@@ -224,37 +252,3 @@ def _find_outdated_roots(
         if is_initialised and not all(os.path.lexists(installed / release) for release in releases):
             command = "terragrunt" if os.path.lexists(root / UNIT_FILE) else target.client.command
             yield OutdatedRoot(path=target.format_path(root), command=command)
-
-
-def save_fixes(result: FixResult, is_interrupted: Callable[[], bool] = lambda: False) -> FixResult:
-    """Write the changed files. The result's `changed` are those that were written.
-
-    A file that cannot be written is reported in the result, and does not stop the others.
-    """
-    files = []
-    for file in result.files:
-        try:
-            if file.after is not None and is_interrupted():
-                raise SaveError(
-                    "the lock file was not written, because the command was interrupted", hint="run it again"
-                )
-            save_fixed_file(file)
-            files.append(file)
-        except LockwardenError as error:
-            files.append(_report_not_written(file.result.path, error))
-    return FixResult(run=replace(result.run, files=tuple(file.result for file in files)), files=tuple(files))
-
-
-def _report_not_written(path: str, error: LockwardenError) -> FixedFile:
-    problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
-    return FixedFile(result=FileResult(path=path, problems=(problem,)))
-
-
-def save_fixed_file(file: FixedFile) -> None:
-    """Write the file atomically, unless it changed since it was read. Raises FileChangedError or SaveError."""
-    if file.after is None:
-        return
-    if file.before is None:
-        save_project_file(Path(file.result.path), file.after, expected=None)
-    else:
-        save_lock_file(Path(file.result.path), file.after, expected=file.before)

@@ -25,7 +25,9 @@ async def load_with_modules(
 ) -> LoadedTargets:
     """Call `load`, and call it again after downloading the modules that it could not read."""
     targets, unreadable, skipped = await asyncio.to_thread(load)
-    if not options.fetch_modules or options.offline:
+    if not options.fetch_modules:
+        return [replace(target, skips_modules=True) for target in targets], unreadable, skipped
+    if options.offline:
         return targets, unreadable, skipped
 
     # The lock file of a downloaded Terragrunt source can select the other client, which takes a second round.

@@ -116,11 +116,13 @@ def _iter_uses(entry: LockedProvider, target: FixTarget, model: RepositoryModel)
 
 
 def _locate(requirement: ProviderRequirement, target: FixTarget) -> RequiredAt:
-    constraints = requirement.parse_constraints()
+    constraint = None
+    if not requirement.has_unknown_constraint:
+        constraint = str(requirement.read_constraints())
     return RequiredAt(
         path=target.format_path(requirement.path),
         line=requirement.line,
-        constraint=None if constraints is None else str(constraints),
+        constraint=constraint,
         module=requirement.module,
     )
 

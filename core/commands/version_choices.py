@@ -21,6 +21,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.signer_rules import has_other_signer
 from lockwarden.core.review.checks.denials import check_denied_signers
 from lockwarden.core.review.checks.release_age import check_release_age
+from lockwarden.core.review.constraint_conflicts import LocatedConstraint, can_edit_all
 from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.values import ProviderAddress, Severity, Version
 
@@ -50,9 +51,11 @@ async def list_version_choices(
                 if allowed is not None:
                     newest_allowed.setdefault(allowed, []).append(lock_file.path)
                 await _inspect_releases(address, target, releases, available, allowed)
+                constraints = target.locate_constraints(address)
                 for version in available:
                     found = obstacles.setdefault(version, {})
-                    for obstacle in _iter_obstacles(address, version, target, releases):
+                    in_configuration = _iter_constraint_obstacles(address, version, target, constraints)
+                    for obstacle in (*in_configuration, *_iter_obstacles(address, version, target, releases)):
                         found.setdefault(obstacle, []).append(lock_file.path)
 
     versions = sorted(obstacles, reverse=True)
@@ -97,14 +100,25 @@ async def _inspect_releases(
     await releases.audit(requests)
 
 
+def _iter_constraint_obstacles(
+    address: ProviderAddress, version: Version, target: FixTarget, constraints: Sequence[LocatedConstraint]
+) -> Iterator[Obstacle]:
+    if target.requirements.find_unknown_constraint(address) is not None:
+        yield Obstacle.UNKNOWN_CONSTRAINT
+    if may_allow(target.requirements, target.client, address, version):
+        return
+    if not version.prerelease and can_edit_all(constraints, version):
+        yield Obstacle.NEEDS_EDIT
+    else:
+        yield Obstacle.EXCLUDED
+
+
 def _iter_obstacles(
     address: ProviderAddress, version: Version, target: FixTarget, releases: Releases
 ) -> Iterator[Obstacle]:
     context, policy = target.context, target.context.policy
     if policy.find_denial(address, version) is not None:
         yield Obstacle.DENIED
-    if not may_allow(target.requirements, target.client, address, version):
-        yield Obstacle.EXCLUDED
 
     audit = releases.audits.get((address, version))
     if audit is None:

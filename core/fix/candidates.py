@@ -1,6 +1,7 @@
 """Skip the versions that the policy rules out once their metadata is known: by `min_age_days` or a denied key."""
 
 from collections.abc import Callable, Sequence
+from itertools import islice
 from typing import Final, NamedTuple
 
 from lockwarden.core.evidence.source_answers import Problem
@@ -52,6 +53,13 @@ class DeniedVersions:
                 if problem.code in DENIAL_CODES:
                     self._by_key[version] = problem
         return self.get_known(version)
+
+    async def find_first_undenied(self, versions: Sequence[Version]) -> Version | None:
+        candidates = (version for version in versions if self.get_known(version) is None)
+        for version in islice(candidates, MAX_SKIPPED):
+            if await self.find(version) is None:
+                return version
+        return None
 
 
 async def select_candidate(

@@ -91,6 +91,7 @@ async def plan_entry(
         removed = {row.hash: _explain_removal(row, current.entry, previous.entry) for row in blocking}
         if target.drops_leftovers:
             removed |= dict.fromkeys(find_leftover_hashes(current), "no local build has it")
+    warnings += selection.warnings
     if selection.same_major is not None:
         stay = LockVersion(address, selection.same_major).offer()
         warnings.append(f"this is a new major version. To stay on {selection.same_major.major}.x, " + stay)

@@ -45,7 +45,7 @@ async def describe_release(entry: LockedProvider, target: FixTarget, releases: R
         return _add_note(row, Column.LATEST, error.message, error.hint, ExitCode.INCOMPLETE)
     row = await _add_allowed(row, target, releases)
 
-    lag = await find_mirror_lag(row.provider, row.allowed or row.version, target, releases)
+    lag = await find_mirror_lag(row.provider, row.allowed or row.version, target, releases, Upgrade())
     if lag is None:
         return row
     if lag.newest is None:
@@ -82,8 +82,14 @@ async def _add_latest(row: ListedRelease, target: FixTarget, releases: Releases)
     if not available:
         return row
     latest = next((version for version in available if not version.prerelease), available[0])
-    denial = await DeniedVersions(row.provider, target, releases).find(latest)
-    return replace(row, latest=latest, is_latest_denied=denial is not None)
+    denied = DeniedVersions(row.provider, target, releases)
+    same_major = [version for version in available if version.major == row.version.major and not version.prerelease]
+    return replace(
+        row,
+        latest=latest,
+        is_latest_denied=await denied.find(latest) is not None,
+        latest_in_major=await denied.find_first_undenied(same_major),
+    )
 
 
 async def _add_allowed(row: ListedRelease, target: FixTarget, releases: Releases) -> ListedRelease:

@@ -1,12 +1,13 @@
 """Explain why no version can be locked, and name the way forward."""
 
-from collections.abc import Callable, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from typing import Final
 
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Problem, SourceKind
-from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, MirrorLag, Upgrade
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Level, MirrorLag, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
@@ -17,17 +18,21 @@ from lockwarden.core.review.checks.requirement_hints import (
     suggest_declaration,
 )
 from lockwarden.core.review.constraint_conflicts import (
+    LocatedConstraint,
+    can_edit_all,
     explain_conflict,
     is_contradictory,
     list_locations,
     select_allowed,
-    suggest_editing,
+    suggest_editing_all,
 )
+from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.constraints import Operator, VersionConstraints
-from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.hints import join_sentences, quote_command
 from lockwarden.core.values.remedies import (
+    ANY_VERSION,
     NO_RELEASE_HINT,
     FillMirror,
     LockVersion,
@@ -48,6 +53,69 @@ class NoMatchingVersionError(FixRefusedError):
         """`wanted` completes "the mirror has no …"."""
         super().__init__(message, hint=hint)
         self.wanted = wanted
+
+
+class ExcludedError(FixRefusedError):
+    """Constraints exclude the wanted version. The report has one block for all roots, which must name them all."""
+
+    def __init__(self, message: str, constraints: Sequence[LocatedConstraint], advice: str) -> None:
+        super().__init__(message, hint=join_sentences(suggest_editing_all(constraints), advice))
+        self.constraints = constraints
+        self.advice = advice
+
+
+def merge_exclusions(errors: Iterable[tuple[ProviderAddress, ExcludedError]]) -> dict[ExcludedError, ExcludedError]:
+    """Map each error to one that names the constraints of all the roots that have the same error."""
+    groups: defaultdict[tuple[ProviderAddress, str, str], list[ExcludedError]] = defaultdict(list)
+    for address, error in errors:
+        groups[address, error.message, error.advice].append(error)
+    merged: dict[ExcludedError, ExcludedError] = {}
+    for (_, message, advice), group in groups.items():
+        constraints = [located for error in group for located in error.constraints]
+        merged |= dict.fromkeys(group, ExcludedError(message, constraints, advice))
+    return merged
+
+
+def select_blocking(
+    excluding: list[LocatedConstraint], versions: Sequence[Version], upgrade: Upgrade | None
+) -> list[LocatedConstraint]:
+    """Leave out the constraints that this run would have edited, if the others had allowed one of the versions."""
+    if upgrade is None or not upgrade.edits_constraints:
+        return excluding
+    fixed = [located for located in excluding if not all(can_edit_all([located], version) for version in versions)]
+    return fixed or excluding
+
+
+def _may_offer_edit(address: ProviderAddress, target: FixTarget, version: Version, upgrade: Upgrade | None) -> bool:
+    if upgrade is None or upgrade.edits_constraints or target.original is None:
+        return False
+    return target.knows_all_constraints(address) and can_edit_all(target.locate_constraints(address), version)
+
+
+def build_unknown_constraint_error(
+    address: ProviderAddress, target: FixTarget, unknown: UnknownConstraint
+) -> FixIncompleteError:
+    hint = unknown.hint
+    if unknown.is_computed:
+        hint = "to lock a version that you know the constraint allows, " + LockVersion(address, ANY_VERSION).offer()
+    return FixIncompleteError(unknown.describe(target.format_path), hint=hint)
+
+
+def build_recorded_bound_error(target: FixTarget, locked: LockedProvider, version: Version) -> FixIncompleteError:
+    """Explain why an upgrade does not follow the readable constraints of a partly read root."""
+    reasons = [*list_unread_parts(target.requirements, target.format_path), "no configuration was found"]
+    return FixIncompleteError(
+        f"version {version} violates the recorded constraints `{locked.constraints}`, which may come from a part of "
+        f"the root that was not read ({reasons[0]})",
+        hint="if they are out of date, run " + quote_command("fix") + ", which follows the readable constraints",
+    )
+
+
+def build_level_error(address: ProviderAddress, upgrade: Upgrade, nearest: Version) -> FixRefusedError:
+    lock = LockVersion(address, nearest, upgrade.edits_constraints).offer()
+    return FixRefusedError(
+        f"no available version within `--level {upgrade.level}` is allowed", hint="to take a larger step, " + lock
+    )
 
 
 def build_incomplete_error(target: FixTarget) -> FixIncompleteError:
@@ -104,19 +172,25 @@ def _build_unknown_provider_error(address: ProviderAddress, target: FixTarget, w
 
 
 def build_forbidden_error(
-    address: ProviderAddress, target: FixTarget, version: Version, available: Sequence[Version]
+    address: ProviderAddress, target: FixTarget, version: Version, available: Sequence[Version], upgrade: Upgrade | None
 ) -> FixRefusedError:
     """Explain why the version that the user named is not allowed."""
     constraints = target.locate_constraints(address)
-    if excluding := [located for located in constraints if not located.allows(version)]:
-        reason = f"the configuration requires `{excluding[0].constraints}`"
-        hint = suggest_editing([str(located) for located in excluding])
-    else:
-        reason = "a pre-release needs an exact version constraint"
-        hint = f'require `version = "{version}"` in `required_providers`'
+    advice = ""
     if allowed := select_allowed(constraints, available):
-        hint += f". The newest allowed version is {allowed[0]}"
-    return FixRefusedError(f"version {version} is not allowed, because {reason}", hint=hint)
+        advice = f"The newest allowed version is {allowed[0]}"
+
+    excluding = select_blocking([located for located in constraints if not located.allows(version)], [version], upgrade)
+    if not excluding:
+        return FixRefusedError(
+            f"version {version} is not allowed, because a pre-release needs an exact version constraint",
+            hint=join_sentences(f'require `version = "{version}"` in `required_providers`', advice),
+        )
+    if version in available and _may_offer_edit(address, target, version, upgrade):
+        edit = LockVersion(address, version, edits_constraints=True).offer()
+        advice = join_sentences("To let Lockwarden do that, " + edit, advice)
+    message = f"version {version} is not allowed, because the configuration requires `{excluding[0].constraints}`"
+    return ExcludedError(message, excluding, advice)
 
 
 def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedError:
@@ -126,7 +200,11 @@ def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedE
 
 
 def build_all_denied_error(
-    address: ProviderAddress, target: FixTarget, newest_denial: Problem, undenied: Sequence[Version]
+    address: ProviderAddress,
+    target: FixTarget,
+    newest_denial: Problem,
+    undenied: Sequence[Version],
+    upgrade: Upgrade | None,
 ) -> FixRefusedError:
     """Explain that the configuration allows only denied versions."""
     message = f"every allowed version is denied ({newest_denial.message})"
@@ -134,16 +212,28 @@ def build_all_denied_error(
 
     # The hint names no version, because a denied key may have signed those outside the constraints too.
     others = select_allowed((), undenied)
-    excluding = [str(located) for located in constraints if not all(map(located.allows, others))]
-    hint = NO_RELEASE_HINT
-    if excluding:
-        hint = suggest_editing(excluding)
+    wanted = "allowed version that is not denied"
+    entry = target.lock_file.entry(address)
+    nearby = [version for version in others if entry is not None and version.major == entry.version.major]
+    best = (nearby or others)[:1]
+    excluding = [located for located in constraints if not all(map(located.allows, best))]
+    if not excluding:
+        return NoMatchingVersionError(wanted, message, hint=NO_RELEASE_HINT)
+
+    advice = ""
+    if _may_offer_edit(address, target, best[0], upgrade):
+        edit = Upgrade(edits_constraints=True)
+        if nearby:
+            edit = Upgrade(level=Level.MINOR, edits_constraints=True)
+        command = quote_command("upgrade", f"{address.namespace}/{address.type}", *edit.options)
+        advice = "To let Lockwarden do that, run " + command
+    error = ExcludedError(message, select_blocking(excluding, best, upgrade), advice)
 
     # No other source can have a second version that matches an exact constraint.
     is_exact = any(term.operator is Operator.EQUAL for located in constraints for term in located.constraints.terms)
-    if is_exact and excluding:
-        return FixRefusedError(message, hint=hint)
-    return NoMatchingVersionError("allowed version that is not denied", message, hint=hint)
+    if is_exact:
+        return error
+    return NoMatchingVersionError(wanted, message, hint=error.hint)
 
 
 def build_unavailable_error(version: Version, available: Sequence[Version]) -> NoMatchingVersionError:
@@ -214,7 +304,7 @@ def name_hidden_directory(error: FixRefusedError, address: ProviderAddress, rele
 
 
 async def find_mirror_lag(
-    address: ProviderAddress, selected: Version, target: FixTarget, releases: Releases
+    address: ProviderAddress, selected: Version, target: FixTarget, releases: Releases, upgrade: Upgrade
 ) -> MirrorLag | None:
     """Return None if the mirrors hide no version that is newer than `selected`."""
     sources = releases.list_installation_sources(address)
@@ -232,25 +322,30 @@ async def find_mirror_lag(
 
     mirrored = await releases.list_versions(address)
     newer = [version for version in published if version > selected and version not in mirrored]
+    newer = [version for version in newer if upgrade.level.allows(selected, version)]
     newer = select_allowed((), [item for item in newer if not target.context.policy.find_denial(address, item)])
     if not newer:
         return None
     constraints = target.locate_constraints(address)
-    hint = _suggest_lock_and_fill(address, Upgrade(), sources[0])
+    hint = _suggest_lock_and_fill(address, upgrade, sources[0])
     allowed = select_allowed(constraints, newer)
-    if not allowed:
-        hint = suggest_editing([str(item) for item in constraints if not item.allows(newer[0])]) + ". Then " + hint
+    will_edit = upgrade.edits_constraints and can_edit_all(constraints, newer[0])
+    if not allowed and not will_edit:
+        hint = suggest_editing_all([item for item in constraints if not item.allows(newer[0])]) + ". Then " + hint
     best = (allowed or newer)[0]
     return MirrorLag(message=f"the origin registry has {best}, which the mirror lacks", hint=hint, newest=newer[0])
 
 
 def _suggest_lock_and_fill(address: ProviderAddress, upgrade: Upgrade | None, mirror: SourceSpec) -> str:
-    options = ["--source", "direct"]
+    name, options = "fix", ["--source", "direct"]
     if upgrade is not None:
         release = str(address) if upgrade.version is None else f"{address}={upgrade.version}"
-        options += ["--upgrade", quote_word(release)]
+        if upgrade.options:  # `fix` does not have them.
+            name, options = "upgrade", [quote_word(release), *upgrade.options, *options]
+        else:
+            options += ["--upgrade", quote_word(release)]
     names_each_root = upgrade is not None and upgrade.version is not None
-    lock = Hint("run " + quote_command("fix", *options, names_each_root=names_each_root), Action.ADD_DIRECT_SOURCE)
+    lock = Hint("run " + quote_command(name, *options, names_each_root=names_each_root), Action.ADD_DIRECT_SOURCE)
     return lock + " to lock it. Then " + _suggest_fill(mirror)
 
 

@@ -1,6 +1,7 @@
 """The inputs and results of a fix."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
+from enum import StrEnum
 from pathlib import Path
 
 from msgspec import Struct
@@ -8,7 +9,7 @@ from msgspec import Struct
 from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.reports.model.edits import Hold
+from lockwarden.core.reports.model.edits import ConstraintEdit, FileEdit, Hold
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.constraint_conflicts import LocatedConstraint, locate_constraints
@@ -49,6 +50,10 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     """Whether to remove the entries that are no longer required."""
     has_failed_download: bool = False
     """Whether a module should have been read but was not, so that it may have any constraints."""
+    skips_modules: bool = False
+    """Whether the user turned off module downloads, and so answers for the constraints of those modules."""
+    edit_obstacles: Mapping[ProviderRequirement, str] = {}
+    """Why `--edit-constraints` cannot change these constraints, or cannot change them further."""
     only: frozenset[ProviderAddress] | None = None
     """For `upgrade`, the providers to change and verify. None means all."""
 
@@ -65,7 +70,14 @@ class FixTarget(Struct, frozen=True, kw_only=True):
         return self.requirements.group_by_provider(self.client).get(address, [])
 
     def locate_constraints(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
-        return locate_constraints(self.list_requirements(address), self.format_path)
+        return locate_constraints(self.list_requirements(address), self.format_path, self.edit_obstacles)
+
+    def knows_all_constraints(self, address: ProviderAddress) -> bool:
+        return self.requirements.get_constraints(address) is not None
+
+    def is_unused(self, address: ProviderAddress) -> bool:
+        """Only a root that was read in full is known not to require a provider."""
+        return self.is_leftover or (self.requirements.is_complete and not self.list_requirements(address))
 
     def format_path(self, path: str | Path) -> str:
         """Format an absolute path the way the user named the lock file."""
@@ -99,11 +111,38 @@ class FixTarget(Struct, frozen=True, kw_only=True):
         return tuple(filter(self.selects, dict.fromkeys((*locked, *needed))))
 
 
+class Level(StrEnum):
+    """The largest step that an upgrade may take."""
+
+    PATCH = "patch"
+    MINOR = "minor"
+    MAJOR = "major"
+
+    def allows(self, locked: Version | None, version: Version) -> bool:
+        if self is Level.MAJOR or locked is None:
+            return True
+        if self is Level.MINOR:
+            return version.major == locked.major
+        return (version.major, version.minor) == (locked.major, locked.minor)
+
+
 class Upgrade(Struct, frozen=True):
     """One argument of `upgrade` or `fix --upgrade`."""
 
     version: Version | None = None
     """None for the newest allowed version."""
+    level: Level = Level.MAJOR
+    edits_constraints: bool = False
+
+    @property
+    def options(self) -> tuple[str, ...]:
+        """The options that a suggested `upgrade` needs in order to do the same."""
+        options = []
+        if self.level is not Level.MAJOR:
+            options += ["--level", self.level.value]
+        if self.edits_constraints:
+            options.append("--edit-constraints")
+        return tuple(options)
 
 
 class EntryPlan(Struct, frozen=True, kw_only=True):
@@ -179,7 +218,7 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     """The audit result after the fix."""
     before: bytes | None = None
     after: bytes | None = None
-    """None if the file does not change."""
+    """None if neither the file nor its constraints change."""
     fixes: tuple[EntryFix, ...] = ()
     pruned: tuple[LockedProvider, ...] = ()
     """The entries that `--prune` removed."""
@@ -191,8 +230,17 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     lags: tuple[tuple[ProviderAddress, MirrorLag], ...] = ()
     too_new: Mapping[ProviderAddress, tuple[Version, ...]] = {}
     """The versions that were skipped because of `min_age_days`."""
+    denied: Mapping[ProviderAddress, tuple[Version, ...]] = {}
+    """The newer versions that an upgrade skipped because of a ban."""
+    beyond_level: Mapping[ProviderAddress, Version] = {}
+    constraint_edits: tuple[ConstraintEdit, ...] = ()
+    """The edits to the configuration that must be written together with this file."""
     outdated_roots: tuple[OutdatedRoot, ...] = ()
     """The initialised roots that have not installed a newly locked release."""
+
+
+def list_configuration_edits(files: Iterable[FixedFile]) -> list[FileEdit]:
+    return list(dict.fromkeys(edit.file for file in files for edit in file.constraint_edits))
 
 
 class FixResult(Struct, frozen=True, kw_only=True):

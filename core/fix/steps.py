@@ -4,39 +4,39 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
-from msgspec import Struct, field
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import build_review
-from lockwarden.core.audit.registry_trust import decide_registry_trust
-from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
-from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.fix.constraint_plans import ConstraintPlan
 from lockwarden.core.fix.entries import (
     complete_entry,
     cover_mirrored_platforms,
-    find_committed_entry,
-    find_deleted_entry,
     follow_other_entries,
     plan_entry,
     propose_entry,
     request_missing_packages,
 )
-from lockwarden.core.fix.missing_versions import build_incomplete_error, find_mirror_lag
+from lockwarden.core.fix.holds import find_beyond_level, find_hold
+from lockwarden.core.fix.jobs import FixJob, list_known_entries
+from lockwarden.core.fix.missing_versions import (
+    ExcludedError,
+    build_incomplete_error,
+    find_mirror_lag,
+    merge_exclusions,
+)
 from lockwarden.core.fix.model import (
-    EntryFix,
-    EntryPlan,
     FixRefusedError,
     FixTarget,
-    MirrorLag,
+    Level,
     SignerRefusedError,
     Upgrade,
 )
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.signers import find_refusal_elsewhere, list_signer_refusals, warn_about_other_signer
-from lockwarden.core.fix.tampering import TamperingGuard
-from lockwarden.core.fix.versions import Selection, find_hold, select_version
+from lockwarden.core.fix.versions import Selection, select_version
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.reports.model.edits import Hold
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.other_releases import ReleaseSearch
@@ -45,47 +45,6 @@ from lockwarden.core.review.repair_gate import find_served_platforms
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.workspace.context_finder import ContextFinder
-
-
-class FixJob(Struct, kw_only=True):
-    """The progress of one lock file."""
-
-    target: FixTarget
-    platforms: PlatformChoice
-    releases: Releases
-    guard: TamperingGuard
-    selections: dict[ProviderAddress, Selection | FixRefusedError] = field(default_factory=dict)
-    plans: list[EntryPlan] = field(default_factory=list)
-    fixes: list[EntryFix] = field(default_factory=list)
-    holds: list[Hold] = field(default_factory=list)
-    lags: dict[ProviderAddress, MirrorLag] = field(default_factory=dict)
-    too_new: dict[ProviderAddress, tuple[Version, ...]] = field(default_factory=dict)
-    refusals: list[tuple[LockedProvider, FixRefusedError]] = field(default_factory=list)
-    """Each with the entry whose release it is about. They become `problems` once their hints are complete."""
-    problems: list[Problem] = field(default_factory=list)
-
-    def decide_trust(self, address: ProviderAddress) -> RegistryTrust:
-        return decide_registry_trust(address, self.platforms, self.target.context)
-
-    def request(self, entry: LockedProvider, choice: PlatformChoice | None = None) -> AuditRequest:
-        """Request an audit as `check` would run it, unless `choice` has other platforms."""
-        context, trust = self.target.context, self.decide_trust(entry.address)
-        needs_date = context.needs_release_date(entry)
-        return AuditRequest(entry, choice or self.platforms, trust, needs_date, context.root.installed_providers)
-
-    def list_other_audits(self) -> tuple[Audit, ...]:
-        entries = (*_list_known_entries(self), *(entry for entry, _ in self.refusals))
-        return tuple(filter(None, (self.releases.audits.get((entry.address, entry.version)) for entry in entries)))
-
-    def keeps_version(self, entry: LockedProvider) -> bool:
-        """Return whether the entry's own version was selected. It was not if the selection failed."""
-        selection = self.selections.get(entry.address)
-        return isinstance(selection, Selection) and selection.version == entry.version
-
-    def is_outgoing(self, entry: LockedProvider) -> bool:
-        """Return whether another version was selected for the entry's provider."""
-        selection = self.selections.get(entry.address)
-        return isinstance(selection, Selection) and selection.version != entry.version
 
 
 def uses_any(target: FixTarget, providers: Collection[ProviderAddress]) -> bool:
@@ -98,12 +57,15 @@ async def fix_entries(
     """Finish each step for all files before the next, so that the result does not depend on their order."""
     # 1. Select each provider's version. If the policy denies a key, that depends on who signed the locked one.
     await _audit(jobs, _request_signers)
+    constraints = ConstraintPlan(finder)
+    await constraints.select_versions(jobs, upgrades)
     for job in jobs:
         await _select_versions(job, upgrades)
+    _merge_exclusions(jobs)
 
     # 2. Audit what is locked now, and what was committed. This reveals tampering, and the platforms to keep.
     # For an outgoing version, its metadata and the cache are often enough.
-    await _audit(jobs, lambda job: map(AuditRequest.for_cached, filter(job.is_outgoing, _list_known_entries(job))))
+    await _audit(jobs, lambda job: map(AuditRequest.for_cached, filter(job.is_outgoing, list_known_entries(job))))
     await _audit(jobs, _request_known_entries)
 
     # 3. Inspect each current entry, and plan its repair.
@@ -135,6 +97,8 @@ async def fix_entries(
         job.refusals = [(entry, error) for entry, error in job.refusals if entry.address not in superseded]
 
     await _compare_signers_across_roots(jobs, finder)
+    constraints.withdraw_refused()
+    constraints.apply()
 
     # 6. An outgoing version that could not be replaced stays locked, so the report must verify it after all.
     await _audit(jobs, _request_unfixed_entries)
@@ -179,11 +143,15 @@ async def _add_alternatives(jobs: Sequence[FixJob]) -> None:
 
 
 def _report_refusal(job: FixJob, entry: LockedProvider, error: FixRefusedError) -> Problem:
+    locked = job.target.lock_file.entry(entry.address)
+    in_use = None
+    if locked is not None:
+        in_use = job.releases.audits.get((locked.address, locked.version))
+
     def open_search(release: LockedProvider) -> ReleaseSearch | None:
         audit = job.releases.audits.get((release.address, release.version))
-        return ReleaseSearch.start(release, audit, job.target.context)
+        return ReleaseSearch.start(release, audit, job.target.context, in_use)
 
-    locked = job.target.lock_file.entry(entry.address)
     way_out = ""
     if search := open_search(entry):
         way_out = search.describe(locked)
@@ -201,23 +169,28 @@ async def _select_versions(job: FixJob, upgrades: Mapping[ProviderAddress, Upgra
         job.problems.append(build_incomplete_error(target).to_problem("the missing lock file"))
         return
     for address in target.addresses:
+        if address in job.selections:
+            continue
         try:
             job.selections[address] = await select_version(address, target, job.releases, upgrades.get(address))
         except FixRefusedError as error:
             job.selections[address] = error
 
 
-def _list_known_entries(job: FixJob) -> list[LockedProvider]:
-    """Return the file's entries, and the committed ones that were deleted or have more platforms."""
-    target = job.target
-    committed = (
-        find_committed_entry(address, target) or find_deleted_entry(address, target) for address in target.addresses
-    )
-    return [*target.entries, *filter(None, committed)]
+def _merge_exclusions(jobs: Sequence[FixJob]) -> None:
+    excluded = [
+        (job, address, error)
+        for job in jobs
+        for address, error in job.selections.items()
+        if isinstance(error, ExcludedError)
+    ]
+    merged = merge_exclusions((address, error) for _, address, error in excluded)
+    for job, address, error in excluded:
+        job.selections[address] = merged[error]
 
 
 def _request_known_entries(job: FixJob) -> Iterator[AuditRequest]:
-    for entry in _list_known_entries(job):
+    for entry in list_known_entries(job):
         # A committed entry only has to reveal its platforms.
         in_full = job.request(entry) if entry in job.target.lock_file.entries else AuditRequest(entry)
         if job.is_outgoing(entry):
@@ -286,20 +259,37 @@ async def _plan_entries(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]
             continue
         try:
             job.plans.append(await plan_entry(address, selection, job.target, job.platforms, job.releases, job.guard))
-            entry = job.target.lock_file.entry(address)
-            wants_newest = upgrades.get(address) == Upgrade()
-            if selection.too_new:
-                job.too_new[address] = selection.too_new
-            elif wants_newest and entry is not None and entry.version == selection.version:
-                hold = await find_hold(entry, job.target, job.releases)
-                job.holds += [hold] if hold else []
-            if wants_newest and (lag := await find_mirror_lag(address, selection.version, job.target, job.releases)):
-                job.lags[address] = lag
+            await _note_newer_versions(job, address, selection, upgrades.get(address))
         except FixRefusedError as error:
             # The refusal is about the current or committed entry that has the selected version.
             release = address, selection.version
-            known = (entry for entry in _list_known_entries(job) if (entry.address, entry.version) == release)
+            known = (entry for entry in list_known_entries(job) if (entry.address, entry.version) == release)
             job.refusals.append((next(known, selection.create_draft(address)), error))
+
+
+async def _note_newer_versions(
+    job: FixJob, address: ProviderAddress, selection: Selection, upgrade: Upgrade | None
+) -> None:
+    """Record why no newer version was selected."""
+    target, releases = job.target, job.releases
+    if selection.too_new:
+        job.too_new[address] = selection.too_new
+    if selection.denied:
+        job.denied[address] = selection.denied
+    if upgrade is None or upgrade.version is not None:
+        return
+    if lag := await find_mirror_lag(address, selection.version, target, releases, upgrade):
+        job.lags[address] = lag
+
+    entry = target.lock_file.entry(address)
+    if entry is None:
+        return
+    # Someone who lets us edit constraints expects the newest version, so a shorter step needs a reason too.
+    needs_reason = (entry.version == selection.version or upgrade.edits_constraints) and not selection.too_new
+    if needs_reason and (hold := await find_hold(entry, selection.version, upgrade, target, releases)):
+        job.holds.append(hold)
+    if upgrade.level is not Level.MAJOR and (newest := await find_beyond_level(entry, upgrade, target, releases)):
+        job.beyond_level[address] = newest
 
 
 async def _audit(jobs: Sequence[FixJob], select: Callable[[FixJob], Iterable[AuditRequest]]) -> None:

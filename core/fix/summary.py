@@ -42,8 +42,13 @@ def summarize_edits(result: FixResult, *, is_dry_run: bool, is_limited_to_provid
         *_describe_lags(result.files, names, result.run.options),
     )
     files = (FileEdit(file.result.path, file.before or b"", file.after or b"") for file in result.changed)
+    beyond_level = sorted(
+        (item for file in result.files for item in file.beyond_level.items()), key=lambda item: item[1]
+    )
     return Edits(
-        files=tuple(files),
+        files=tuple(file for file in files if file.before != file.after),
+        constraints=tuple(dict.fromkeys(edit for file in result.changed for edit in file.constraint_edits)),
+        beyond_level=dict(beyond_level),
         entries=tuple(edit for file in result.changed for edit in _list_entry_edits(file)),
         is_dry_run=is_dry_run,
         is_limited_to_providers=is_limited_to_providers,
@@ -77,6 +82,7 @@ def _list_entry_edits(file: FixedFile) -> Iterator[EntryEdit]:
             removed=fix.removed,
             details=tuple(details),
             warnings=fix.notes,
+            constraints=tuple(edit for edit in file.constraint_edits if edit.address == fix.after.address),
         )
 
 
@@ -94,14 +100,16 @@ def _describe_lags(files: Iterable[FixedFile], names: ProviderNames, options: Re
 
 
 def describe_skipped_versions(files: Iterable[FixedFile], names: ProviderNames) -> Iterator[str]:
-    """Name the versions that were too new, with the roots that skipped them."""
-    paths: defaultdict[tuple[ProviderAddress, tuple[Version, ...]], list[str]] = defaultdict(list)
+    """Name the versions that were too new or denied, with the roots that skipped them."""
+    paths: defaultdict[tuple[ProviderAddress, tuple[Version, ...], str], list[str]] = defaultdict(list)
     for file in files:
-        for skipped in file.too_new.items():
-            paths[skipped].append(file.result.path)
-    for (address, versions), roots in paths.items():
+        for address, versions in file.too_new.items():
+            paths[address, versions, "younger than the policy's `min_age_days`"].append(file.result.path)
+        for address, versions in file.denied.items():
+            paths[address, versions, "denied by the policy"].append(file.result.path)
+    for (address, versions, reason), roots in paths.items():
         listed = summarize_names(versions, _MAX_EXAMPLES)
-        yield f"{names[address]}: skipped {listed}, younger than the policy's `min_age_days` ({_format_roots(roots)})"
+        yield f"{names.get(address, address)}: skipped {listed}, {reason} ({_format_roots(roots)})"
 
 
 def describe_next_steps(files: Iterable[FixedFile], *, has_named_sources: bool = False) -> Iterator[str]:

@@ -97,7 +97,13 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
     # A base revision supplies only the policy and approvals.
     context = replace(finder.load_context(lock_file), change=NO_COMPARISON, proposed_rules=None)
     context = context.with_root(backend_host=find_backend_host(lock_file, requirements))
-    constraints = RootConstraints(required=requirements, client=client, directory=path.parent, real_directory=directory)
+    constraints = RootConstraints(
+        required=requirements,
+        client=client,
+        directory=path.parent,
+        real_directory=directory,
+        has_lock_file=not is_missing,
+    )
     context = context.with_hints(constraints=constraints)
     return FixTarget(
         lock_file=lock_file,

@@ -6,7 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.model import FixTarget, Upgrade
+from lockwarden.core.fix.model import FixTarget, Level, Upgrade
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.values import ProviderAddress, Version
@@ -22,7 +22,12 @@ _MAX_ROOTS: Final = 3
 
 
 def match_upgrades(
-    arguments: Iterable[str], targets: Sequence[FixTarget], *, upgrade_all: bool = False
+    arguments: Iterable[str],
+    targets: Sequence[FixTarget],
+    *,
+    upgrade_all: bool = False,
+    level: Level = Level.MAJOR,
+    edits_constraints: bool = False,
 ) -> dict[ProviderAddress, Upgrade]:
     """Resolve `PROVIDER[=VERSION]` arguments. A provider is a type, `NAMESPACE/TYPE` or a full address.
 
@@ -30,20 +35,22 @@ def match_upgrades(
     """
     addresses = {address for target in targets for address in target.addresses}
     upgrades: dict[ProviderAddress, Upgrade] = {}
+    to_newest = Upgrade(level=level, edits_constraints=edits_constraints)
     for argument in split_lists(arguments):
         if argument == _ALL and not match_providers(argument, addresses):
             upgrade_all = True
             continue
         name, version_text = split_release(argument)
         matches = _match_one_provider(name, addresses)
-        upgrade = Upgrade()
+        upgrade = to_newest
         if version_text is not None:
-            upgrade = Upgrade(_parse_version(name, version_text, _list_locked_versions(matches, targets)))
+            version = _parse_version(name, version_text, _list_locked_versions(matches, targets))
+            upgrade = Upgrade(version, edits_constraints=edits_constraints)  # The level does not limit it.
         if any(upgrades.get(address, upgrade) != upgrade for address in matches):
             raise InputError(f"cannot upgrade “{name}” to two different versions", hint="name each provider once")
         upgrades |= dict.fromkeys(matches, upgrade)
     if upgrade_all:
-        return dict.fromkeys(addresses, Upgrade()) | upgrades
+        return dict.fromkeys(addresses, to_newest) | upgrades
     return upgrades
 
 

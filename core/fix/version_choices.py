@@ -16,6 +16,8 @@ class Obstacle(StrEnum):
     TOO_NEW = "too new"
     NEW_SIGNER = "another signer"
     EXCLUDED = "excluded by a constraint"
+    NEEDS_EDIT = "needs a constraint edit"
+    UNKNOWN_CONSTRAINT = "constraint unknown"
     UNCHECKED = "signer or age not checked"
 
 

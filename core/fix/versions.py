@@ -5,11 +5,12 @@ constraint or by a `deny` rule. A source that lacks the locked version is no rea
 security fix, and the state may already need the locked version.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
-from lockwarden.core.fix.candidates import MAX_SKIPPED, DeniedVersions, select_candidate
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.fix.candidates import DeniedVersions, select_candidate
 from lockwarden.core.fix.missing_versions import (
     NoMatchingVersionError,
     blame_lagging_mirror,
@@ -17,14 +18,16 @@ from lockwarden.core.fix.missing_versions import (
     build_denied_error,
     build_downgrade_error,
     build_forbidden_error,
+    build_level_error,
     build_no_match_error,
+    build_recorded_bound_error,
     build_unavailable_error,
+    build_unknown_constraint_error,
     name_hidden_directory,
 )
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.reports.model.edits import Hold
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.repair_rules import may_allow
@@ -40,6 +43,9 @@ class Selection(NamedTuple):
     """The versions that would have been selected if they were old enough."""
     same_major: Version | None = None
     """If leaving a denied version changes the major version, the best version that would not."""
+    denied: tuple[Version, ...] = ()
+    """The newer versions that an upgrade would have preferred if they were not denied."""
+    warnings: tuple[str, ...] = ()
 
     def create_draft(self, address: ProviderAddress) -> LockedProvider:
         """Return an entry that has no hashes yet."""
@@ -47,15 +53,22 @@ class Selection(NamedTuple):
 
 
 async def select_version(
-    address: ProviderAddress, target: FixTarget, releases: Releases, upgrade: Upgrade | None
+    address: ProviderAddress,
+    target: FixTarget,
+    releases: Releases,
+    upgrade: Upgrade | None,
+    allows: Callable[[Version], bool] | None = None,
 ) -> Selection:
-    """Return the version and constraints to lock. Raises FixRefusedError."""
+    """Return the version and constraints to lock. Raises FixRefusedError.
+
+    `allows` replaces the configuration's constraints, for an upgrade that may edit them.
+    """
     entry = target.lock_file.entry(address)
     denied = DeniedVersions(address, target, releases)
-    selector = _Selector(address, target, upgrade, denied)
+    selector = _Selector(address, target, upgrade, denied, allows)
 
     # 1. No root selects a version of an unused provider, so its entry stays as it is.
-    if entry is not None and _is_unused(address, target):
+    if entry is not None and target.is_unused(address):
         return Selection(entry.version, entry.constraints)
 
     # 2. Without an upgrade, `init` keeps a locked version that the configuration allows. `fix` leaves a denied one.
@@ -75,7 +88,13 @@ async def select_version(
         raise name_hidden_directory(refusal, address, releases) from None
     except FixIncompleteError as error:
         raise name_hidden_directory(error, address, releases) from None
-    selection = Selection(version, selector.format_constraints(version), too_new)
+    selection = Selection(
+        version,
+        selector.format_constraints(version),
+        too_new,
+        denied=selector.list_denied_above(version, await releases.list_versions(address)),
+        warnings=selector.warn_about_unknown(version),
+    )
 
     # 5. The user did not ask for a major upgrade, so name the way to avoid it.
     if is_denied and upgrade is None and entry is not None and version.major != entry.version.major:
@@ -93,14 +112,24 @@ class _Selector:
     """The rules for one provider of one lock file."""
 
     def __init__(
-        self, address: ProviderAddress, target: FixTarget, upgrade: Upgrade | None, denied: DeniedVersions
+        self,
+        address: ProviderAddress,
+        target: FixTarget,
+        upgrade: Upgrade | None,
+        denied: DeniedVersions,
+        allows: Callable[[Version], bool] | None,
     ) -> None:
         self._address = address
         self._denied = denied
         self._target = target
         self._upgrade = upgrade
         self._readable = VersionConstraints.from_terms(_collect_terms(target.list_requirements(address)))
-        self._knows_all_constraints = target.requirements.get_constraints(address) is not None
+        self._knows_all_constraints = target.knows_all_constraints(address)
+        self._unknown = target.requirements.find_unknown_constraint(address)
+        self._allows = allows or self._readable.allows
+        self._allows_named = allows or self.may_allow
+        self._level = (upgrade or Upgrade()).level
+        self._start = find_starting_version(address, target)
         self.previous = target.lock_file.entry(address) or find_equivalent_entry(address, target)
         """The entry that is replaced, which may be for the other default registry."""
 
@@ -112,6 +141,8 @@ class _Selector:
         denials = {version: denial for version in listed if (denial := self._denied.get_known(version))}
         available = [version for version in listed if version not in denials]
 
+        self._require_known_constraints(available)
+
         # The user may name any version that `init` would accept, including an older one.
         if self._upgrade is not None and self._upgrade.version is not None:
             if denial := denials.get(self._upgrade.version):
@@ -119,11 +150,9 @@ class _Selector:
             self._check_requested(self._upgrade.version, available)
             return self._upgrade.version
 
-        allowed = [version for version in available if self._readable.allows(version)]
+        allowed = list(filter(self._is_candidate, available))
         if not allowed:
-            if denied := [version for version in denials if self._readable.allows(version)]:
-                raise build_all_denied_error(self._address, self._target, denials[denied[0]], available)
-            raise build_no_match_error(self._address, self._target, available)
+            raise self._explain_no_candidate(available, denials)
         if self.previous is None:
             return allowed[0]
 
@@ -131,7 +160,54 @@ class _Selector:
         could_stay = self.may_allow(self.previous.version) and not self._is_denied(self.previous)
         if version < self.previous.version and could_stay:
             raise build_downgrade_error(self._address, self.previous.version, version)
+        self._require_recorded_bounds(self.previous, version)
         return version
+
+    def _is_candidate(self, version: Version) -> bool:
+        return self._level.allows(self._start, version) and self._allows(version)
+
+    def _explain_no_candidate(
+        self, available: Sequence[Version], denials: Mapping[Version, Problem]
+    ) -> FixRefusedError:
+        if beyond_level := list(filter(self._allows, available)):
+            return build_level_error(self._address, self._upgrade or Upgrade(), beyond_level[-1])
+        if denied := list(filter(self._allows, denials)):
+            return build_all_denied_error(self._address, self._target, denials[denied[0]], available, self._upgrade)
+        return build_no_match_error(self._address, self._target, available)
+
+    def _require_known_constraints(self, available: Sequence[Version]) -> None:
+        """An unknown constraint probably excludes some versions, so any choice would be a guess."""
+        if self._unknown is None:
+            return
+        if self._upgrade is None:
+            # A move between registries that keeps the version chooses nothing.
+            previous = self.previous
+            if previous is not None and previous.version in available and self._allows(previous.version):
+                return
+        elif self._upgrade.version is not None and self._unknown.is_computed:
+            return  # The user may know its value.
+        raise build_unknown_constraint_error(self._address, self._target, self._unknown)
+
+    def warn_about_unknown(self, version: Version) -> tuple[str, ...]:
+        if self._unknown is None or self._upgrade is None:
+            return ()
+        reason = self._unknown.describe(self._target.format_path)
+        return (f"{reason}, so `init` may reject version {version}. Test it with `init -lockfile=readonly`",)
+
+    def _require_recorded_bounds(self, previous: LockedProvider, version: Version) -> None:
+        """An upgrade obeys the bounds that may come from an unread part. A repair follows the readable ones."""
+        is_bound = self._upgrade is not None and not self._knows_all_constraints and not self._target.skips_modules
+        if not is_bound or version == previous.version:
+            return
+        if not _allow(VersionConstraints.parse(previous.constraints).terms, version):
+            raise build_recorded_bound_error(self._target, previous, version)
+
+    def list_denied_above(self, selected: Version, listed: Sequence[Version]) -> tuple[Version, ...]:
+        """Return the newer versions that only a ban kept an upgrade from selecting."""
+        if self._upgrade is None or self._upgrade.version is not None:
+            return ()
+        newer = (version for version in listed if version > selected and version != self._start)
+        return tuple(version for version in newer if self._is_candidate(version) and self._denied.get_known(version))
 
     def _is_denied(self, previous: LockedProvider) -> bool:
         return self._denied.get_known(previous.version) is not None
@@ -173,8 +249,8 @@ class _Selector:
         return [term for term in (*recorded, *declared) if term.allows(previous.version)]
 
     def _check_requested(self, version: Version, available: Sequence[Version]) -> None:
-        if not self.may_allow(version):
-            raise build_forbidden_error(self._address, self._target, version, available)
+        if not self._allows_named(version):
+            raise build_forbidden_error(self._address, self._target, version, available, self._upgrade)
         if version not in available:
             raise build_unavailable_error(version, available)
 
@@ -204,39 +280,14 @@ class _Selector:
         return str(VersionConstraints.from_terms((*kept, *self._readable.terms)))
 
 
-async def find_hold(entry: LockedProvider, target: FixTarget, releases: Releases) -> Hold | None:
-    """Return the constraint that kept an upgrade at the locked version, or None if there is no newer release."""
-    if _is_unused(entry.address, target):
+def find_starting_version(address: ProviderAddress, target: FixTarget) -> Version | None:
+    """Return the version that `--level` measures the step from. Deleting an entry does not lift that limit."""
+    entry = target.lock_file.entry(address) or find_equivalent_entry(address, target)
+    if entry is None and target.committed is not None:
+        entry = target.committed.provider(address)
+    if entry is None:
         return None
-    available = await releases.list_versions(entry.address)
-    newer = [version for version in available if version > entry.version and not version.prerelease]
-    # No constraint is to blame for a denied version, and the report must not offer one.
-    denied = DeniedVersions(entry.address, target, releases)
-    newer = [version for version in newer if denied.get_known(version) is None]
-    newest, next_step = await _find_undenied(newer, denied), await _find_undenied(newer[::-1], denied)
-    if newest is None or next_step is None:
-        return None
-    constraint, location = _find_excluding_constraint(entry, target, next_step)
-    return Hold(address=entry.address, version=entry.version, newest=newest, constraint=constraint, location=location)
-
-
-async def _find_undenied(versions: Sequence[Version], denied: DeniedVersions) -> Version | None:
-    for version in versions[:MAX_SKIPPED]:
-        if await denied.find(version) is None:
-            return version
-    return None
-
-
-def _find_excluding_constraint(entry: LockedProvider, target: FixTarget, version: Version) -> tuple[str, str]:
-    """Return a constraint that excludes the version, and its location."""
-    # The certain requirements come first, because an unread file may replace the others.
-    for requirement in (*target.list_requirements(entry.address), *target.requirements.requirements):
-        excludes_version = not _allow(_collect_terms([requirement]), version)
-        if entry.address in requirement.addresses and excludes_version:
-            location = requirement.format_location(target.format_path, at_version=True)
-            return str(requirement.parse_constraints()), location
-    # No readable requirement does, so it was the lock file's record of the unread ones.
-    return entry.constraints, f"{target.lock_file.path}:{entry.line}"
+    return entry.version
 
 
 def find_equivalent_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
@@ -247,14 +298,9 @@ def find_equivalent_entry(address: ProviderAddress, target: FixTarget) -> Locked
     return None
 
 
-def _is_unused(address: ProviderAddress, target: FixTarget) -> bool:
-    """Only a root that was read in full is known not to require a provider."""
-    return target.is_leftover or (target.requirements.is_complete and not target.list_requirements(address))
-
-
 def _collect_terms(requirements: Iterable[ProviderRequirement]) -> list[Term]:
-    parsed = (requirement.parse_constraints() for requirement in requirements)
-    return [term for constraints in parsed if constraints is not None for term in constraints.terms]
+    parsed = (requirement.read_constraints() for requirement in requirements)
+    return [term for constraints in parsed if isinstance(constraints, VersionConstraints) for term in constraints.terms]
 
 
 def _allow(terms: Iterable[Term], version: Version) -> bool:

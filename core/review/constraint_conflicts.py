@@ -1,17 +1,21 @@
 """Find the version constraints that leave no version to select, and say where to edit them."""
 
 import os
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from itertools import combinations
 from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.tfconfig.names import is_configuration
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.constraint_edits import can_be_edited_for
 from lockwarden.core.values.constraints import Operator, VersionConstraints
+from lockwarden.core.values.remedies import LockVersion
 
 _MAX_COMPARED: Final = 100
 """The number of distinct constraints that are searched for a conflict."""
@@ -23,6 +27,8 @@ class LocatedConstraint(Struct, frozen=True):
     constraints: VersionConstraints
     location: str
     """Such as `network/versions.tf:3 (module.network)`."""
+    obstacle: str = ""
+    """Why `--edit-constraints` cannot change it. Only a run with that option knows every reason."""
 
     def allows(self, version: Version) -> bool:
         """Ignore the pre-release rule, which applies to all of a provider's constraints together."""
@@ -40,6 +46,7 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
     directory: Path = Path()
     """The lock file's directory as the user named it."""
     real_directory: Path = Path()
+    has_lock_file: bool = True
 
     def locate(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
         return locate_constraints(self.required.group_by_provider(self.client).get(address, ()), self._format_path)
@@ -48,22 +55,84 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
         """Name the files and lines that require a provider."""
         return list_locations(self.required.group_by_provider(self.client).get(address, ()), self._format_path)
 
+    def suggest_locking(self, address: ProviderAddress, version: Version) -> str:
+        """Return a sentence on how to lock a version, which the constraints may exclude."""
+        lock = LockVersion(address, version).offer()
+        unknown = self.required.find_unknown_constraint(address)
+        excluding = [located for located in self.locate(address) if not located.allows(version)]
+        if not excluding and unknown is not None:
+            return f"If the constraint at {self._format_path(unknown.path)}:{unknown.line} allows it, " + lock
+        if not excluding:
+            return "To lock it, " + lock
+
+        # This sentence names no file, so that all pinned roots share one block of the report.
+        can_move = self.has_lock_file and unknown is None and not self.required.gaps
+        if can_move and can_edit_all(excluding, version):
+            edit = LockVersion(address, version, edits_constraints=True).offer()
+            return "To edit the constraints and lock it, " + edit
+        return f"To use it, {suggest_editing_all(excluding)}. Then " + lock
+
     def _format_path(self, path: str) -> str:
         return os.path.normpath(self.directory / os.path.relpath(path, self.real_directory))
 
 
 def locate_constraints(
-    requirements: Iterable[ProviderRequirement], format_path: Callable[[str], str]
+    requirements: Iterable[ProviderRequirement],
+    format_path: Callable[[str], str],
+    obstacles: Mapping[ProviderRequirement, str] | None = None,
 ) -> tuple[LocatedConstraint, ...]:
     """Return the readable constraints. A module that is called several times is listed for its first call."""
     located: dict[object, LocatedConstraint] = {}
     for requirement in requirements:
-        constraints = requirement.parse_constraints()
+        constraints = requirement.read_constraints()
         key = requirement.path, requirement.line, requirement.module, constraints
-        if constraints is not None and constraints.terms and key not in located:
+        if isinstance(constraints, VersionConstraints) and constraints.terms and key not in located:
             location = requirement.format_location(format_path, at_version=True)
-            located[key] = LocatedConstraint(constraints, location)
+            obstacle = (obstacles or {}).get(requirement) or find_edit_obstacle(requirement)
+            located[key] = LocatedConstraint(constraints, location, obstacle)
     return tuple(located.values())
+
+
+def find_edit_obstacle(requirement: ProviderRequirement) -> str:
+    """Return why a constraint cannot be edited, as far as that is known without opening its file."""
+    if requirement.is_remote:
+        return "in a remote module"
+    if requirement.is_evaluated:
+        return "set by an expression"
+    # A `.tf` file that Terragrunt only copies is hand-written.
+    if requirement.is_generated and not is_configuration(Path(requirement.path).name):
+        return "generated by Terragrunt"
+    return ""
+
+
+def can_edit_all(constraints: Iterable[LocatedConstraint], version: Version) -> bool:
+    """Return whether `--edit-constraints` is expected to make the constraints allow the version."""
+    excluding = (located for located in constraints if not located.allows(version))
+    return all(not located.obstacle and can_be_edited_for(located.constraints, version) for located in excluding)
+
+
+def describe_constraints(constraints: Iterable[LocatedConstraint], limit: int | None) -> str:
+    """Name each distinct constraint once, with up to `limit` of its locations."""
+    locations: defaultdict[tuple[VersionConstraints, str], list[str]] = defaultdict(list)
+    for located in dict.fromkeys(constraints):
+        locations[located.constraints, located.obstacle].append(located.location)
+    descriptions = []
+    for (constraint, obstacle), places in list(locations.items())[:limit]:
+        description = f"`{constraint}` at {summarize_names(places, limit)}"
+        if obstacle:
+            description += f", {obstacle}"
+        descriptions.append(description)
+    if omitted := len(locations) - len(descriptions):
+        descriptions.append(f"and {omitted} more")
+    return "; ".join(descriptions)
+
+
+def suggest_editing_all(constraints: Collection[LocatedConstraint]) -> str:
+    """Return a hint to edit the constraints, each of which excludes the wanted version."""
+    described = describe_constraints(constraints, _MAX_LOCATIONS)
+    if len(set(constraints)) == 1:
+        return f"change this constraint: {described}"
+    return f"change these constraints: {described}"
 
 
 def select_allowed(constraints: Iterable[LocatedConstraint], versions: Iterable[Version]) -> list[Version]:

@@ -14,8 +14,9 @@ from lockwarden.core.review.broken_releases import is_broken, list_release_fault
 from lockwarden.core.review.changes.signer_rules import has_other_signer, list_signers
 from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.checks.release_age import check_release_age
-from lockwarden.core.review.constraint_conflicts import select_allowed, suggest_editing
+from lockwarden.core.review.constraint_conflicts import select_allowed
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.version_advice import prefer_locked_major
 from lockwarden.core.values import ProblemCode, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
@@ -30,7 +31,10 @@ _LEFT_BY_FIX: Final = frozenset({ProblemCode.VERSION_DENIED, ProblemCode.KEY_DEN
 class ReleaseSearch:
     """The search for a replacement of one entry's release, under its root's constraints and policy."""
 
-    def __init__(self, entry: LockedProvider, audit: Audit, context: ReviewContext) -> None:
+    def __init__(
+        self, entry: LockedProvider, audit: Audit, context: ReviewContext, in_use: Audit | None = None
+    ) -> None:
+        self._in_use = in_use or audit
         self._entry = entry
         self._audit = audit
         self._context = context
@@ -39,16 +43,22 @@ class ReleaseSearch:
         self._is_broken = is_broken(entry, audit)
 
         versions = self._list_other_versions()
-        self.allowed = self._order_by_recorded_constraints(select_allowed(self._constraints, versions))
+        allowed = prefer_locked_major(select_allowed(self._constraints, versions), entry.version)
+        self.allowed = self._order_by_recorded_constraints(allowed)
         """The versions that the configuration allows, best first."""
         self._excluded = [version for version in select_allowed((), versions) if version not in self.allowed]
 
     @classmethod
-    def start(cls, entry: LockedProvider, audit: Audit | None, context: ReviewContext) -> Self | None:
-        """Return the finished search, or None if the release needed none."""
+    def start(
+        cls, entry: LockedProvider, audit: Audit | None, context: ReviewContext, in_use: Audit | None = None
+    ) -> Self | None:
+        """Return the finished search, or None if the release needed none.
+
+        `in_use` is the audit of the locked release, if the search is for one that `fix` could not move to.
+        """
         if audit is None or audit.alternatives is None or not needs_other_release(entry, audit, context):
             return None
-        return cls(entry, audit, context)
+        return cls(entry, audit, context, in_use)
 
     def _list_other_versions(self) -> list[Version]:
         origin, policy = self._audit.origin, self._context.policy
@@ -68,7 +78,12 @@ class ReleaseSearch:
         return sorted(allowed, key=lambda version: not recorded.allows(version))
 
     def _list_candidates(self) -> list[Version]:
-        return [*self.allowed[:_MAX_ALLOWED], *self._excluded[:_MAX_EXCLUDED]]
+        # A root with tight constraints wants the smallest step: a patch release, or else the same major version.
+        locked = self._entry.version
+        same_major = [version for version in self._excluded if version.major == locked.major]
+        patches = [version for version in same_major if version.minor == locked.minor and version > locked]
+        excluded = dict.fromkeys([*patches[:1], *same_major[:_MAX_EXCLUDED], *self._excluded[:_MAX_EXCLUDED]])
+        return [*self.allowed[:_MAX_ALLOWED], *excluded]
 
     def find_unaudited(self, audited: Mapping[Version, Audit]) -> Version | None:
         """Return the next version whose signature is needed, or None if the search is over."""
@@ -90,7 +105,8 @@ class ReleaseSearch:
         """Return whether the release has a signer that the user would have to confirm first."""
         if self._context.list_pins(other.address):
             return _has_unpinned_signer(other, self._context)
-        return has_other_signer(self._audit, other)
+        # If `fix` could not move to this release, the key in use is that of the locked one.
+        return has_other_signer(self._in_use, other)
 
     def _is_intact(self, other: Audit) -> bool:
         if other.origin is None or not has_checksum_documents(other.origin) or list_release_faults(other):
@@ -141,11 +157,7 @@ class ReleaseSearch:
             finding = f"Version {version} has checksums, but no signature"
         if version in self.allowed and locked is not None and locked.version == version:
             return f"Until then, stay on version {version}"
-        lock = LockVersion(self._entry.address, version).offer()
-        if version in self.allowed:
-            return f"{finding}. To lock it, " + lock
-        excluding = [str(located) for located in self._constraints if not located.allows(version)]
-        return f"{finding}. To use it, {suggest_editing(excluding)}. Then " + lock
+        return f"{finding}. " + self._context.hints.constraints.suggest_locking(self._entry.address, version)
 
     def _describe_failure(self) -> str:
         if not self._is_broken and not self.is_denied:

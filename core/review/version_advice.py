@@ -1,6 +1,7 @@
 """Name the version to lock or the constraint to edit, once both the audit and the configuration are known."""
 
 from collections.abc import Collection, Sequence
+from typing import Final
 
 from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
@@ -9,7 +10,6 @@ from lockwarden.core.review.constraint_conflicts import (
     explain_conflict,
     is_contradictory,
     select_allowed,
-    suggest_editing,
 )
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
@@ -17,6 +17,9 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform, ProblemCode, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, LockVersion, suggest_unhiding
+
+_MAX_PREFERRED: Final = 3
+"""A search tries few versions, and must reach the next major version if all of this one are bad."""
 
 
 def explain_missing_version(audit: Audit, context: ReviewContext) -> str:
@@ -50,9 +53,9 @@ def suggest_mirrored_version(provider: ProviderReview, context: ReviewContext) -
     allowed = select_allowed(context.hints.constraints.locate(address), newer)
     if not allowed:
         return ""
-    lock = LockVersion(address, allowed[0]).offer()
+    lock = context.hints.constraints.suggest_locking(address, allowed[0])
     keep = f". To keep {audit.version}, " + ADD_TO_MIRROR_HINT
-    return f"the mirror has version {allowed[0]}, which is allowed. To lock it, " + lock + keep
+    return f"the mirror has version {allowed[0]}. " + lock + keep
 
 
 def explain_missing_platform(problem: Problem, provider: ProviderReview, context: ReviewContext) -> str:
@@ -90,10 +93,9 @@ def suggest_version_for(
 
     # 1. The configuration allows a version that has the packages.
     if allowed := select_allowed(constraints, suitable):
-        version = _prefer_recorded_constraints(allowed, entry)
-        return (
-            f"version {version} is allowed and supports {names}. To lock it, "
-            + LockVersion(entry.address, version).offer()
+        version = _prefer_recorded_constraints(prefer_locked_major(allowed, entry.version), entry)
+        return f"version {version} supports {names}. " + context.hints.constraints.suggest_locking(
+            entry.address, version
         )
 
     # 2. Listing platforms is optional for a registry. Publishers usually add them, so a newer version is worth a try.
@@ -104,12 +106,19 @@ def suggest_version_for(
 
     # 3. Only the user can decide to allow another version.
     if releases := select_allowed((), suitable):
-        excluding = [str(located) for located in constraints if not located.allows(releases[0])]
-        return f"no allowed version supports {names}, but {releases[0]} does. To use it, {suggest_editing(excluding)}"
+        version = prefer_locked_major(releases, entry.version)[0]
+        finding = f"no allowed version supports {names}, but {version} does. "
+        return finding + context.hints.constraints.suggest_locking(entry.address, version)
     return (
         f"the registry lists no release of this provider for {names}. Replace the provider, run `init` on a platform "
         "that it supports, or build it yourself"
     )
+
+
+def prefer_locked_major(versions: Sequence[Version], locked: Version) -> list[Version]:
+    """Put the best upgrades within the locked major version first, because another one may break the configuration."""
+    upgrades = [version for version in versions if version.major == locked.major and version > locked]
+    return list(dict.fromkeys([*upgrades[:_MAX_PREFERRED], *versions]))
 
 
 def _prefer_recorded_constraints(allowed: Sequence[Version], entry: LockedProvider) -> Version:

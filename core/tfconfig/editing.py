@@ -1,13 +1,31 @@
 """Replace string literals in a configuration file, preserving all other bytes."""
 
 import json
-from collections.abc import Mapping
+import re
+from collections.abc import Iterator, Mapping
+from functools import lru_cache
+from itertools import islice
+from typing import Final, NamedTuple
 
 from lockwarden.core.hcl.writing import quote_hcl_string
+from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.json_parser import parse_json_body
 from lockwarden.core.tfconfig.native_parser import parse_native_body
-from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Span, Text, UnreadableProblem
+from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Span, Table, Text, UnreadableProblem
 from lockwarden.core.values.errors import OwnFileEditError
+
+_MAX_OCCURRENCES: Final = 20
+"""Each costs a parse of the file."""
+_PROBE: Final = "lockwarden-probe"
+
+
+class VersionLiteral(NamedTuple):
+    """A provider's version constraint that is written as a string."""
+
+    local_name: str
+    line: int
+    """The line of the `required_providers` entry, or of the `version` argument in a `provider` block."""
+    value: str
 
 
 def parse_body(text: str, *, in_json: bool) -> Body:
@@ -71,3 +89,48 @@ def _replace_in_attribute(attribute: Attribute, replacements: Mapping[Span, str]
         return attribute
     applied.add(attribute.span)
     return Attribute(attribute.name, Text(replacements[attribute.span]), attribute.line, attribute.span)
+
+
+@lru_cache(maxsize=64)  # Roots often have identical files.
+def find_version_spans(data: bytes, name: str, literal: VersionLiteral) -> tuple[Span, ...]:
+    """Return the byte offsets of a constraint, or nothing if the file does not have it as a plain string.
+
+    The same text may be in a comment, or belong to another provider. So each occurrence is replaced on trial, and the
+    parser shows whether that changed the constraint. There are several spans only if one line repeats the constraint.
+    """
+    expected = _list_version_literals(data, name).count(literal)
+    line_start = len(data) - len(data.split(b"\n", literal.line - 1)[-1])
+    occurrences = re.compile(re.escape(f'"{literal.value}"'.encode())).finditer(data, line_start)
+    spans = []
+    for match in islice(occurrences, _MAX_OCCURRENCES):
+        trial = data[: match.start()] + f'"{_PROBE}"'.encode() + data[match.end() :]
+        after = _list_version_literals(trial, name)
+        if literal._replace(value=_PROBE) in after and after.count(literal) == expected - 1:
+            spans.append(match.span())
+            if len(spans) == expected:
+                return tuple(spans)
+    return ()
+
+
+def _list_version_literals(data: bytes, name: str) -> list[VersionLiteral]:
+    try:
+        return list(_iter_version_literals(parse_configuration(data, name, outline=True)))
+    except UnreadableProblem:
+        return []
+
+
+def _iter_version_literals(body: Body) -> Iterator[VersionLiteral]:
+    # A Terraform Stack has `required_providers` at the top level.
+    parents = (body, *(block.body for block in body.get_blocks("terraform")))
+    declarations = (block for parent in parents for block in parent.get_blocks("required_providers"))
+    for entry in (entry for block in declarations for entry in block.body.attributes):
+        value = entry.value
+        if isinstance(value, Table):
+            value = dict(value.entries).get("version", value)
+        if isinstance(value, Text):
+            yield VersionLiteral(entry.name.lower(), entry.line, value.value)
+
+    for block in body.get_blocks("provider"):
+        version = block.body.get_attribute("version")
+        if block.labels and version is not None and isinstance(version.value, Text):
+            yield VersionLiteral(block.labels[0].lower(), version.line, version.value.value)

@@ -41,12 +41,16 @@ class LockVersion(Remedy, frozen=True):
 
     address: ProviderAddress
     version: Version | Literal["VERSION"] | None = None
+    edits_constraints: bool = False
 
     def describe(self) -> str:
         name = argument = f"{self.address.namespace}/{self.address.type}"
         if self.version is not None:
             argument += f"={self.version}"
-        command = quote_command("upgrade", argument, names_each_root=self.version is not None)
+        options = [argument]
+        if self.edits_constraints:
+            options.append("--edit-constraints")
+        command = quote_command("upgrade", *options, names_each_root=self.version is not None)
         return Hint("run " + command, Action.UPGRADE, name=name, version=self.version or "another version")
 
 

@@ -91,7 +91,8 @@ class Engineer:
             r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|[^,`]*\.hcl)': self._pin,
             r"update this branch(?: from [\w/]+)?(, and try again)?": self._update_branch,
             r"merge the (?:pin|policy|approval).* of (?:its|their) own": self._split_off_rules,
-            r"change (?:this|one of these) constraints?: `([^`]+)` at (\S+):(\d+)": self._relax_constraint,
+            r"change one of these constraints: `[^`]+` at \S+": self._relax_constraints,
+            r"change (?:this constraint|these constraints): .*": self._relax_constraints,
             r"change the rule `[^`]+` at (\S+):(\d+), or add `([^`]+)` after it": self._add_ignore_exception,
             r"stay on version": self._drop_upgrade,
             r"(?:add|use) `--with-origin`": self._add_origin,
@@ -213,8 +214,11 @@ class Engineer:
             del lines[int(number) - 1]
             self.team.write(path, "".join(lines).replace("  hashes = [\n  ]\n", ""))
 
-    def _relax_constraint(self, match: re.Match) -> None:
-        path, index = join(match[2]), int(match[3]) - 1
+    def _relax_constraints(self, match: re.Match) -> None:
+        for path, line in dict.fromkeys(re.findall(r"(\S+):(\d+)", match[0])):
+            self._relax_constraint(join(path), int(line) - 1)
+
+    def _relax_constraint(self, path: str, index: int) -> None:
         lines = self.team.read().files[path].splitlines(keepends=True)
         relaxed = REQUIREMENT.sub(r'source = "\1", version = ">= 1.0.0"', lines[index])
         self._require_progress(relaxed != lines[index], "an edit")

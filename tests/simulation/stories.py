@@ -43,6 +43,12 @@ _STORIES = (
         setup=SetUp(layout="remote module"),
         steps=[Step("module bump", needs_new_provider=True)],
     ),
+    Story(
+        "an upgrade moves a pin",
+        promise=1,
+        setup=SetUp(),
+        steps=[Step("bump by constraint"), Step("release"), Step("bump by editing constraints")],
+    ),
     # 2. It is the publisher's.
     Story(
         "a pin rejects the attacker's key",

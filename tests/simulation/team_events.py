@@ -88,6 +88,12 @@ def upgrade_one_provider(team: Team, choices: Choices) -> Run:
     return _run_upgrade(team, choices, "upgrade")
 
 
+@change("bump by editing constraints", weight=3)
+def upgrade_pinned_roots(team: Team, choices: Choices) -> Run:
+    level = choices.pick("level", ("minor", "patch", "major"))
+    return _run_upgrade(team, choices, "upgrade", "--edit-constraints", "--level", level)
+
+
 @change("bump by fix", weight=2)
 def upgrade_with_fix(team: Team, choices: Choices) -> Run:
     return _run_upgrade(team, choices, "fix", "--upgrade")

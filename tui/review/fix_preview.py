@@ -8,12 +8,13 @@ from msgspec import Struct
 from textual.binding import Binding, BindingType
 from textual.content import Content
 
-from lockwarden.core.fix.model import EntryFix, FixedFile
+from lockwarden.core.fix.model import EntryFix, FixedFile, list_configuration_edits
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.diffs import DiffLine, compute_file_diffs
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.release_groups import RootEntry, summarize_roots
 from lockwarden.core.reports.model.summary import SharedConcern, Summary
+from lockwarden.core.reports.text.hold_rows import describe_constraint_edits
 from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -57,7 +58,9 @@ class FixScreen(LockPreviewScreen):
     ]
 
     def __init__(self, plan: FixPlan) -> None:
-        super().__init__(plan.preview, _diff_files(plan.files))
+        edits = list_configuration_edits(plan.files)
+        constraints = compute_file_diffs((edit.path, edit.before, edit.after) for edit in edits)
+        super().__init__(plan.preview, (*_diff_files(plan.files), *constraints), rule_edits=constraints)
         self._plan = plan
         self.files = plan.files
 
@@ -95,7 +98,10 @@ class FixScreen(LockPreviewScreen):
                 yield from render_hint(hints[0], width)
         for warning in dict.fromkeys(chain.from_iterable(map(_list_warnings, self.files))):
             yield from render_message(SEVERITIES[Severity.WARNING], warning, width)
-        if reformatted := [file.result.path for file in self.files if not file.fixes]:
+        edits = (edit for file in self.files for edit in file.constraint_edits)
+        for text in describe_constraint_edits(edits, verbose=False):
+            yield from render_message(_BULLET, text, width)
+        if reformatted := [file.result.path for file in self.files if not file.fixes and file.before != file.after]:
             text = f"rewrite the file in the standard format{self._name_roots(reformatted, ' in ')}"
             yield from render_message(_BULLET, text, width)
 

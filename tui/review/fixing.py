@@ -12,7 +12,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.editing import write_entries
-from lockwarden.core.fix.model import FixedFile, FixResult, Upgrade
+from lockwarden.core.fix.groups import group_by_shared_files
+from lockwarden.core.fix.model import FixedFile, FixResult, Upgrade, list_configuration_edits
 from lockwarden.core.fix.summary import describe_skipped_versions
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.findings import iter_file_level_findings
@@ -25,7 +26,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hints import suggests
 from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.tui.file_edits import FileEdit
+from lockwarden.tui.file_edits import add_written_files
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import format_sentence
@@ -35,6 +36,7 @@ from lockwarden.tui.review.restoring import list_restorable
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.workers import run_in_worker
+from lockwarden.tui.state.history import Write, WrittenFile
 from lockwarden.tui.state.listing import RowKind
 from lockwarden.tui.state.ports import Fixes
 from lockwarden.tui.state.previews import Preview, ProposedFile, build_preview
@@ -232,9 +234,9 @@ class Fixer:
         row_paths = {file.result.path for file in row_files}
         files = sorted(result.changed, key=lambda file: file.result.path not in row_paths)
 
-        # Narrowing to the row is offered only if that leaves something out.
+        # Narrowing to the row is offered only if that leaves something out. Edited constraints may tie the roots.
         is_everything = [file.after for file in row_files] == [file.after for file in files]
-        if is_everything:
+        if is_everything or list_configuration_edits(files):
             row_files = []
 
         names = abbreviate_providers(result.run)
@@ -301,14 +303,22 @@ class Fixer:
 
     async def _save(self, fixes: Fixes, files: Sequence[FixedFile]) -> None:
         app = self._screen.lockwarden
-        edits = [_convert_to_edit(fixes, file) for file in files]
+        written: list[WrittenFile] = []
         try:
-            await app.writer.save("the fix", edits)
+            for group in group_by_shared_files(files):
+                await asyncio.to_thread(fixes.save, group)
+                written += _describe_writes(group)
         except LockwardenError as error:
-            self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", error))
-        else:
-            verb = "upgraded" if only_upgrades(files) else "fixed"
-            app.show_message(f"{verb} {format_count(len(files), 'lock file')}")
+            failure = add_written_files(error, written, total=len(files))
+            await app.writer.record(Write(name="the fix", files=tuple(written)))
+            self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", failure))
+            return
+        await app.writer.record(Write(name="the fix", files=tuple(written)))
+        verb = "upgraded" if only_upgrades(files) else "fixed"
+        message = f"{verb} {format_count(len(files), 'lock file')}"
+        if edited := list_configuration_edits(files):
+            message += f" and edited {format_count(len(edited), 'configuration file')}"
+        app.show_message(message)
 
 
 def _list_lock_files(view: View, locked: LockedProvider) -> tuple[str, ...]:
@@ -318,10 +328,11 @@ def _list_lock_files(view: View, locked: LockedProvider) -> tuple[str, ...]:
     return tuple(entry.path for group in groups for entry in group.entries if entry.provider is not None)
 
 
-def _convert_to_edit(fixes: Fixes, file: FixedFile) -> FileEdit:
-    return FileEdit(
-        Path(file.result.path), file.before, file.after or b"", lambda _: fixes.save(file), is_lock_file=True
-    )
+def _describe_writes(files: Sequence[FixedFile]) -> Iterator[WrittenFile]:
+    for file in files:
+        yield WrittenFile(path=Path(file.result.path), before=file.before, after=file.after or b"", is_lock_file=True)
+    for edit in list_configuration_edits(files):
+        yield WrittenFile(path=Path(edit.path), before=edit.before, after=edit.after)
 
 
 def _get_selected_provider(view: View) -> ProviderAddress | None:

@@ -39,7 +39,7 @@ class LockPreviewScreen(FileDiffScreen):
         rule_edits: tuple[DiffLine, ...] = (),
         writing: bool = True,
     ) -> None:
-        """`rule_edits` is the part of `raw` that edits the policy or the approvals."""
+        """`rule_edits` is the part of `raw` that edits the policy, the approvals or version constraints."""
         super().__init__(raw, title=title, notes=notes, writing=writing)
         self._rule_edits = rule_edits
         self.preview = preview

@@ -30,6 +30,8 @@ _MAX_NAMED_ROOTS: Final = 2
 _SEVERITIES: Final = {
     Obstacle.NEW_SIGNER: Severity.WARNING,
     Obstacle.EXCLUDED: Severity.NOTE,
+    Obstacle.NEEDS_EDIT: Severity.NOTE,
+    Obstacle.UNKNOWN_CONSTRAINT: Severity.NOTE,
     Obstacle.UNCHECKED: Severity.NOTE,
 }
 """The policy forbids a version with any other obstacle."""

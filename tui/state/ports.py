@@ -277,8 +277,8 @@ class FixReader(Protocol):
 class Fixes(FixReader, Protocol):
     """Previews and writes fixes."""
 
-    def save(self, file: FixedFile) -> None:
-        """Write the file, unless it has changed on disk since it was read. Blocks. Raises LockwardenError."""
+    def save(self, files: Sequence[FixedFile]) -> None:
+        """Write the files with their constraints, unless one has changed on disk. Blocks. Raises LockwardenError."""
 
 
 class ConflictReader(Protocol):

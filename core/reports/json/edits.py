@@ -5,7 +5,7 @@ from typing import Self
 from msgspec import Struct
 
 from lockwarden.core.reports.json.upgrades import SignerComparison
-from lockwarden.core.reports.model.edits import EditKind, Edits, Hold, ReleaseEdit
+from lockwarden.core.reports.model.edits import ConstraintEdit, EditKind, Edits, Hold, ReleaseEdit
 from lockwarden.core.reports.model.json_values import HexDigits
 from lockwarden.core.review.release_notes import find_release_notes
 
@@ -19,6 +19,8 @@ class ReleaseEditJson(Struct, frozen=True, kw_only=True):
     old_versions: list[str]
     """Empty unless the version changed."""
     major: bool
+    unstable_minor: bool
+    """Whether a lock file changes the minor version of a 0.x release, which may be incompatible."""
     paths: list[str]
     signers: list[HexDigits]
     """The fingerprints of the keys whose signature of the release was verified and accepted."""
@@ -43,6 +45,7 @@ class ReleaseEditJson(Struct, frozen=True, kw_only=True):
             kind=release.kind,
             old_versions=list(map(str, release.old_versions)),
             major=release.is_major,
+            unstable_minor=release.is_unstable_minor,
             paths=sorted(release.paths),
             signers=sorted(release.signers),
             signer=signer,
@@ -51,6 +54,36 @@ class ReleaseEditJson(Struct, frozen=True, kw_only=True):
             removed_hashes=sorted({str(hash_) for edit in release.entries for hash_ in edit.removed}),
             warnings=list(dict.fromkeys(str(warning) for edit in release.entries for warning in edit.warnings)),
         )
+
+
+class ConstraintEditJson(Struct, frozen=True, kw_only=True):
+    """A version constraint that `--edit-constraints` has changed, or would change in a dry run."""
+
+    address: str
+    path: str
+    line: int
+    before: str
+    after: str
+
+    @classmethod
+    def from_model(cls, edit: ConstraintEdit) -> Self:
+        return cls(address=str(edit.address), path=edit.file.path, line=edit.line, before=edit.before, after=edit.after)
+
+
+class NewerReleaseJson(Struct, frozen=True, kw_only=True):
+    """A provider's newest release that `--level` has ruled out."""
+
+    address: str
+    version: str
+
+
+class BlockingConstraintJson(Struct, frozen=True, kw_only=True):
+    """A constraint that excludes a newer version."""
+
+    constraint: str
+    location: str
+    obstacle: str | None
+    """Why `--edit-constraints` cannot change it. Null if no reason is known."""
 
 
 class HoldJson(Struct, frozen=True, kw_only=True):
@@ -62,15 +95,27 @@ class HoldJson(Struct, frozen=True, kw_only=True):
     constraint: str
     location: str
     """The file and line of the constraint."""
+    path: str
+    """The root's lock file."""
+    blocking: list[BlockingConstraintJson]
+    """All the constraints that hold the root back. `constraint` and `location` describe the first."""
 
     @classmethod
     def from_model(cls, hold: Hold) -> Self:
+        blocking = [
+            BlockingConstraintJson(
+                constraint=str(item.constraints), location=item.location, obstacle=item.obstacle or None
+            )
+            for item in hold.constraints
+        ]
         return cls(
             address=str(hold.address),
             version=str(hold.version),
             newest=str(hold.newest),
-            constraint=hold.constraint,
-            location=hold.location,
+            constraint=blocking[0].constraint,
+            location=blocking[0].location,
+            path=hold.path,
+            blocking=blocking,
         )
 
 
@@ -81,6 +126,8 @@ class EditsJson(Struct, frozen=True, kw_only=True):
     paths: list[str]
     """The lock files that were written, or that a dry run would write."""
     releases: list[ReleaseEditJson]
+    constraints: list[ConstraintEditJson]
+    beyond_level: list[NewerReleaseJson]
     holds: list[HoldJson]
     remarks: list[str]
     """Other reasons why a newer version was not selected, such as its age."""
@@ -93,6 +140,11 @@ class EditsJson(Struct, frozen=True, kw_only=True):
             dry_run=edits.is_dry_run,
             paths=[file.path for file in edits.files],
             releases=list(map(ReleaseEditJson.from_model, edits.group_by_release())),
+            constraints=list(map(ConstraintEditJson.from_model, edits.constraints)),
+            beyond_level=[
+                NewerReleaseJson(address=str(address), version=str(version))
+                for address, version in edits.beyond_level.items()
+            ],
             holds=list(map(HoldJson.from_model, edits.holds)),
             remarks=list(map(str, edits.remarks)),
             only_named_providers=edits.is_limited_to_providers,

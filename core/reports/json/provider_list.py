@@ -86,6 +86,8 @@ class ReleaseJson(Struct, frozen=True, kw_only=True):
     latest: str | None
     """The newest version that the sources list, not counting pre-releases unless there is nothing else."""
     latest_denied: bool
+    latest_in_major: str | None
+    """The newest release of the locked major version that is not denied. Null if none is known."""
     signers: list[SignerJson]
     signer_known: bool
     """If false, any key may have signed the release. If true without `signers`, the release is unsigned."""
@@ -102,6 +104,7 @@ class ReleaseJson(Struct, frozen=True, kw_only=True):
             allowed=_encode_version(row.allowed),
             latest=_encode_version(row.latest),
             latest_denied=row.is_latest_denied,
+            latest_in_major=_encode_version(row.latest_in_major),
             signers=list(map(SignerJson.from_model, row.signers)),
             signer_known=row.is_signer_known,
             denials=list(map(ProblemJson.from_problem, row.denials)),

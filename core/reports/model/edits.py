@@ -9,6 +9,7 @@ from msgspec import Struct
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.bumps import SignerChange, compare_signers
+from lockwarden.core.review.constraint_conflicts import LocatedConstraint
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
@@ -25,6 +26,23 @@ class EditKind(StrEnum):
     EDITED = "edited"
 
 
+class FileEdit(Struct, frozen=True):
+    path: str
+    before: bytes
+    after: bytes
+
+
+class ConstraintEdit(Struct, frozen=True, kw_only=True):
+    """The change to one version constraint in a configuration file."""
+
+    address: ProviderAddress
+    file: FileEdit
+    """The whole file, with the edits for every provider."""
+    line: int
+    before: str
+    after: str
+
+
 class EntryEdit(Struct, frozen=True, kw_only=True):
     """The change to one provider in one lock file."""
 
@@ -38,6 +56,7 @@ class EntryEdit(Struct, frozen=True, kw_only=True):
     """The bad hashes, each with the reason for its removal."""
     details: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
+    constraints: tuple[ConstraintEdit, ...] = ()
 
     @property
     def path(self) -> str:
@@ -94,6 +113,12 @@ class ReleaseEdit(Struct, frozen=True):
         return any(old.major != self.version.major for old in self.old_versions)
 
     @property
+    def is_unstable_minor(self) -> bool:
+        """Whether it is a step such as 0.9 to 0.10. Before 1.0, a minor version may be incompatible."""
+        new = self.version
+        return any(old.major == new.major == 0 and old.minor != new.minor for old in self.old_versions)
+
+    @property
     def providers(self) -> list[tuple[Review, ProviderReview]]:
         """The reviewed entries. Empty if they were removed."""
         if self.kind is EditKind.REMOVED:
@@ -114,34 +139,37 @@ class ReleaseEdit(Struct, frozen=True):
 
 
 class Hold(Struct, frozen=True, kw_only=True):
-    """A constraint that kept an upgrade from selecting a newer version."""
+    """A root whose constraints kept an upgrade from selecting a newer version."""
 
     address: ProviderAddress
+    path: str
+    """The lock file."""
     version: Version
     newest: Version
-    constraint: str
-    location: str
-    """The file and line of the constraint."""
-
-
-class FileEdit(Struct, frozen=True):
-    path: str
-    before: bytes
-    after: bytes
+    constraints: tuple[LocatedConstraint, ...]
+    edit_options: tuple[str, ...] | None = None
+    """The options of an `upgrade` that would edit the constraints, if that may work."""
 
 
 class Edits(Struct, frozen=True, kw_only=True):
     files: tuple[FileEdit, ...]
-    """The files that were written, or that a dry run would write."""
+    """The lock files that were written, or that a dry run would write."""
     entries: tuple[EntryEdit, ...]
     is_dry_run: bool
     is_limited_to_providers: bool = False
     """Whether the run left out the providers that the user did not name."""
+    constraints: tuple[ConstraintEdit, ...] = ()
+    beyond_level: Mapping[ProviderAddress, Version] = {}
+    """The newest releases that `--level` has ruled out."""
     holds: tuple[Hold, ...] = ()
     remarks: tuple[str, ...] = ()
     """Other reasons why a newer version was not selected."""
     outcomes: str = ""
     """Text such as "19 upgraded, 2 need review", which counts each lock file once."""
+
+    @property
+    def configuration_files(self) -> tuple[FileEdit, ...]:
+        return tuple(dict.fromkeys(edit.file for edit in self.constraints))
 
     def count_warnings(self) -> int:
         """A warning that several roots share counts once."""

@@ -16,6 +16,7 @@ from lockwarden.core.reports.model.report import Item, Mark, ReportDiagnostic, S
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.reports.model.upgrades import MAJOR
+from lockwarden.core.reports.text.hold_rows import describe_constraint_edits, describe_holds, offer_editing
 from lockwarden.core.reports.text.signers import compare_keys, describe_same_signer, describe_signers
 from lockwarden.core.review.bumps import SignerChange
 from lockwarden.core.review.checks.release_age import describe_age
@@ -23,6 +24,7 @@ from lockwarden.core.review.release_notes import find_release_notes
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import ProviderAddress, Severity, Version
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hashes import H1
 
 _MAX_NAMES: Final = 3
@@ -42,6 +44,7 @@ class EditRows:
         self._summarizer = summarizer
         self._verbose = verbose
         self._releases = edits.group_by_release()
+        self._last_releases = {release.address: release for release in self._releases}
         self._has_several_roots = len(result.files) > 1
 
     def build_section(self) -> Section:
@@ -54,6 +57,9 @@ class EditRows:
         shown = [(release, row) for release, row in rows if id(release) not in hidden]
 
         items = list(self._add_holds(shown))
+        items += map(Item, self._describe_providers_without_row())
+        names_providers = self._edits.is_limited_to_providers
+        items += map(Item, offer_editing(self._edits.holds, self._result.options, names_providers=names_providers))
         if counted:
             items.append(Item(_describe_counted(counted)))
         items += map(Item, (*self._describe_reformatted(), *self._edits.remarks, *self._count_unchanged()))
@@ -104,6 +110,7 @@ class EditRows:
         return format_count(len(release.entries), "root")
 
     def _list_details(self, release: ReleaseEdit) -> Iterator[str]:
+        yield from self._describe_constraints(release)
         paths: defaultdict[str, list[str]] = defaultdict(list)
         for edit in release.entries:
             removals = (f"removed {hash_} ({reason})" for hash_, reason in edit.removed.items())
@@ -115,6 +122,26 @@ class EditRows:
             else:
                 yield text
 
+    def _describe_constraints(self, release: ReleaseEdit) -> list[str]:
+        """Describe the edited constraints. A provider's last row also names the release beyond `--level`."""
+        edits = (constraint for edit in release.entries for constraint in edit.constraints)
+        lines = describe_constraint_edits(edits, verbose=self._verbose)
+        newest = self._edits.beyond_level.get(release.address)
+        if newest is None or newest <= release.version or self._last_releases[release.address] is not release:
+            return lines
+        return [*lines[:-1], "; ".join([*lines[-1:], f"{newest} is available"])]
+
+    def _describe_providers_without_row(self) -> Iterator[str]:
+        # An entry needs no change if only its constraint was out of date.
+        shown = {constraint for edit in self._edits.entries for constraint in edit.constraints}
+        others = (constraint for constraint in self._edits.constraints if constraint not in shown)
+        yield from describe_constraint_edits(others, verbose=self._verbose)
+
+        beyond = self._edits.beyond_level
+        names = [f"{self._name(address)} {beyond[address]}" for address in beyond if address not in self._last_releases]
+        if names:
+            yield f"Available beyond `--level`: {', '.join(sorted(names))}"
+
     def _find_link(self, release: ReleaseEdit) -> str:
         has_few_rows = self._verbose or len(self._releases) <= _MAX_LINKS
         audit = release.providers[0][1].audit
@@ -124,9 +151,9 @@ class EditRows:
 
     def _add_holds(self, rows: Sequence[tuple[ReleaseEdit, Item]]) -> Iterator[Item]:
         """Put each hold under its provider's last row, or on a line of its own."""
-        groups: defaultdict[tuple[ProviderAddress, str], list[Hold]] = defaultdict(list)
+        groups: defaultdict[tuple[ProviderAddress, VersionConstraints], list[Hold]] = defaultdict(list)
         for hold in self._edits.holds:
-            groups[hold.address, hold.constraint].append(hold)
+            groups[hold.address, hold.constraints[0].constraints].append(hold)
         ranked = sorted(groups.values(), key=len, reverse=True)
         listed = ranked
         if not self._verbose and len(ranked) > _MAX_HOLDS + 1:
@@ -139,19 +166,13 @@ class EditRows:
         for holds in listed:
             address, newest = holds[0].address, holds[0].newest
             if address not in last_rows:
-                summary = f"{self._name(address)} {newest} is available. To upgrade, edit the version constraint."
+                summary = f"{self._name(address)} {newest} is available, but a version constraint excludes it."
                 yield Item(summary, details=(self._describe_holds(holds),))
         if omitted := len(ranked) - len(listed):
             yield Item(f"{omitted} more constraints hold an upgrade back (`-v` lists them)")
 
     def _describe_holds(self, holds: Sequence[Hold]) -> str:
-        limit: int | None = 2
-        if self._verbose:
-            limit = None
-        versions = summarize_names(sorted({hold.version for hold in holds}), limit)
-        locations = summarize_names(dict.fromkeys(hold.location for hold in holds), limit)
-        roots = format_count(len(holds), "root stays", "roots stay")
-        return f"{roots} on {versions}: `{holds[0].constraint}` at {locations}"
+        return describe_holds(holds, verbose=self._verbose)
 
     def _describe_reformatted(self) -> Iterator[str]:
         edited = {edit.path for edit in self._edits.entries}
@@ -194,6 +215,8 @@ def _label(release: ReleaseEdit) -> str:
     labels = []
     if release.is_major:
         labels.append(MAJOR)
+    if release.is_unstable_minor:
+        labels.append("0.x minor")
     if release.kind is EditKind.DOWNGRADED:
         labels.append("downgrade")
     return " ".join(labels)
@@ -245,10 +268,15 @@ def _unite(edits: Iterable[EntryEdit], select: Callable[[EntryEdit], Iterable[ob
 def describe_outcome(edits: Edits) -> str:
     """Say what the command did, without a full stop."""
     count = format_count(len(edits.files), "lock file")
-    if not edits.files:
+    configurations = format_count(len(edits.configuration_files), "configuration file")
+    if not edits.files and not edits.constraints:
         return "No lock file was changed"
     if edits.is_dry_run:
+        if edits.constraints:
+            count += f" and {configurations}"
         return f"Would change {count}. Nothing was written"
+    if edits.constraints:
+        count += f" and edited {configurations}"
     if {edit.kind for edit in edits.entries} == {EditKind.UPGRADED}:
         return f"Upgraded {count}"
     return f"Changed {count}"

@@ -179,9 +179,13 @@ def _format_latest(row: ListedRelease) -> str:
         return _UNKNOWN
     if row.latest is None:
         return "none"
+    text = str(row.latest)
     if row.is_latest_denied and row.latest != row.version:
-        return f"{row.latest} (denied)"
-    return str(row.latest)
+        text += " (denied)"
+    nearer = row.latest_in_major
+    if nearer is not None and row.version < nearer < row.latest and nearer != row.allowed:
+        text += f" ({nearer.major}.x: {nearer})"
+    return text
 
 
 def _format_signers(row: ListedRelease) -> str:

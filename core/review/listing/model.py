@@ -72,6 +72,8 @@ class ListedRelease(Struct, frozen=True, kw_only=True):
     """The version that `upgrade` would choose. If None, `notes` says why."""
     latest: Version | None = None
     """The newest version that the sources list, not counting pre-releases unless there is nothing else."""
+    latest_in_major: Version | None = None
+    """The newest release of the locked major version that is not denied, whatever the constraints allow."""
     is_latest_denied: bool = False
     is_latest_from_mirror: bool = False
     """Whether only mirrors listed versions, so that the origin registry may have a newer one."""

@@ -103,18 +103,18 @@ def test_rejected_signature_is_reported_once(project: Project) -> None:
 
 def test_named_version_is_allowed_and_neither_broken_nor_denied(project: Project) -> None:
     publish_without_files(project, ALL, ["old"])
-    assert find_named_versions(project.check(expected=3).out) == {"2.0.0"}
-    project.write({POLICY: deny_versions("2.0.0")})
     assert find_named_versions(project.check(expected=3).out) == {"1.1.0"}
+    project.write({POLICY: deny_versions("1.1.0")})
+    assert find_named_versions(project.check(expected=3).out) == {"2.0.0"}
     project.write({POLICY: ""})
-    publish_without_files(project, ALL, ["old", "newest"])
-    assert find_named_versions(project.check("--no-cache", expected=3).out) == {"1.1.0"}
+    publish_without_files(project, ALL, ["old", "new"])
+    assert find_named_versions(project.check("--no-cache", expected=3).out) == {"2.0.0"}
 
 
 def test_recorded_constraints_stand_in_for_the_configuration(project: Project) -> None:
     publish_without_files(project, ALL, ["old"])
-    project.lock_file.write_text(project.render("old", constraints="< 2.0.0"))
-    assert find_named_versions(project.check("--no-config", expected=3).out) == {"1.1.0"}
+    project.lock_file.write_text(project.render("old", constraints="!= 1.1.0"))
+    assert find_named_versions(project.check("--no-config", expected=3).out) == {"2.0.0"}
 
 
 def test_unsigned_release_is_named_only_if_the_policy_allows_it(project: Project) -> None:
@@ -163,7 +163,7 @@ def test_surplus_hash_and_key_rotation_name_no_other_version(project: Project) -
 
 def test_each_root_is_told_its_own_version(project: Project) -> None:
     publish_without_files(project, ALL, ["old"])
-    constraints = dict.fromkeys("abcd", "< 2.0.0") | {"free": ""}
+    constraints = dict.fromkeys("abcd", "< 2.0.0") | {"other": "!= 1.1.0"}
     for root, constraint in constraints.items():
         lock = project.render("old")  # Only the configuration has the constraint.
         project.write({f"{root}/main.tf": require_widget(constraint), f"{root}/{LOCK_FILE}": lock})

@@ -147,7 +147,7 @@ def test_upgrade_neither_selects_nor_offers_a_denied_version(project: Project) -
 def test_upgrade_skips_a_release_that_a_denied_key_signed(project: Project) -> None:
     project.publish("old", "new, other key")
     project.write({POLICY: deny_key(project.releases["new, other key"])})
-    assert "1.1.0" not in project.assert_unchanged(*UPGRADE, expected=0)
+    assert "skipped 1.1.0" in project.assert_unchanged(*UPGRADE, expected=0)
 
 
 def test_denied_version_is_left_although_a_module_was_not_read(project: Project) -> None:
@@ -164,7 +164,7 @@ def test_constraint_that_allows_only_denied_versions_is_named(project: Project) 
     project.write({POLICY: deny_versions("1.0.0")})
     output = project.assert_unchanged()
     assert list_codes(output) == ["fix-refused", "version-denied"]
-    assert all("main.tf:3" in hint for hint in list_hints(output))
+    assert any("main.tf:3" in hint for hint in list_hints(output))
     assert find_named_versions(output) == {"1.1.0"}
 
 

@@ -340,7 +340,7 @@ def test_edit_between_preview_and_save_survives(project: Project) -> None:
     edited = project.render("old") + "# Edited\n"
     project.lock_file.write_text(edited)
     with pytest.raises(FileChangedError):
-        setup.fixes.save(file)
+        setup.fixes.save([file])
     assert project.lock_file.read_text() == edited
 
 

@@ -66,7 +66,7 @@ def test_only_the_named_provider_is_changed_and_requested(team: Team) -> None:
     assert render_gadget(team.project, PLANTED_ZH).strip() in team.project.read_lock("both")
     requests = team.project.server.journal.requests
     assert not [request.url for request in requests if "gadget" in request.path or request.host == MODULE_HOST]
-    row, hold, _, result = output.splitlines()
+    row, hold, _, _, result = output.splitlines()
     assert row.startswith("✓ acme/widget  1.0.0 → 1.1.0  3 roots  same signer")
     assert hold.strip() == "1 root stays on 1.0.0: `< 1.1.0` at legacy/main.tf:3"
     assert result.endswith("Other providers were not checked.")

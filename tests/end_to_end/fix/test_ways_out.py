@@ -288,7 +288,7 @@ def without_linux(project: Project) -> Project:
 
 
 @pytest.mark.parametrize("command", ["check", "fix"])
-@pytest.mark.parametrize(("constraint", "version"), [("", "2.0.0"), ("~> 1.0", "1.1.0")])
+@pytest.mark.parametrize(("constraint", "version"), [("", "1.1.0"), ("!= 1.1.0", "2.0.0")])
 def test_allowed_version_with_the_package(without_linux: Project, command: str, constraint: str, version: str) -> None:
     without_linux.publish("old, darwin only", "new", "newest")
     without_linux.require(constraint)
@@ -298,8 +298,8 @@ def test_allowed_version_with_the_package(without_linux: Project, command: str, 
 def test_recorded_constraints_stand_in_for_unread_modules(project: Project) -> None:
     project.publish("old, darwin only", "new", "newest")
     project.require("", REMOTE_MODULE)
-    project.lock_file.write_text(project.render("old, darwin only", platforms=[DARWIN], constraints="~> 1.0"))
-    assert find_versions(project.check(expected=1).out) == {"acme/widget=1.1.0"}
+    project.lock_file.write_text(project.render("old, darwin only", platforms=[DARWIN], constraints="!= 1.1.0"))
+    assert find_versions(project.check(expected=1).out) == {"acme/widget=2.0.0"}
 
 
 def test_older_version_with_the_package_creates_the_lock_file(project: Project) -> None:
@@ -310,12 +310,12 @@ def test_older_version_with_the_package_creates_the_lock_file(project: Project) 
     assert project.lock_file.read_text() == project.render("old", platforms=[LINUX])
 
 
-@pytest.mark.parametrize(("published", "expected"), [(["newest"], "main.tf:3"), ([], "lists no release")])
+@pytest.mark.parametrize(("published", "expected"), [(["newest"], "--edit-constraints"), ([], "lists no release")])
 def test_no_allowed_version_has_the_package(without_linux: Project, published: list[str], expected: str) -> None:
     without_linux.publish("old, darwin only", "new, darwin only", *published)
     without_linux.require("~> 1.0")
     output = without_linux.check(expected=1).out
-    assert (list_commands(output), expected in list_hints(output)[0]) == ([], True)
+    assert (bool(list_commands(output)), expected in list_hints(output)[0]) == (bool(published), True)
 
 
 def test_registry_that_lists_no_platforms(without_linux: Project) -> None:

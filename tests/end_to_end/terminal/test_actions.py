@@ -11,6 +11,7 @@ from builders.versioned_releases import LINUX, LOCK_FILE
 from end_to_end.fix_project import ADDRESS, Project, render_rule
 from end_to_end.live_review import POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
+from fakes.git_commands import git
 
 from lockwarden.core.fix.version_choices import Obstacle
 from lockwarden.core.values import ProblemCode, ProviderAddress
@@ -79,6 +80,28 @@ def test_version_is_chosen_for_every_root_of_the_release(repository: LiveReposit
     repository.open(scenario)
 
 
+def test_pinned_version_is_moved_and_reverted_with_its_constraint(repository: LiveRepository) -> None:
+    project = repository.project
+    repository.require("billing", "1.0.0")
+    project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.select(WIDGET, BILLING)
+        await d.press("u")
+        await d.reach(VersionPickerScreen)
+        await open_preview(d, "home", "down", "enter")
+        await d.until_shown("billing/main.tf")
+        await confirm(d)
+        assert project.read_lock("billing") == project.render("newest", constraints="2.0.0")
+        assert '"2.0.0"' in (project.directory / "billing/main.tf").read_text()
+
+        await open_preview(d, "z")
+        await confirm(d)
+        assert not git(project.directory, "status", "--porcelain")
+
+    repository.open(scenario)
+
+
 def test_version_list_marks_what_fix_would_refuse(repository: LiveRepository) -> None:
     project = repository.project
     dates = {
@@ -98,7 +121,7 @@ def test_version_list_marks_what_fix_would_refuse(repository: LiveRepository) ->
     async def scenario(d: Driver) -> None:
         repository.require("billing", "< 2.0")
         assert await list_choices(d) == {
-            "2.0.0": ({Obstacle.EXCLUDED}, 1, True),
+            "2.0.0": ({Obstacle.NEEDS_EDIT}, 1, True),
             "1.1.0": ({Obstacle.NEW_SIGNER}, 1, False),
             "1.0.0": (set(), 0, False),
         }

@@ -1,0 +1,98 @@
+"""Write the result of `fix` or `upgrade`. Lock files and the constraints that they need change together."""
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from pathlib import Path
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.fix.groups import group_by_shared_files
+from lockwarden.core.fix.model import FixedFile, FixResult, list_configuration_edits
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.system.project_files import save_project_file
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.errors import LockwardenError, SaveError
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+
+
+class _Write(NamedTuple):
+    path: str
+    save: Callable[[], None]
+    undo: Callable[[], None]
+
+
+def save_fixes(result: FixResult, is_interrupted: Callable[[], bool] = lambda: False) -> FixResult:
+    """Write the changed files. The result's `changed` are those that were written.
+
+    A group that cannot be written is reported in the result, and does not stop the others.
+    """
+    failed: dict[str, FixedFile] = {}
+    for group in group_by_shared_files(result.changed):
+        try:
+            save_group(group, is_interrupted)
+        except LockwardenError as error:
+            failed |= {file.result.path: report_not_written(file.result.path, error) for file in group}
+    files = tuple(failed.get(file.result.path, file) for file in result.files)
+    return FixResult(run=replace(result.run, files=tuple(file.result for file in files)), files=files)
+
+
+def report_not_written(path: str, error: LockwardenError) -> FixedFile:
+    problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
+    return FixedFile(result=FileResult(path=path, problems=(problem,)))
+
+
+def save_group(files: Sequence[FixedFile], is_interrupted: Callable[[], bool] = lambda: False) -> None:
+    """Write all the files or none, unless one changed since it was read. Raises FileChangedError or SaveError."""
+    written: list[_Write] = []
+    try:
+        for write in _iter_writes(files):
+            if is_interrupted():
+                raise SaveError(
+                    "the lock file was not written, because the command was interrupted", hint="run it again"
+                )
+            write.save()
+            written.append(write)
+    except BaseException as error:
+        if stuck := _undo(written):
+            raise SaveError(
+                f"the upgrade was only partly written ({error}), and these files could not be restored: "
+                + ", ".join(stuck),
+                hint="review them with `git diff`, and undo the edits",
+            ) from error
+        raise
+
+
+def _iter_writes(files: Sequence[FixedFile]) -> Iterator[_Write]:
+    # If the process is killed between the two kinds, plain `fix` completes the upgrade.
+    for edit in list_configuration_edits(files):
+        path = Path(edit.path)
+        save = partial(save_project_file, path, edit.after, expected=edit.before)
+        yield _Write(edit.path, save, partial(save_project_file, path, edit.before, expected=edit.after))
+    for file in files:
+        yield _Write(file.result.path, partial(_save_lock_file, file), partial(_restore_lock_file, file))
+
+
+def _undo(written: Sequence[_Write]) -> list[str]:
+    """Return the paths that could not be restored."""
+    stuck = []
+    for write in reversed(written):
+        try:
+            write.undo()
+        except LockwardenError:
+            stuck.append(write.path)
+    return stuck
+
+
+def _save_lock_file(file: FixedFile) -> None:
+    assert file.after is not None  # noqa: S101 - only changed files are saved
+    if file.before is None:
+        save_project_file(Path(file.result.path), file.after, expected=None)
+    else:
+        save_lock_file(Path(file.result.path), file.after, expected=file.before)
+
+
+def _restore_lock_file(file: FixedFile) -> None:
+    """A new lock file is never restored, because it is alone in its group."""
+    save_lock_file(Path(file.result.path), file.before or b"", expected=file.after or b"")

@@ -1,0 +1,72 @@
+"""Explain why an upgrade did not select the newest release."""
+
+from lockwarden.core.fix.candidates import DeniedVersions
+from lockwarden.core.fix.missing_versions import select_blocking
+from lockwarden.core.fix.model import FixTarget, Level, Upgrade
+from lockwarden.core.fix.releases import Releases
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.reports.model.edits import Hold
+from lockwarden.core.review.constraint_conflicts import LocatedConstraint, can_edit_all, locate_constraints
+from lockwarden.core.values import Version
+from lockwarden.core.values.constraints import VersionConstraints
+
+
+async def find_hold(
+    entry: LockedProvider, selected: Version, upgrade: Upgrade, target: FixTarget, releases: Releases
+) -> Hold | None:
+    """Return the constraints that exclude the newer releases within the level, or None if there is no such release."""
+    # No constraint is to blame for a denied version, and the report must not offer one.
+    denied = DeniedVersions(entry.address, target, releases)
+    newer = await _list_newer(entry, selected, target, releases)
+    newer = [version for version in newer if upgrade.level.allows(entry.version, version)]
+    newest, next_step = await denied.find_first_undenied(newer), await denied.find_first_undenied(newer[::-1])
+    if newest is None or next_step is None:
+        return None
+
+    constraints = _list_excluding(entry, target, next_step) + _list_excluding(entry, target, newest)
+    can_edit = target.knows_all_constraints(entry.address) and can_edit_all(constraints, next_step)
+    options = None
+    if can_edit and not upgrade.edits_constraints:
+        # Advice stays within the locked major version if that has a newer release.
+        level = upgrade.level
+        if level is Level.MAJOR and next_step.major == entry.version.major != newest.major:
+            level = Level.MINOR
+        options = Upgrade(level=level, edits_constraints=True).options
+    return Hold(
+        address=entry.address,
+        path=target.lock_file.path,
+        version=selected,
+        newest=newest,
+        constraints=tuple(select_blocking(list(dict.fromkeys(constraints)), [next_step, newest], upgrade)),
+        edit_options=options,
+    )
+
+
+async def find_beyond_level(
+    entry: LockedProvider, upgrade: Upgrade, target: FixTarget, releases: Releases
+) -> Version | None:
+    """Return the newest release that `--level` has ruled out."""
+    newer = await _list_newer(entry, entry.version, target, releases)
+    beyond = [version for version in newer if not upgrade.level.allows(entry.version, version)]
+    return await DeniedVersions(entry.address, target, releases).find_first_undenied(beyond)
+
+
+async def _list_newer(entry: LockedProvider, than: Version, target: FixTarget, releases: Releases) -> list[Version]:
+    if target.is_unused(entry.address):
+        return []
+    available = await releases.list_versions(entry.address)
+    return [version for version in available if version > than and not version.prerelease]
+
+
+def _list_excluding(entry: LockedProvider, target: FixTarget, version: Version) -> list[LocatedConstraint]:
+    # The certain requirements come first, because an unread file may replace the others.
+    uncertain = [
+        item for item in target.requirements.requirements if entry.address in item.addresses and not item.is_certain
+    ]
+    uncertain.sort(key=lambda item: (item.path, item.line))
+    constraints = (*target.locate_constraints(entry.address), *locate_constraints(uncertain, target.format_path))
+    if excluding := [located for located in constraints if not located.allows(version)]:
+        return excluding
+    # No readable requirement excludes it, so it was the lock file's record of the unread ones.
+    location = f"{target.lock_file.path}:{entry.line}"
+    return [LocatedConstraint(VersionConstraints.parse(entry.constraints), location, "recorded for a partly read root")]

@@ -1,0 +1,51 @@
+"""Describe the constraints that held an upgrade back, and those that it edited."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
+
+from lockwarden.core.reports.model.edits import ConstraintEdit, Hold
+from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
+from lockwarden.core.review.constraint_conflicts import describe_constraints
+from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.hints import quote_command
+
+_MAX_NAMES: Final = 3
+
+
+def describe_holds(holds: Sequence[Hold], *, verbose: bool) -> str:
+    limit: int | None = _MAX_NAMES
+    if verbose:
+        limit = None
+    versions = summarize_names(sorted({hold.version for hold in holds}), limit)
+    constraints = describe_constraints((located for hold in holds for located in hold.constraints), limit)
+    return f"{format_count(len(holds), 'root stays', 'roots stay')} on {versions}: {constraints}"
+
+
+def offer_editing(holds: Iterable[Hold], options: RepeatedOptions, *, names_providers: bool) -> Iterator[str]:
+    """Yield one command for all the holds that `--edit-constraints` may lift, if there are any."""
+    editable = [hold for hold in holds if hold.edit_options is not None]
+    if not editable:
+        return
+    providers = sorted({f"{hold.address.namespace}/{hold.address.type}" for hold in editable})
+    if len(providers) > 1 and not names_providers:
+        providers = ["--all"]
+    # If any root can move within a level, the command has that level.
+    edit_options = max((hold.edit_options or () for hold in editable), key=len)
+    hint = "To edit the constraints and upgrade, run " + quote_command("upgrade", *providers, *edit_options)
+    yield str(complete_commands(hint, (hold.path for hold in editable), options))
+
+
+def describe_constraint_edits(edits: Iterable[ConstraintEdit], *, verbose: bool) -> list[str]:
+    groups: defaultdict[tuple[str, str], list[ConstraintEdit]] = defaultdict(list)
+    for edit in dict.fromkeys(edits):
+        groups[edit.before, edit.after].append(edit)
+    lines = []
+    for (before, after), group in sorted(groups.items(), key=lambda item: -len(item[1])):
+        place = f"in {format_count(len({edit.file.path for edit in group}), 'file')}"
+        if verbose or len(group) == 1:
+            place = f"at {', '.join(f'{edit.file.path}:{edit.line}' for edit in group)}"
+        lines.append(f"constraint `{before}` → `{after}` {place}")
+    if verbose or len(lines) <= _MAX_NAMES + 1:
+        return lines
+    return [*lines[:_MAX_NAMES], f"{len(lines) - _MAX_NAMES} more constraints edited (`-v` lists them)"]
