@@ -7,7 +7,7 @@ start from that directory, not from the catalog that holds its files and its loc
 import os
 from collections.abc import Iterator
 from contextlib import suppress
-from functools import cache, partial
+from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -17,6 +17,7 @@ from lockwarden.core.tfconfig.placements import PlacedUnit, Placement
 from lockwarden.core.tfconfig.syntax import Block, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope, ValuesLoader, load_values_file
 from lockwarden.core.tfconfig.terragrunt_settings import UnknownSetting, iter_unknown_settings
+from lockwarden.core.tfconfig.unknown_paths import build_pattern
 
 _AUTOINCLUDE_FILE: Final = "terragrunt.autoinclude.stack.hcl"
 _MAX_DEPTH: Final = 8
@@ -40,7 +41,7 @@ class Copy(NamedTuple):
 
     def open_file(self, name: str, evaluation: Evaluation) -> Scope:
         """Raises UnreadableProblem."""
-        values = self.values or cache(partial(load_values_file, self.directory, evaluation))
+        values = self.values or evaluation.cache_values(partial(load_values_file, self.directory, evaluation))
         return Scope(self.directory / name, self.directory, evaluation, load_values=values)
 
     def list_overrides(self, name: str, evaluation: Evaluation) -> list[Scope]:
@@ -67,7 +68,11 @@ def list_placed_units(stack: Path, files: RecordedFiles) -> tuple[tuple[PlacedUn
     while pending:
         outer, stack_copy, evaluation = pending.pop()
         try:
-            for name, component in _list_components(stack_copy, evaluation, gaps).items():
+            components = _list_components(stack_copy, evaluation, gaps)
+            for file in evaluation.unknown_files:  # An `include` with a computed path may add any unit.
+                pattern = build_pattern(file.text, file.directory, "", locate=evaluation.locate)
+                files.note_unknown(pattern, stack_copy.source / STACK_FILE, 0)
+            for name, component in components.items():
                 placement = Placement(stack, (*outer.blocks, name))
                 if len(units) >= _MAX_BLOCKS or len(placement.blocks) > _MAX_DEPTH:
                     raise UnreadableProblem(f"it has more than {_MAX_BLOCKS} units or {_MAX_DEPTH} levels")
@@ -126,6 +131,7 @@ def _iter_includes(stack: Scope, gaps: list[str]) -> Iterator[Scope]:
         try:
             included = stack.open_include(block)
         except UnreadableProblem as problem:
+            stack.note_if_unknown(stack.evaluate(block.body, "path"), is_relative_to_unit=True)
             gaps.append(f"cannot read the `include` at {STACK_FILE}:{block.line}: {problem}")
         else:
             yield stack.with_body(included.body, included.path)
@@ -148,7 +154,7 @@ def _read_component(component: _Component, stack: Copy, evaluation: Evaluation) 
     path = scope.evaluate_string(block.body, "path")
     values = None
     if block.body.get_values("values"):
-        values = cache(partial(scope.evaluate, block.body, "values"))
+        values = evaluation.cache_values(partial(scope.evaluate, block.body, "values"))
     autoincludes = (scope.with_body(inner.body, scope.path) for inner in block.body.get_blocks("autoinclude"))
     return Copy(
         # If the path is unknown, any name gives the same parent directories.

@@ -106,7 +106,6 @@ class UnitReader:
         texts: list[str] = []
         with suppress(UnreadableProblem):
             scopes = self._load_scopes(evaluation)
-            texts += iter_argument_assignments(scopes.merged, name, scopes.directory, evaluation)
             for scope in scopes.merged:
                 value = find_input(scope, name)
                 # Most changes edit some input, so all of them are compared only if this one is unknown.
@@ -114,6 +113,7 @@ class UnitReader:
                     inputs = tuple(attribute for attribute in scope.body.attributes if attribute.name == "inputs")
                     value = self._trace_arguments(scope, Body(inputs), inputs[0].line)
                 texts.append(value)
+            texts += iter_argument_assignments(scopes.merged, name, scopes.directory, evaluation)
         return "\n".join(filter(None, texts))
 
     def list_possible_sources(self, source: TerragruntSource) -> set[Path]:

@@ -80,13 +80,14 @@ def iter_argument_assignments(
     scopes: Sequence[Scope], name: str, directory: Path, evaluation: Evaluation
 ) -> Iterator[str]:
     """Yield the texts through which the `extra_arguments` of the unit in `directory` may set a variable."""
+    evaluation.trace = []
     for scope, block in _list_extra_arguments(scopes):
-        for attribute in block.body.attributes:
-            strings = scope.list_strings(attribute)
-            if name in attribute.expression:  # As in `-var` and `TF_VAR_name`.
-                yield from strings
-            for text in strings:
-                if text.endswith((*VARIABLE_FILE_SUFFIXES, ".json")):
-                    path = evaluation.locate(directory / text.removeprefix("-var-file="))
-                    with suppress(UnreadableProblem):  # An optional file need not exist.
-                        yield describe_assignments(path, name, evaluation.files)
+        scope.evaluate_all(block.body)
+    assignment = re.compile(rf"\bTF_VAR_{re.escape(name)}\b|\b{re.escape(name)}=")
+    if any(map(assignment.search, evaluation.trace)):
+        yield from evaluation.trace
+    for text in evaluation.traced_strings:
+        if text.endswith((*VARIABLE_FILE_SUFFIXES, ".json")):
+            path = evaluation.locate(directory / text.removeprefix("-var-file="))
+            with suppress(UnreadableProblem):  # An optional file need not exist.
+                yield describe_assignments(path, name, evaluation.files)

@@ -40,7 +40,7 @@ from lockwarden.core.tfconfig.expressions import (
 )
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.names import UNIT_FILE
-from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, UnreadableProblem
+from lockwarden.core.tfconfig.syntax import Block, Body, UnreadableProblem
 from lockwarden.core.tfconfig.unknown_paths import FILE_FUNCTIONS
 
 ValuesLoader: TypeAlias = Callable[[], Evaluated]
@@ -74,6 +74,8 @@ class Evaluation:
     guess: Guess = make_no_guess
     trace: list[str] | None = None
     """If set, receives every definition and file that was needed."""
+    traced_strings: list[str] = field(default_factory=list)
+    """The known strings in the traced definitions, including those in lists, which are not evaluated."""
     read_paths: set[Path] = field(default_factory=set)
     """The files that functions have read."""
     unknown_files: set[PartialPath] = field(default_factory=set)
@@ -82,6 +84,20 @@ class Evaluation:
     """The directories that a stack generates, each with the one that it copies. Outermost first."""
     features: list[tuple[Scope, Block]] = field(default_factory=list)
     """The `feature` blocks of all files that were opened. One file can use a flag that another declares."""
+
+    def memoize(self, look_up: Callable[[str], Evaluated], names: tuple[str, ...] | None = None) -> LazyObject:
+        """Evaluate each definition once, and once more for a trace, which would otherwise lack it."""
+        plain, traced = memoize(look_up), memoize(look_up)
+
+        def get(name: str) -> Evaluated:
+            if self.trace is None:
+                return plain.get(name)
+            return traced.get(name)
+
+        return LazyObject(get, names)
+
+    def cache_values(self, load: ValuesLoader) -> ValuesLoader:
+        return partial(self.memoize(lambda _: load()).get, "values")
 
     def locate(self, path: Path) -> Path:
         """Return the path in the repository that `path` is a copy of, or else the normalised path itself."""
@@ -134,10 +150,10 @@ class Scope:
         self._files = evaluation.files
         local_body = Body(tuple(local for block in body.get_blocks("locals") for local in block.body.attributes))
         local_names = tuple(local.name for local in local_body.attributes)
-        self._locals = memoize(partial(self.evaluate, local_body), local_names)
-        self.exports = memoize(self._export)
+        self._locals = evaluation.memoize(partial(self.evaluate, local_body), local_names)
+        self.exports = evaluation.memoize(self._export)
         """The file as `read_terragrunt_config` and an exposed `include` present it."""
-        self._features = memoize(self._trace_feature)
+        self._features = evaluation.memoize(self._trace_feature)
         evaluation.features += ((self, block) for block in body.get_blocks("feature"))
 
     def with_body(self, body: Body, path: Path) -> Scope:
@@ -191,10 +207,6 @@ class Scope:
         for block in body.blocks:
             self.evaluate_all(block.body)
 
-    def list_strings(self, attribute: Attribute) -> list[str]:
-        """Return the known strings in an expression that cannot be evaluated as a whole, such as a list."""
-        return list(filter(None, map(to_string, list_term_values(attribute.expression, self._resolve))))
-
     def _trace_feature(self, name: str) -> None:
         """A flag's value is unknown, because `--feature` can set it. A change to its default must still be noticed."""
         for scope, block in tuple(self._evaluation.features):
@@ -209,6 +221,7 @@ class Scope:
                 for name in value.names or ():
                     get_attribute(value, name)
             elif text := to_string(value):
+                self._evaluation.traced_strings.append(text)
                 trace += self._fingerprint_files(text)
 
     def _fingerprint_files(self, name: str) -> Iterator[str]:

@@ -47,11 +47,13 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
     """False if it has no sign of being run, so that it is more likely a module that nothing calls."""
     obstacle: str = ""
     """The edit that the configuration needs before a lock file can be created, if one is known."""
+    has_locked_copy: bool = False
+    """Whether a stack's copy of this unit has a lock file, which Terragrunt would replace with the unit's own."""
 
     @property
     def may_get_lock_file(self) -> bool:
         """Whether `fix` may create its lock file although the user did not name this directory."""
-        return self.ignore_rule is None and not self.may_be_child
+        return self.ignore_rule is None and not self.may_be_child and not self.has_locked_copy
 
 
 def _select_all(_directory: Path) -> bool:
@@ -134,7 +136,8 @@ def iter_unlocked_roots(
         path = model.files.resolve(file.parent)
         if file in ignored or model.find_caller(path) is not None:
             continue
-        if _is_locked_in_stacks(path, model, select_ignored):
+        locked_copies = _list_locked_copies(path, model, select_ignored)
+        if locked_copies and all(locked_copies):
             continue
         lock_path = file.with_name(LOCK_FILE_NAME)
         # `fix` lists a lock file that roots share through symlinks under only one of its names.
@@ -154,19 +157,18 @@ def iter_unlocked_roots(
                 ignore_rule=ignored.get(lock_path),
                 may_be_child=is_library and not required.is_unit,
                 obstacle=find_root_obstacle(file.parent, model),
+                has_locked_copy=any(locked_copies),
             )
 
 
-def _is_locked_in_stacks(
+def _list_locked_copies(
     unit: Path, model: RepositoryModel, select_ignored: Callable[[Iterable[Path]], Mapping[Path, IgnoreRule]]
-) -> bool:
-    """Return whether every copy that a Terragrunt stack makes of the unit has its own lock file."""
-    lock_files = []
-    for copy in model.get_index(unit).placed_units.get(unit, ()):
-        if copy.directory is None or not model.files.exists(copy.directory / LOCK_FILE_NAME):
-            return False
-        lock_files.append(copy.directory / LOCK_FILE_NAME)
-    return bool(lock_files) and not select_ignored(lock_files)
+) -> list[bool]:
+    """Return, for each copy that a Terragrunt stack makes of the unit, whether it has a lock file to commit."""
+    directories = [copy.directory for copy in model.get_index(unit).placed_units.get(unit, ())]
+    lock_files = set(filter(model.files.exists, (path / LOCK_FILE_NAME for path in directories if path is not None)))
+    locked = {path.parent for path in lock_files.difference(select_ignored(lock_files))}
+    return [directory in locked for directory in directories]
 
 
 def find_root_obstacle(directory: Path, model: RepositoryModel) -> str:
@@ -292,6 +294,8 @@ def report_unlocked_root(
 
 
 def _suggest_creating(root: UnlockedRoot) -> str:
+    if root.has_locked_copy:
+        return f"run `terragrunt stack run init`, then commit {LOCK_FILE_NAME} in every generated copy of this unit"
     create: str = "run `terraform init` or `tofu init` in the root module"
     if root.required.is_complete or root.required.unread_calls:
         # A search takes this directory for a module, so `fix` creates its lock file only if the user names it.

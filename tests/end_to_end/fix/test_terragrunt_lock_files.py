@@ -29,6 +29,8 @@ def test_generated_lock_file_follows_its_unit(project: Project) -> None:
     # A second copy needs a lock file too, and one that Git ignores does not count.
     project.write({"other/terragrunt.stack.hcl": STACK})
     assert list_codes(project.check(*CHANGE).out) == ["lock-file-missing"]
+    project.run("fix", "-r")
+    assert not (project.directory / "units/app" / LOCK_FILE).exists()
     project.write({"other/.gitignore": ".terragrunt-stack\n", f"other/.terragrunt-stack/app/{LOCK_FILE}": ""})
     assert list_codes(project.check(*CHANGE).out) == ["lock-file-missing"]
 

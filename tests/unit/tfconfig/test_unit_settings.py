@@ -66,6 +66,12 @@ def test_constraint_follows_the_stack(tmp_path: Path, files: dict[str, str], exp
     assert read_constraints(tmp_path, CATALOG | files) == {expected}
 
 
+def test_computed_include_of_a_stack_is_an_unknown_input(tmp_path: Path) -> None:
+    stack = inspect(tmp_path, {STACK: 'include "a" {\n  path = "../units/${f()}.hcl"\n}\n'}, "live")
+    (unknown,) = stack.inputs.unknown
+    assert [unknown.pattern.matches(f"{tmp_path}/{name}/a.hcl") for name in ("units", "other")] == [True, False]
+
+
 def test_stack_with_a_missing_include_keeps_its_own_units(tmp_path: Path) -> None:
     stack = inspect(tmp_path, CATALOG | {STACK: INCLUDE + place(SOURCE)}, "live")
     assert (len(stack.gaps), len(stack.stack_units)) == (1, 1)
@@ -123,6 +129,15 @@ def test_generated_directory_is_empty_in_a_revision_without_its_unit(tmp_path: P
         },
         {MAIN: cloud("version = var.v") + variable('default = "1"'), "live/app/terraform.tfvars": VARIABLES},
         {MAIN: cloud("version = f(local.v)") + f"locals {{\n{VARIABLES}}}\n"},
+        {
+            MAIN: COMPUTED_CALL,
+            UNIT: extra_arguments("required_var_files = local.v") + local('["../a.tfvars"]'),
+            "live/a.tfvars": VARIABLES,
+        },
+        {
+            UNIT: unit("try(values.v)"),
+            STACK: local('"EDITED"') + place("./app", "values = { v = local.v }\n").replace('= "a"', "= local.v"),
+        },
         {MAIN: cloud('channel = "EDITED"')},
         {MAIN: "", UNIT: "terraform {\n  overlay = local.v\n}\n" + f"locals {{\n{VARIABLES}}}\n"},
         {MAIN: "", UNIT: "", STACK: place("./app", 'patch {\n  inner {\n    a = "EDITED"\n  }\n}\n')},
