@@ -281,3 +281,7 @@ def test_default_entry_does_not_replace_the_login_of_a_helper(hosts: Hosts) -> N
     hosts.log_in(MODULE_HOST, "helper for any host")
     hosts.check(render_call(f"git::https://{MODULE_HOST}/private/net.git"), READ)
     assert hosts.get_logins(MODULE_HOST) == {None, AUTHORIZATION}
+
+
+def test_hint_does_not_blame_a_default_entry_that_does_not_exist(hosts: Hosts) -> None:
+    assert ".netrc" not in hosts.check(render_call(f"git::https://{MODULE_HOST}/private/net.git"), UNREAD)

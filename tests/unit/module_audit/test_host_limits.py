@@ -7,11 +7,11 @@ import pytest
 from lockwarden.core.audit.known_hosts import KnownHosts
 from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS
-from lockwarden.core.module_audit.fetch.access import decide_call_access, decide_package_access
+from lockwarden.core.module_audit.fetch.access import decide_call_access, decide_package_access, explain_withheld_login
 from lockwarden.core.module_audit.fetch.git_anonymous import remove_logins
 from lockwarden.core.module_audit.fetch.git_redirects import find_moved_repository
 from lockwarden.core.module_audit.fetch.git_settings import GitSetting
-from lockwarden.core.modules.model.resolution import ArchiveUrl, GitRepository, RegistryModule, Unresolved
+from lockwarden.core.modules.model.resolution import Access, ArchiveUrl, GitRepository, RegistryModule, Unresolved
 from lockwarden.core.modules.model.sources import parse_module_source
 
 
@@ -86,3 +86,13 @@ def test_anonymous_git_keeps_its_proxy_and_trusted_certificates() -> None:
         "http.https://git.test.sslcainfo": "/home/ci/ca.pem",
         "http.emptyauth": "false",
     }
+
+
+def test_server_error_is_not_blamed_on_the_withheld_login() -> None:
+    failure = Unresolved(reason="HTTP 503", hint="try again", status=503)
+    assert explain_withheld_login(failure, Access(is_anonymous=True)) == failure
+
+
+def test_two_ambiguous_hosts_are_not_the_same_host() -> None:
+    trace = "<= Recv header: location: https://other_host.test/a/info/refs\n"
+    assert isinstance(find_moved_repository("https://git_host.test/old", trace), Unresolved)
