@@ -132,9 +132,16 @@ class Declaration(Struct, frozen=True, kw_only=True):
         is_fully_read = not self.is_computed and not self.unknown_arguments
         if is_fully_read or self.check_syntax():
             return None
-        reason = next(iter(self.list_gaps()), f"Lockwarden cannot evaluate the `version` of provider {self.name}")
+        gaps = self.list_gaps()
+        reason = next(iter(gaps), f"Lockwarden cannot evaluate the `version` of provider {self.name}")
         origin = f"{self.name}\n{self.arguments}\n{scope.describe(self.entry)}"
-        return UnreadPart(reason=reason, path=self.file.path, line=self._line + self.version_offset, origin=origin)
+        return UnreadPart(
+            reason=reason,
+            path=self.file.path,
+            line=self._line + self.version_offset,
+            origin=origin,
+            is_computed_version=not gaps,
+        )
 
     @property
     def _line(self) -> int:

@@ -92,10 +92,6 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
     def has_unknown_constraint(self) -> bool:
         return isinstance(self.read_constraints(), UnknownConstraint)
 
-    def parse_constraints(self) -> VersionConstraints | None:
-        """Return the constraints, or None if any is computed or invalid."""
-        return None if self.constraints is None else _parse_constraints(self.constraints)
-
     @property
     def has_implicit_host(self) -> bool:
         return len(self.addresses) > 1

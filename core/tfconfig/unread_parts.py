@@ -25,6 +25,8 @@ class UnreadPart(Struct, frozen=True, kw_only=True):
     is_template: bool = False
     """Whether the part is a `generate` block that we cannot evaluate. Many units often share one."""
     has_syntax_error: bool = False
+    is_computed_version: bool = False
+    """Whether the part is only the `version` of one known provider."""
 
 
 def describe_unread_path(path: Path, reason: str, *, cause: str = "", line: int = 0) -> UnreadPart:

@@ -139,8 +139,12 @@ def report_changed_part(part: UnreadPart, path: str, fetching: Fetching) -> Prob
     hint = _UNREAD_PART_HINT
     if part.is_missing:
         hint = _MISSING_MODULE_HINT
+    code = _select_code(fetching)
+    # Users edit a computed constraint and then name the version to lock, which must succeed.
+    if part.is_computed_version and fetching is Fetching.BY_DEFAULT:
+        code = ProblemCode.MODULE_CHANGE_UNCHECKED
     return Problem(
-        code=_select_code(fetching),
+        code=code,
         severity=Severity.WARNING,
         message=f"a new or changed part of the configuration was not checked: {part.reason}",
         hint=hint,
