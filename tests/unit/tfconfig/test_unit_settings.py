@@ -138,6 +138,7 @@ def test_generated_directory_is_empty_in_a_revision_without_its_unit(tmp_path: P
             UNIT: unit("try(values.v)"),
             STACK: local('"EDITED"') + place("./app", "values = { v = local.v }\n").replace('= "a"', "= local.v"),
         },
+        {MAIN: COMPUTED_CALL + cloud("version = var.v"), "live/app/terraform.tfvars": VARIABLES},
         {MAIN: cloud('channel = "EDITED"')},
         {MAIN: "", UNIT: "terraform {\n  overlay = local.v\n}\n" + f"locals {{\n{VARIABLES}}}\n"},
         {MAIN: "", UNIT: "", STACK: place("./app", 'patch {\n  inner {\n    a = "EDITED"\n  }\n}\n')},
