@@ -199,3 +199,12 @@ def test_upgrade_argument_is_found(tmp_path: Path, parent: str, *, upgrades: boo
     assert [(item.path, item.line) for item in root.upgrade_arguments] == [(str(tmp_path / "root.hcl"), 4)] * upgrades
     assert root.is_complete
     assert not read(tmp_path, {UNIT: INCLUDE + extra_arguments("arguments = []")}).upgrade_arguments
+
+
+def test_outdated_generated_files_are_not_read(tmp_path: Path) -> None:
+    generated = "live/.terragrunt-stack/a"
+    write_files(tmp_path, CATALOG | {STACK: place(SOURCE, VALUES), f"{generated}/terragrunt.hcl": GENERATE % "1.0.0"})
+    model = RepositoryModel({}, Client.TERRAFORM)
+    model.list_directories(tmp_path / generated)
+    model.list_directories(tmp_path)
+    assert [item.constraints for item in model.inspect(tmp_path / generated).requirements] == [{"2.0.0"}]
