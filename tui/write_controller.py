@@ -10,9 +10,11 @@ from typing import Any
 from msgspec.structs import replace
 from textual.app import App
 
+from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockFileChangedError, LockwardenError
 from lockwarden.tui.file_edits import FileEdit, add_written_files
+from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker
@@ -70,6 +72,12 @@ class LockFileWriter:
         files = self._app.files
         if files.freshness is not Freshness.CURRENT or not files.session.is_loaded or write not in files.history:
             error = LockwardenError("HEAD or the files changed while the preview was open", hint="review them again")
+            self._host.push_screen(build_error_dialog("Nothing was reverted", error))
+            return
+
+        if write.edits_constraints and (changed := await asyncio.to_thread(_find_changed, write.files)):
+            message = f"{format_relative_path(changed)} has changed since the upgrade"
+            error = LockwardenError(message, hint="undo that change first, or choose the old version again")
             self._host.push_screen(build_error_dialog("Nothing was reverted", error))
             return
 
@@ -135,3 +143,14 @@ class LockFileWriter:
                 self._app.loader.reload()
 
         self._host.push_screen(ConfirmScreen(dialog), on_dismiss)
+
+
+def _find_changed(files: Sequence[WrittenFile]) -> Path | None:
+    for file in files:
+        try:
+            content = read_regular_file(file.path, follow=file.is_lock_file, max_bytes=len(file.after) + 1)
+        except OSError:
+            content = None
+        if content != file.after:
+            return file.path
+    return None

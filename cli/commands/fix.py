@@ -99,6 +99,7 @@ def run_fix(
         if not signals:
             is_limited = only_upgrades and not upgrade_all
             edits = summarize_edits(result, is_dry_run=dry_run, is_limited_to_providers=is_limited)
+            edits = replace(edits, upgrades_all=upgrade_all, has_several_paths=len(paths) > 1)
             _write_reports(result.run, edits, output, report_files)
             if is_text and not dry_run and not output.quiet:
                 write_stdout(join_escaped(describe_next_steps(result.changed, has_named_sources=bool(options.sources))))

@@ -1,9 +1,10 @@
 """Write the result of `fix` or `upgrade`. Lock files and the constraints that they need change together."""
 
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -15,6 +16,8 @@ from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import LockwardenError, SaveError
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+
+_WRITERS: Final = 8
 
 
 class _Write(NamedTuple):
@@ -28,14 +31,26 @@ def save_fixes(result: FixResult, is_interrupted: Callable[[], bool] = lambda: F
 
     A group that cannot be written is reported in the result, and does not stop the others.
     """
-    failed: dict[str, FixedFile] = {}
-    for group in group_by_shared_files(result.changed):
-        try:
-            save_group(group, is_interrupted)
-        except LockwardenError as error:
-            failed |= {file.result.path: report_not_written(file.result.path, error) for file in group}
+    groups = group_by_shared_files(result.changed)
+    save = partial(_try_saving, is_interrupted=is_interrupted)
+    # Editing doubles the number of files, and each write mostly waits for the disk. Groups share no file.
+    if len(list_configuration_edits(result.changed)) > _WRITERS:
+        with ThreadPoolExecutor(_WRITERS) as pool:
+            failures = list(pool.map(save, groups))
+    else:
+        failures = list(map(save, groups))
+    failed = {file.result.path: file for group in failures for file in group}
     files = tuple(failed.get(file.result.path, file) for file in result.files)
     return FixResult(run=replace(result.run, files=tuple(file.result for file in files)), files=files)
+
+
+def _try_saving(group: Sequence[FixedFile], is_interrupted: Callable[[], bool]) -> list[FixedFile]:
+    """Return a report for each file if the group was not written."""
+    try:
+        save_group(group, is_interrupted)
+    except LockwardenError as error:
+        return [report_not_written(file.result.path, error) for file in group]
+    return []
 
 
 def report_not_written(path: str, error: LockwardenError) -> FixedFile:

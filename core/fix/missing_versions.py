@@ -124,7 +124,7 @@ def build_incomplete_error(target: FixTarget) -> FixIncompleteError:
     if required.invalid_requirements:  # `init` would fail too.
         invalid = required.invalid_requirements[0]
         return FixIncompleteError(invalid.message, hint=suggest_correction(invalid, target.format_path))
-    message = f"some provider requirements could not be read ({list_unread_parts(required)[0]})"
+    message = f"some provider requirements could not be read ({list_unread_parts(required, target.format_path)[0]})"
     if required.is_unit:
         return FixIncompleteError(message, hint=_UNIT_HINT)
     return FixIncompleteError(message, hint=_MODULES_HINT)
@@ -225,7 +225,7 @@ def build_all_denied_error(
         edit = Upgrade(edits_constraints=True)
         if nearby:
             edit = Upgrade(level=Level.MINOR, edits_constraints=True)
-        command = quote_command("upgrade", f"{address.namespace}/{address.type}", *edit.options)
+        command = quote_command("upgrade", f"{address.namespace}/{address.type}", *edit.options, names_each_root=True)
         advice = "To let Lockwarden do that, run " + command
     error = ExcludedError(message, select_blocking(excluding, best, upgrade), advice)
 

@@ -103,6 +103,7 @@ def _load_target(path: Path, finder: ContextFinder, checker: ConfigurationChecke
         directory=path.parent,
         real_directory=directory,
         has_lock_file=not is_missing,
+        locked_versions=tuple((entry.address, entry.version) for entry in lock_file.entries),
     )
     context = context.with_hints(constraints=constraints)
     return FixTarget(

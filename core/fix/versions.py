@@ -259,9 +259,10 @@ class _Selector:
             return
         recorded = self.previous.constraints
         if not _allow(VersionConstraints.parse(recorded).terms, version):
+            reason = list_unread_parts(self._target.requirements, self._target.format_path)[0]
             raise FixIncompleteError(
                 f"version {version} violates the recorded constraints `{recorded}`, which may come from a module "
-                f"that was not read ({list_unread_parts(self._target.requirements)[0]})",
+                f"that was not read ({reason})",
                 hint="restore access to the module, then try again. If you know that the module allows this version, "
                 "add `--no-fetch-modules`",
             )

@@ -29,6 +29,8 @@ class LocatedConstraint(Struct, frozen=True):
     """Such as `network/versions.tf:3 (module.network)`."""
     obstacle: str = ""
     """Why `--edit-constraints` cannot change it. Only a run with that option knows every reason."""
+    place: str = ""
+    """The file and line alone, which roots share even if their module calls have different names."""
 
     def allows(self, version: Version) -> bool:
         """Ignore the pre-release rule, which applies to all of a provider's constraints together."""
@@ -47,6 +49,8 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
     """The lock file's directory as the user named it."""
     real_directory: Path = Path()
     has_lock_file: bool = True
+    locked_versions: tuple[tuple[ProviderAddress, Version], ...] = ()
+    """For `fix`, the versions before the run."""
 
     def locate(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
         return locate_constraints(self.required.group_by_provider(self.client).get(address, ()), self._format_path)
@@ -89,7 +93,8 @@ def locate_constraints(
         if isinstance(constraints, VersionConstraints) and constraints.terms and key not in located:
             location = requirement.format_location(format_path, at_version=True)
             obstacle = (obstacles or {}).get(requirement) or find_edit_obstacle(requirement)
-            located[key] = LocatedConstraint(constraints, location, obstacle)
+            place = f"{requirement.path}:{requirement.version_line}"
+            located[key] = LocatedConstraint(constraints, location, obstacle, place)
     return tuple(located.values())
 
 
@@ -114,7 +119,7 @@ def can_edit_all(constraints: Iterable[LocatedConstraint], version: Version) -> 
 def describe_constraints(constraints: Iterable[LocatedConstraint], limit: int | None) -> str:
     """Name each distinct constraint once, with up to `limit` of its locations."""
     locations: defaultdict[tuple[VersionConstraints, str], list[str]] = defaultdict(list)
-    for located in dict.fromkeys(constraints):
+    for located in _list_distinct(constraints):
         locations[located.constraints, located.obstacle].append(located.location)
     descriptions = []
     for (constraint, obstacle), places in list(locations.items())[:limit]:
@@ -127,10 +132,14 @@ def describe_constraints(constraints: Iterable[LocatedConstraint], limit: int | 
     return "; ".join(descriptions)
 
 
+def _list_distinct(constraints: Iterable[LocatedConstraint]) -> list[LocatedConstraint]:
+    return list({(located.place or located.location, located.constraints): located for located in constraints}.values())
+
+
 def suggest_editing_all(constraints: Collection[LocatedConstraint]) -> str:
     """Return a hint to edit the constraints, each of which excludes the wanted version."""
     described = describe_constraints(constraints, _MAX_LOCATIONS)
-    if len(set(constraints)) == 1:
+    if len(_list_distinct(constraints)) == 1:
         return f"change this constraint: {described}"
     return f"change these constraints: {described}"
 

@@ -14,7 +14,7 @@ from lockwarden.core.review.broken_releases import is_broken, list_release_fault
 from lockwarden.core.review.changes.signer_rules import has_other_signer, list_signers
 from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.checks.release_age import check_release_age
-from lockwarden.core.review.constraint_conflicts import select_allowed
+from lockwarden.core.review.constraint_conflicts import can_edit_all, select_allowed
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.version_advice import prefer_locked_major
 from lockwarden.core.values import ProblemCode, Severity, Version
@@ -82,8 +82,27 @@ class ReleaseSearch:
         locked = self._entry.version
         same_major = [version for version in self._excluded if version.major == locked.major]
         patches = [version for version in same_major if version.minor == locked.minor and version > locked]
-        excluded = dict.fromkeys([*patches[:1], *same_major[:_MAX_EXCLUDED], *self._excluded[:_MAX_EXCLUDED]])
-        return [*self.allowed[:_MAX_ALLOWED], *excluded]
+        excluded = [*patches[:1], *same_major[:_MAX_EXCLUDED], *self._excluded[:_MAX_EXCLUDED]]
+        return list(
+            dict.fromkeys([*self._list_similar_upgrades()[:_MAX_EXCLUDED], *self.allowed[:_MAX_ALLOWED], *excluded])
+        )
+
+    def _list_similar_upgrades(self) -> list[Version]:
+        """If an upgrade to this release was refused, the user wants another one that takes no larger step."""
+        wanted = self._entry.version
+        locked = dict(self._context.hints.constraints.locked_versions).get(self._entry.address, wanted)
+        if locked >= wanted:
+            return []
+        versions = self.allowed
+        edits_constraints = not select_allowed(self._constraints, [wanted])
+        if edits_constraints:
+            editable = [version for version in self._excluded if can_edit_all(self._constraints, version)]
+            versions = sorted([*versions, *editable], reverse=True)
+        return [
+            version
+            for version in versions
+            if version > locked and (version.major, version.minor) <= (wanted.major, wanted.minor)
+        ]
 
     def find_unaudited(self, audited: Mapping[Version, Audit]) -> Version | None:
         """Return the next version whose signature is needed, or None if the search is over."""

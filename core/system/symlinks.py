@@ -28,10 +28,19 @@ def find_symlinked_parent(path: Path, *, top: Path | None = None) -> Path | None
     Checks both the lexical parents and those reached through other symlinks.
     """
     absolute = _normalize(path)
+    if ".." not in path.parts and not _has_symlinked_parent(str(absolute)):
+        return None  # The usual case, which needs no search for the working tree.
     root = top if top is not None and top in absolute.parents else find_working_tree(path)
     parents = [directory for directory in reversed(absolute.parents) if root is not None and root in directory.parents]
     lexical_link = next((directory for directory in parents if os.path.islink(directory)), None)  # noqa: PTH114 - pathlib may raise
     return lexical_link or find_untrusted_symlink(path.parent)
+
+
+def _has_symlinked_parent(absolute: str) -> bool:
+    while absolute := absolute.rpartition("/")[0]:
+        if os.path.islink(absolute):  # noqa: PTH114 - pathlib may raise
+            return True
+    return False
 
 
 def find_untrusted_symlink(path: Path) -> Path | None:

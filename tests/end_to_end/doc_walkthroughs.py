@@ -81,6 +81,11 @@ def _allow_older_versions(top: Path, widget: DemoScenario) -> None:
     commit_all(top)
 
 
+def _open_one_root(top: Path, widget: DemoScenario) -> None:
+    """The other root keeps its exact pin."""
+    (top / "envs/dev/versions.tf").write_text(_CONFIGURATION.format(version="~> 3.2"), encoding="utf-8")
+
+
 def _call_remote_module(top: Path, widget: DemoScenario) -> None:
     call = 'module "network" {\n  source = "https://modules.example.com/network-1.2.0.zip"\n}\n'
     (top / "envs/prod/main.tf").write_text(call, encoding="utf-8")
@@ -111,7 +116,7 @@ WALKTHROUGHS: Final[Mapping[str, Callable[[Path, DemoScenario], None]]] = {
     "policy.md": _commit_upgrade,
     "requirements.md": _raise_constraints,
     "review.md": _upgrade,
-    "upgrade.md": _raise_constraints,
+    "upgrade.md": _open_one_root,
 }
 """The pages whose commands run in order, each with what the reader has done before the first command."""
 

@@ -303,20 +303,23 @@ class Fixer:
 
     async def _save(self, fixes: Fixes, files: Sequence[FixedFile]) -> None:
         app = self._screen.lockwarden
+        edited = list_configuration_edits(files)
         written: list[WrittenFile] = []
+        failure = None
         try:
             for group in group_by_shared_files(files):
                 await asyncio.to_thread(fixes.save, group)
                 written += _describe_writes(group)
         except LockwardenError as error:
             failure = add_written_files(error, written, total=len(files))
-            await app.writer.record(Write(name="the fix", files=tuple(written)))
+        finally:
+            await app.writer.record(Write(name="the fix", files=tuple(written), edits_constraints=bool(edited)))
+        if failure is not None:
             self._screen.app.push_screen(build_error_dialog("Cannot write the lock file", failure))
             return
-        await app.writer.record(Write(name="the fix", files=tuple(written)))
         verb = "upgraded" if only_upgrades(files) else "fixed"
         message = f"{verb} {format_count(len(files), 'lock file')}"
-        if edited := list_configuration_edits(files):
+        if edited:
             message += f" and edited {format_count(len(edited), 'configuration file')}"
         app.show_message(message)
 

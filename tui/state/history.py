@@ -38,3 +38,5 @@ class Write(Struct, frozen=True, kw_only=True, eq=False):
     """For a write of decisions, the reviews that had them. They become unsaved again if the write is reverted."""
     approved: ApprovedHash | None = None
     """The hash to select afterwards."""
+    edits_constraints: bool = False
+    """Whether reverting only some of the files would leave a lock file at odds with its constraints."""

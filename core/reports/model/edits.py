@@ -158,6 +158,9 @@ class Edits(Struct, frozen=True, kw_only=True):
     is_dry_run: bool
     is_limited_to_providers: bool = False
     """Whether the run left out the providers that the user did not name."""
+    upgrades_all: bool = False
+    has_several_paths: bool = False
+    """Whether the user named several paths, whose common directory may have other roots."""
     constraints: tuple[ConstraintEdit, ...] = ()
     beyond_level: Mapping[ProviderAddress, Version] = {}
     """The newest releases that `--level` has ruled out."""

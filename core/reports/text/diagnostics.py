@@ -29,6 +29,8 @@ from lockwarden.core.values.shell_words import quote_word
 _MAX_EXAMPLES: Final = 3
 _MAX_ROOTS: Final = 10
 _MAX_ERROR_BLOCKS: Final = 6
+_SAME_IN_EVERY_FILE: Final = frozenset({ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED, ProblemCode.FIX_REFUSED})
+"""Errors that need no look in each lock file. A note still names every root."""
 _Group = list[LocatedFinding]
 """The findings of one diagnostic."""
 _ROOT_MESSAGES: Final = {
@@ -310,7 +312,7 @@ class _DiagnosticBuilder:
             return None
         if finding.code is ProblemCode.LOCK_FILE_MISSING:
             return MAX_LISTED_PATHS if finding.severity is Severity.ERROR else _MAX_ROOTS
-        if finding.severity is not Severity.ERROR:
+        if finding.severity is not Severity.ERROR or finding.code in _SAME_IN_EVERY_FILE:
             return _MAX_EXAMPLES
         return _MAX_ROOTS if finding.code in CONFIGURATION_CODES else MAX_LISTED_PATHS
 

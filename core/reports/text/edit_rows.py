@@ -58,8 +58,7 @@ class EditRows:
 
         items = list(self._add_holds(shown))
         items += map(Item, self._describe_providers_without_row())
-        names_providers = self._edits.is_limited_to_providers
-        items += map(Item, offer_editing(self._edits.holds, self._result.options, names_providers=names_providers))
+        items += map(Item, offer_editing(self._edits, self._result.options))
         if counted:
             items.append(Item(_describe_counted(counted)))
         items += map(Item, (*self._describe_reformatted(), *self._edits.remarks, *self._count_unchanged()))

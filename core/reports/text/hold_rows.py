@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from lockwarden.core.reports.model.edits import ConstraintEdit, Hold
+from lockwarden.core.reports.model.edits import ConstraintEdit, Edits, Hold
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
 from lockwarden.core.review.constraint_conflicts import describe_constraints
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -22,17 +22,18 @@ def describe_holds(holds: Sequence[Hold], *, verbose: bool) -> str:
     return f"{format_count(len(holds), 'root stays', 'roots stay')} on {versions}: {constraints}"
 
 
-def offer_editing(holds: Iterable[Hold], options: RepeatedOptions, *, names_providers: bool) -> Iterator[str]:
+def offer_editing(edits: Edits, options: RepeatedOptions) -> Iterator[str]:
     """Yield one command for all the holds that `--edit-constraints` may lift, if there are any."""
-    editable = [hold for hold in holds if hold.edit_options is not None]
+    editable = [hold for hold in edits.holds if hold.edit_options is not None]
     if not editable:
         return
     providers = sorted({f"{hold.address.namespace}/{hold.address.type}" for hold in editable})
-    if len(providers) > 1 and not names_providers:
+    if len(providers) > 1 and edits.upgrades_all:
         providers = ["--all"]
     # If any root can move within a level, the command has that level.
     edit_options = max((hold.edit_options or () for hold in editable), key=len)
-    hint = "To edit the constraints and upgrade, run " + quote_command("upgrade", *providers, *edit_options)
+    command = quote_command("upgrade", *providers, *edit_options, names_each_root=edits.has_several_paths)
+    hint = "To edit the constraints and upgrade, run " + command
     yield str(complete_commands(hint, (hold.path for hold in editable), options))
 
 

@@ -9,9 +9,10 @@ from end_to_end.fix_project import (
     Project,
     list_codes,
     list_commands,
+    list_hints,
     require_widget,
 )
-from end_to_end.incidents import deny_versions
+from end_to_end.incidents import deny_versions, publish_without_files
 from end_to_end.pinned_roots import EDIT, PinnedRoots
 from end_to_end.rule_changes import POLICY
 
@@ -71,3 +72,11 @@ def test_upgrade_obeys_the_recorded_bound_and_fix_the_readable_one(roots: Pinned
     assert roots.upgrade("widget", "--no-fetch-modules", "--dry-run")["paths"]
     roots.run(*command)
     assert roots.list_versions("dev") == ["2.0.0"]
+
+
+def test_advice_names_the_constraint_that_it_could_not_check(roots: PinnedRoots) -> None:
+    roots.add("dev", "")
+    roots.merge({"dev/main.tf": COMPUTED})
+    publish_without_files(roots.project, ["old", "new"], ["old"])
+    (hint,) = (hint for hint in list_hints(roots.run("check", expected=3).out) if list_commands(hint))
+    assert "dev/main.tf:3" in hint

@@ -174,3 +174,35 @@ def test_root_without_a_lock_file_is_told_to_edit_its_pin(project: Project) -> N
     project.require("1.1.0")
     project.lockwarden.run(*command, folder=project.directory, expected=0)
     assert '"1.1.0"' in project.lock_file.read_text()
+
+
+@pytest.mark.parametrize("constraint", ["", "1.0.0"])
+def test_replacement_for_a_broken_release_stays_within_the_level(roots: PinnedRoots, key_maker, constraint) -> None:
+    roots.project.releases["revoked"] = make_revoked_release(key_maker, "1.2.0")
+    roots.project.publish("old", "new", "revoked", "newest")
+    roots.add("dev", constraint)
+    roots.merge()
+    follow(roots, roots.run("upgrade", "widget", "--level=minor", EDIT, expected=1).out)
+    assert roots.list_versions("dev") == ["1.1.0"]
+
+
+def test_reports_stay_short_and_within_the_named_roots(roots: PinnedRoots) -> None:
+    names = [f"env{number}" for number in range(12)]
+    for number, name in enumerate(names):
+        roots.add(name, f"1.0.0, != 0.{number}", recorded="1.0.0")
+    roots.merge()
+    follow(roots, roots.run("upgrade", "widget", *names[1:]).out)
+    assert roots.list_versions(*names) == ["1.0.0", *["1.1.0"] * 11]
+
+    roots.merge({POLICY: deny_versions("1.1.0")})
+    assert roots.run("check", expected=1).out.count("-->") == 3
+    assert len(roots.run("upgrade", "widget", EDIT).out.splitlines()) <= 15
+
+
+def test_long_list_of_different_constraints_is_folded(roots: PinnedRoots) -> None:
+    roots.add("dev")
+    for number in range(5):
+        call = f'module "m{number}" {{ source = "./m{number}" }}\n'
+        roots.project.write({f"dev/m{number}.tf": call, f"dev/m{number}/main.tf": require_widget(f"<= 1.0.{number}")})
+    assert "m4/main.tf" not in roots.run("upgrade", "widget", "dev").out
+    assert "m4/main.tf" in roots.run("upgrade", "widget", "dev", "-v").out

@@ -93,7 +93,18 @@ def test_pinned_version_is_moved_and_reverted_with_its_constraint(repository: Li
         await d.until_shown("billing/main.tf")
         await confirm(d)
         assert project.read_lock("billing") == project.render("newest", constraints="2.0.0")
-        assert '"2.0.0"' in (project.directory / "billing/main.tf").read_text()
+        edited = (project.directory / "billing/main.tf").read_text()
+        assert '"2.0.0"' in edited
+
+        project.write({"billing/main.tf": edited + "# Edited since\n"})
+        await follow_disk(d)
+        await open_preview(d, "z")
+        await d.press("y")
+        await d.until_shown("Nothing was reverted", "since the upgrade")
+        assert '"2.0.0"' in project.read_lock("billing")
+        await d.press("escape")
+        project.write({"billing/main.tf": edited})
+        await follow_disk(d)
 
         await open_preview(d, "z")
         await confirm(d)
