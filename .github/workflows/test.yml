@@ -20,6 +20,7 @@ jobs:
         include:
           # The oldest supported Python, with lint, types and coverage.
           - { os: ubuntu-latest, python: "3.11", command: .ci/run }
+          - { os: ubuntu-latest, python: "3.15", command: make test }
           - { os: macos-latest, python: "3.13", command: make test INTEGRATION=1 }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 45

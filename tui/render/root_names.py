@@ -1,6 +1,5 @@
 """Name roots, and shorten the names without making two of them look alike."""
 
-import os
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from pathlib import Path
@@ -62,7 +61,7 @@ def _truncate_names(names: Sequence[str], width: int) -> dict[str, str]:
         if len(group) == 1:
             shortened[group[0]] = text
             continue
-        prefix = os.path.commonprefix(group)  # noqa: RUF071 - a character prefix is intended
+        prefix = _find_common_prefix(group)
         start = _find_suffix_start(prefix, width)
         if start <= len(_ELLIPSIS):
             shortened.update(dict.fromkeys(group, text))
@@ -77,6 +76,14 @@ def _truncate_names(names: Sequence[str], width: int) -> dict[str, str]:
         short_suffixes = _truncate_names(tuple(suffixes.values()), width)
         shortened.update({full_name: short_suffixes[suffix] for full_name, suffix in suffixes.items()})
     return shortened
+
+
+def _find_common_prefix(names: Sequence[str]) -> str:
+    # Every other name sorts between these two, so it shares their prefix.
+    prefix, last = min(names), max(names)
+    while not last.startswith(prefix):
+        prefix = prefix[:-1]
+    return prefix
 
 
 def _prefers_end_truncation(ends: Collection[str], middles: Collection[str]) -> bool:
