@@ -33,8 +33,8 @@ class LiveRepository:
         repository = cls(project, project.publish(*releases))
         for root in ("network", "billing"):
             repository.add_root(root)
-        git(project.directory, "init", "--initial-branch=main")
         project.commit()
+        git(project.directory, "branch", "-M", "main")
         return repository
 
     def add_root(self, root: str) -> None:

@@ -36,6 +36,8 @@ _MEMORY = Path("/dev/shm")
 """The registry syncs after every blob chunk, which takes a third of its time on a disk."""
 _TOOLS = Path(__file__).parents[2] / "build" / "tools"
 """Where `scripts/optional_tools.sh` puts the program."""
+_OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+"""On recent versions of Python, each new opener loads the system's certificates."""
 _LISTENING = re.compile(r"listening on (?P<address>(?:127\.0\.0\.1|\[::1\]):[0-9]+)")
 _FORWARDED_HEADERS = frozenset({"content-type", "docker-content-digest", "link", "www-authenticate", "location"})
 
@@ -85,10 +87,9 @@ class Registry:
 
     def _send(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str]) -> Response:
         url = path if path.startswith("http") else f"http://{self.address}{path}"
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         request = urllib.request.Request(url, data=body, headers=dict(headers), method=method)
         try:
-            with opener.open(request, timeout=300) as reply:
+            with _OPENER.open(request, timeout=300) as reply:
                 return Response(status=reply.status, headers=tuple(reply.headers.items()), body=reply.read())
         except urllib.error.HTTPError as error:
             with error:
