@@ -104,17 +104,18 @@ def build_unknown_constraint_error(
 def build_recorded_bound_error(target: FixTarget, locked: LockedProvider, version: Version) -> FixIncompleteError:
     """Explain why an upgrade does not follow the readable constraints of a partly read root."""
     reasons = [*list_unread_parts(target.requirements, target.format_path), "no configuration was found"]
+    fix = Hint("run " + quote_command("fix"), Action.FOLLOW_CONSTRAINTS)
     return FixIncompleteError(
         f"version {version} violates the recorded constraints `{locked.constraints}`, which may come from a part of "
         f"the root that was not read ({reasons[0]})",
-        hint="if they are out of date, run " + quote_command("fix") + ", which follows the readable constraints",
+        hint="if they are out of date, " + fix + ", which follows the readable constraints",
     )
 
 
 def build_level_error(address: ProviderAddress, upgrade: Upgrade, nearest: Version) -> FixRefusedError:
     lock = LockVersion(address, nearest, upgrade.edits_constraints).offer()
     return FixRefusedError(
-        f"no available version within `--level {upgrade.level}` is allowed", hint="to take a larger step, " + lock
+        f"no available version within a {upgrade.level} step is allowed", hint="to take a larger step, " + lock
     )
 
 
@@ -222,11 +223,10 @@ def build_all_denied_error(
 
     advice = ""
     if _may_offer_edit(address, target, best[0], upgrade):
-        edit = Upgrade(edits_constraints=True)
+        level = Level.MAJOR
         if nearby:
-            edit = Upgrade(level=Level.MINOR, edits_constraints=True)
-        command = quote_command("upgrade", f"{address.namespace}/{address.type}", *edit.options, names_each_root=True)
-        advice = "To let Lockwarden do that, run " + command
+            level = Level.MINOR
+        advice = "To let Lockwarden do that, " + _suggest_edit_within(address, level)
     error = ExcludedError(message, select_blocking(excluding, best, upgrade), advice)
 
     # No other source can have a second version that matches an exact constraint.
@@ -234,6 +234,17 @@ def build_all_denied_error(
     if is_exact:
         return error
     return NoMatchingVersionError(wanted, message, hint=error.hint)
+
+
+def _suggest_edit_within(address: ProviderAddress, level: Level) -> str:
+    name = f"{address.namespace}/{address.type}"
+    options = Upgrade(level=level, edits_constraints=True).options
+    return Hint(
+        "run " + quote_command("upgrade", name, *options, names_each_root=True),
+        Action.UPGRADE,
+        name=name,
+        version="another version",
+    )
 
 
 def build_unavailable_error(version: Version, available: Sequence[Version]) -> NoMatchingVersionError:

@@ -33,6 +33,7 @@ class Action(Enum):
     FETCH_MODULES = auto()
     FILL_MIRROR = auto()
     FIX = auto()
+    FOLLOW_CONSTRAINTS = auto()
     FREE_CACHE_SPACE = auto()
     GO_ONLINE = auto()
     COMPARE_MIRROR = auto()

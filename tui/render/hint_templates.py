@@ -38,6 +38,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.FETCH_MODULES: "press ⟨fetch modules⟩ to download remote modules and read their requirements",
     Action.FILL_MIRROR: "run `lockwarden fill-mirror --output {output}` in a shell",
     Action.FIX: "press ⟨fix⟩ to {purpose}",
+    Action.FOLLOW_CONSTRAINTS: "press ⟨fix⟩",
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
     Action.GO_ONLINE: "restart without `--offline`",
     Action.COMPARE_MIRROR: "press ⟨sources⟩, then ⟨compare mirror⟩ to compare and approve the mirror's packages",

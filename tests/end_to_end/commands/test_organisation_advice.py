@@ -1,13 +1,14 @@
 """Repositories that lock the same hashes can need different advice."""
 
 import json
+import re
 from functools import partial
 
 from builders.versioned_releases import LINUX
 from end_to_end.fix_project import DARWIN, Project, require_widget
 from end_to_end.organisations import LOCK, Clones
 
-UPGRADE = "upgrade acme/widget=1.1.0"
+UPGRADE = re.compile(r"upgrade acme/widget=1\.1\.0(?! --edit-constraints)")
 
 
 def test_upgrade_is_advised_only_where_the_constraint_allows_it(project: Project, tmp_path) -> None:
@@ -19,7 +20,9 @@ def test_upgrade_is_advised_only_where_the_constraint_allows_it(project: Project
 
     for names in (("allows", "forbids"), ("forbids", "allows")):
         run = partial(project.lockwarden.run, "organisation", *names, "--platform", LINUX, folder=clones.folder)
-        blocks = [block for block in run().out.split("\n\n") if UPGRADE in block]
+        blocks = [block for block in run().out.split("\n\n") if UPGRADE.search(block)]
         assert {("allows" in block, "forbids" in block) for block in blocks} == {(True, False)}
-        findings = [finding for finding in json.loads(run("--format=json").out)["findings"] if UPGRADE in str(finding)]
+        findings = [
+            finding for finding in json.loads(run("--format=json").out)["findings"] if UPGRADE.search(str(finding))
+        ]
         assert {("allows" in str(item["where"]), len(item["where"])) for item in findings} == {(True, 1)}

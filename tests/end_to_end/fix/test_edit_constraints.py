@@ -231,3 +231,11 @@ def test_constraint_in_a_local_is_obeyed(roots: PinnedRoots) -> None:
     roots.merge({"dev/main.tf": require_widget("X").replace('"X"', "local.v") + 'locals { v = "1.0.0" }\n'})
     assert list_obstacles(roots.upgrade("widget", EDIT)) - {None}
     assert not roots.list_changed()
+
+
+def test_shared_pin_passes_over_what_either_root_excludes(roots: PinnedRoots) -> None:
+    roots.add("dev", "!= 1.1.0", CALL)
+    roots.add("prod", "!= 2.0.0", CALL)
+    roots.merge({SHARED: require_widget("1.0.0")})
+    assert not roots.upgrade("widget", EDIT)["constraints"]
+    assert roots.list_versions("dev", "prod") == ["1.0.0", "1.0.0"]
