@@ -17,7 +17,7 @@ from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import LockwardenError, SaveError
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 
-_WRITERS: Final = 8
+_WRITERS: Final = 4
 
 
 class _Write(NamedTuple):
