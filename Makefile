@@ -17,6 +17,9 @@ WORKERS ?= -n $(shell echo $$(($(WORKER_COUNT)))) --dist loadfile --no-loadscope
 unexport PYTHONDONTWRITEBYTECODE
 # These tests alone must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.
 COVERAGE_TESTS := tests/unit tests/end_to_end/fix tests/end_to_end/check/test_limited_claims.py
+# The rules are fully covered without these, so they do not run a second time.
+NOT_FOR_COVERAGE := $(addprefix tests/unit/,archives cache cli http oci project signatures sources tui) \
+	$(addprefix tests/unit/reports/,json markdown modules text/test_builder.py)
 
 .PHONY: help demo test test-integration test-thorough simulate bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
 
@@ -57,7 +60,7 @@ test: build/.optional-tools ## run the tests; INTEGRATION=1 adds those of test-i
 	$(RUN_WORKERS)
 
 test-integration: INTEGRATION = 1
-test-integration: build/.optional-tools ## run only the slow runs of the whole program
+test-integration: build/.optional-tools ## run only the slow runs of the whole program and the slow variations
 	$(NEED_TEST_PROGRAMS)
 	$(RUN_WORKERS) -m integration
 
@@ -100,14 +103,14 @@ contracts: $(VENV)/.installed
 	$(BIN)/lint-imports
 
 # Use plain processes. Workers start slowly under coverage, and almost double the cost of the short unit tests.
-RECORD_COVERAGE = $(BIN)/coverage run -m pytest -q $(SELECTION)
+RECORD_COVERAGE = $(BIN)/coverage run -m pytest -q $(SELECTION) $(addprefix --ignore=,$(NOT_FOR_COVERAGE))
 
 coverage: build/.optional-tools ## require full branch coverage of the verdict and repair rules
 	$(NEED_TEST_PROGRAMS)
 	$(BIN)/coverage erase
 	sh scripts/in_parallel.sh '$(RECORD_COVERAGE) tests/unit' $(RECORD_COVERAGE) $(filter-out tests/unit,$(COVERAGE_TESTS))
 	$(BIN)/coverage combine --quiet
-	$(BIN)/coverage report
+	$(BIN)/coverage report || { echo "Only COVERAGE_TESTS count, without NOT_FOR_COVERAGE and integration tests. See the Makefile."; exit 1; }
 
 screenshots: $(VENV)/.installed ## regenerate the screenshots from the demo
 	$(BIN)/python scripts/screenshots.py screenshots

@@ -8,6 +8,7 @@ import os
 import re
 import signal
 import tempfile
+from collections import Counter
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from pathlib import Path
@@ -77,17 +78,32 @@ def pytest_make_parametrize_id(val: object) -> str | None:
     return None
 
 
+@pytest.hookimpl(tryfirst=True)  # `-m` must see the markers that this adds.
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Deselect thorough tests in a default run, and reject test IDs that are too long for reports."""
+    """Assign each test to its tier, and reject test IDs that are too long for reports."""
     if not THOROUGH:
         deselected = [item for item in items if item.get_closest_marker("thorough")]
         items[:] = [item for item in items if not item.get_closest_marker("thorough")]
         config.hook.pytest_deselected(items=deselected)
         # Snapshots of the deselected cases would otherwise fail the run as unused.
         config.option.warn_unused_snapshots = True
+    _mark_later_cases(items)
     # Long parameters other than strings and bytes need an explicit ID.
     if long_id := next((item.nodeid for item in items if len(item.nodeid) > _MAX_ID_LENGTH), None):
         raise pytest.UsageError(f"test ID is too long ({len(long_id)} characters), set an explicit ID: {long_id[:200]}")
+
+
+def _mark_later_cases(items: list[pytest.Item]) -> None:
+    """Apply `integration_after`. A case that is already an integration test does not count."""
+    cases: Counter[str] = Counter()
+    for item in items:
+        marker = item.get_closest_marker("integration_after")
+        if marker is None or item.get_closest_marker("integration"):
+            continue
+        test = item.nodeid.partition("[")[0]
+        cases[test] += 1
+        if cases[test] > marker.args[0]:
+            item.add_marker(pytest.mark.integration)
 
 
 def pytest_collection_finish() -> None:

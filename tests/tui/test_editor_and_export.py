@@ -85,6 +85,7 @@ def without_planted() -> bytes:
     return b"".join(line for line in lines if PLANTED.text.encode() not in line)
 
 
+@pytest.mark.integration
 def test_editor_opens_at_line_and_changes_are_reloaded() -> None:
     programs = FakePrograms(Disk(every_verdict().data), saves=without_planted())
 
@@ -125,6 +126,7 @@ def test_unchanged_file_and_editor_failures_are_reported() -> None:
     drive(make_app(programs), scenario)
 
 
+@pytest.mark.integration
 def test_external_change_asks_first_and_reload_keeps_decisions() -> None:
     programs = FakePrograms(Disk(every_verdict().data))
 
@@ -146,6 +148,7 @@ def test_external_change_asks_first_and_reload_keeps_decisions() -> None:
     drive(make_app(programs), scenario)
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(("error", "message"), [(None, "copied h1:"), (ToolError("none"), "asked the terminal")])
 def test_copy_claims_success_only_if_a_program_took_the_text(error: ToolError | None, message: str) -> None:
     programs = FakePrograms(Disk(every_verdict().data), error=error)
@@ -159,6 +162,7 @@ def test_copy_claims_success_only_if_a_program_took_the_text(error: ToolError | 
     drive(make_app(programs), scenario)
 
 
+@pytest.mark.integration
 def test_url_opens_in_browser_or_falls_back_to_clipboard() -> None:
     programs = FakePrograms(Disk(every_verdict().data))
 
@@ -228,6 +232,7 @@ def test_export_from_list_includes_all_files() -> None:
     drive(files_app(disk, keeper=store, missing=(Path("c/.terraform.lock.hcl"),)), scenario)
 
 
+@pytest.mark.integration
 def test_multiline_paste_uses_first_line() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("s")
@@ -255,6 +260,7 @@ def test_multiline_paste_uses_first_line() -> None:
     drive(app_of(every_verdict()), scenario)
 
 
+@pytest.mark.integration
 def test_rapid_letters_are_text_and_single_letter_is_shortcut(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -274,6 +280,7 @@ def test_rapid_letters_are_text_and_single_letter_is_shortcut(
     drive(app, scenario)
 
 
+@pytest.mark.integration
 def test_text_typed_before_input_has_focus_is_preserved() -> None:
     async def assert_typed(d: Driver, keys: tuple[str, ...], text: str) -> None:
         d.hit(*keys, *text)

@@ -146,6 +146,7 @@ async def check_incremental_filter(d: Driver) -> None:
     assert d.row.verdict is Verdict.NEW
 
 
+@pytest.mark.integration
 def test_filter_captures_keys_and_reports_invalid_terms() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("slash")
@@ -241,6 +242,7 @@ def test_rerun_keeps_decisions() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario)
 
 
+@pytest.mark.integration
 def test_page_down_right_after_opening_a_screen() -> None:
     async def scenario(d: Driver) -> None:
         for key in ("s", "b", "i", "E", "question_mark"):
@@ -347,6 +349,7 @@ def test_status_message_does_not_trigger_reflow(monkeypatch: pytest.MonkeyPatch)
     drive(app_of(every_verdict()), scenario)
 
 
+@pytest.mark.integration
 def test_message_rewraps_on_resize() -> None:
     message = "a message that is longer than one line of a narrow screen, and shorter than one line of a wide one"
 
@@ -392,6 +395,7 @@ def test_review_key_bindings() -> None:
     )
 
 
+@pytest.mark.integration
 def test_hash_and_provider_details() -> None:
     drive(
         app_of(every_verdict()),

@@ -59,6 +59,7 @@ async def write(driver: Driver) -> None:
     await driver.until(lambda: driver.review.context.policy.sources and driver.phase() is Phase.FINISHED)
 
 
+@pytest.mark.integration
 def test_one_key_approves_only_identical_packages(demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
         await compare(driver, demo_world.mirror_url)
@@ -73,6 +74,7 @@ def test_one_key_approves_only_identical_packages(demo_world: DemoWorld, ferry: 
     assert not (tmp_path / ".lockwarden").exists()
 
 
+@pytest.mark.integration
 def test_preview_shows_the_evidence_and_every_edited_file(
     demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path
 ) -> None:
@@ -96,6 +98,7 @@ def test_preview_shows_the_evidence_and_every_edited_file(
     drive(open_app(demo_world, tmp_path), scenario, size=(140, 70))
 
 
+@pytest.mark.integration
 def test_comparison_shows_progress_while_a_download_waits(
     demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path
 ) -> None:

@@ -156,6 +156,7 @@ def test_save_error_does_not_offer_reload() -> None:
     drive(app_of(every_verdict(), disk=disk), scenario)
 
 
+@pytest.mark.integration
 def test_read_error_after_write_is_shown() -> None:
     disk = Disk(every_verdict().data)
 

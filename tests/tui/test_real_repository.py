@@ -6,6 +6,7 @@ import os
 from datetime import UTC, datetime
 from pathlib import Path
 
+import pytest
 from builders.reading import SECOND_READER, read
 from fakes.audit_runner import AUTO, LINUX, SOURCES, PreparedAudit, parse_source, reject_catalog_request
 from fakes.driver import Driver, drive
@@ -68,6 +69,7 @@ def make_app(lock_file: Path) -> LockwardenApp:
     return app
 
 
+@pytest.mark.integration
 def test_approval_applies_once_committed_to_base(tmp_path: Path) -> None:
     lock_file = create_repository(tmp_path)
     record = tmp_path / ".lockwarden" / "approvals.hcl"
@@ -139,6 +141,7 @@ def test_trust_key_writes_policy_and_detects_concurrent_edit(tmp_path: Path) -> 
     drive(make_app(lock_file), scenario, size=(100, 36))
 
 
+@pytest.mark.integration
 def test_base_revision_determines_client(tmp_path: Path) -> None:
     lock_file = create_repository(tmp_path)
     lock_file.write_bytes(lock_file.read_bytes().replace(b'"tofu init"', b'"terraform init"'))
@@ -171,6 +174,7 @@ def test_base_picker_reports_missing_repository(tmp_path: Path) -> None:
     drive(make_app(lock_file), scenario, size=(80, 24))
 
 
+@pytest.mark.integration
 def test_hashes_of_another_version_are_reported_with_and_without_base(tmp_path: Path) -> None:
     lock_file = create_repository(tmp_path)
     sibling = tmp_path / "beside" / lock_file.name

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
+import pytest
 from fakes.audit_runner import Disk
 from fakes.conflicts import CONFLICT, PLAIN, ConflictsInMemory, conflict_app
 from fakes.driver import Driver, drive
@@ -17,6 +18,7 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.help import HelpScreen
 
 
+@pytest.mark.integration
 def test_conflict_shows_both_sides_and_writes_after_confirmation() -> None:
     app, disk = conflict_app()
 
@@ -53,6 +55,7 @@ def test_conflict_shows_both_sides_and_writes_after_confirmation() -> None:
     drive(app, scenario, size=(120, 40))
 
 
+@pytest.mark.integration
 def test_version_can_be_selected_per_provider_or_by_side() -> None:
     app, _ = conflict_app()
 

@@ -162,6 +162,7 @@ def test_restarted_audit_stays_pending_until_new_results() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
 
+@pytest.mark.integration
 def test_added_source_is_validated_and_audited() -> None:
     audit = PreparedAudit(every_verdict().audits)
 
@@ -191,6 +192,7 @@ def test_added_source_is_validated_and_audited() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario)
 
 
+@pytest.mark.integration
 def test_selected_platforms_are_audited() -> None:
     audit = PreparedAudit(every_verdict().audits)
 
@@ -233,6 +235,7 @@ def test_rerun_requires_source_and_platform() -> None:
     assert len(audit.runs) == 1
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("count", [60, pytest.param(300, marks=pytest.mark.thorough)])
 def test_large_lock_file_can_be_navigated_and_filtered(count: int) -> None:
     world = many(count, 17)
@@ -268,6 +271,7 @@ async def check_non_default_host_is_shown(d: Driver) -> None:
     assert "registry.example.test/acme/random 3.6.0" in d.detail
 
 
+@pytest.mark.integration
 def test_layout_fits_width_and_shows_host() -> None:
     drive(
         app_of(every_verdict()),

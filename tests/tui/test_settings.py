@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextvars import copy_context
 
+import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 from msgspec.structs import replace
@@ -32,6 +33,7 @@ def test_custom_keys_and_columns_are_applied() -> None:
     drive(app_of(every_verdict(), look=appearance), scenario, size=(110, 36))
 
 
+@pytest.mark.integration
 def test_hints_and_other_screens_use_custom_keys() -> None:
     async def scenario(d: Driver) -> None:
         assert "Press f2 to drop it" in d.detail
@@ -49,6 +51,7 @@ def test_hints_and_other_screens_use_custom_keys() -> None:
     copy_context().run(lambda: drive(app_of(every_verdict(), look=replace(DARK, keymap=keys)), scenario, size=(60, 20)))
 
 
+@pytest.mark.integration
 def test_theme_is_saved_only_when_changed() -> None:
     app, saved = app_of(every_verdict()), []
 
@@ -70,6 +73,7 @@ def test_theme_is_saved_only_when_changed() -> None:
     assert isinstance(app, LockwardenApp)
 
 
+@pytest.mark.integration
 def test_key_of_a_new_action_stays_with_the_user_and_a_message_gives_way_to_the_key_hints() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("u")

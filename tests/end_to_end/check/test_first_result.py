@@ -178,6 +178,7 @@ def deny_version(project: Project) -> None:
 WITH_MIRROR = ("--source=direct", f"--source={MIRROR_URL}")
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("prepare", "arguments", "early", "late"),
     [

@@ -94,6 +94,7 @@ def test_path_token_is_in_no_output(proxied: Project) -> None:
             assert TOKEN not in result.out + result.err, command
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("target", ["../notes.hcl", f"../{LOCK_FILE}"])
 def test_changed_only_verifies_a_new_symlink(project: Project, target: str) -> None:
     project.write(dict.fromkeys(("notes.hcl", LOCK_FILE), project.render("old", PLANTED_ZH)))

@@ -119,6 +119,7 @@ def test_bundle_verifies_a_live_mirror(
     lockwarden.run(*command, folder=project, expected=3)
 
 
+@pytest.mark.integration
 def test_saved_mirror_applies_only_where_it_should(project: Path, requests: Requests, lockwarden: Lockwarden) -> None:
     def queries_mirror(*arguments: str) -> bool:
         requests.clear()

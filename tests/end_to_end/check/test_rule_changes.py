@@ -80,6 +80,7 @@ def test_comparison_reaches_every_format(team: Team, tmp_path) -> None:
     assert ET.fromstring(paths["junit"].read_text()).get("failures") == "0"
 
 
+@pytest.mark.integration
 def test_root_without_a_lock_file_is_compared_too(team: Team) -> None:
     pins = team.render_pins(OLD, ROTATED)
     team.merge({POLICY: pins, "bare/main.tf": require_widget() + BACKEND})
@@ -193,6 +194,7 @@ def test_only_the_edited_file_is_reported(team: Team) -> None:
     assert list_edited_files(team) == {APPROVALS}
 
 
+@pytest.mark.integration
 def test_file_that_the_policy_names_is_part_of_it(team: Team) -> None:
     key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"
     team.merge({POLICY: 'approvals {\nallowed_signers = "keys/signers"\n}\n', "keys/signers": "# none yet\n"})

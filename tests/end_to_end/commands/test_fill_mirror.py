@@ -437,6 +437,7 @@ def test_real_client_installs_from_the_mirror(client: str, kind: str, project: P
     assert list((project.directory / ".terraform/providers" / ADDRESS / "1.0.0").iterdir())
 
 
+@pytest.mark.integration
 def test_files_equal_those_of_terraform(project: Project, mirror: Path, tmp_path: Path) -> None:
     for name, version in (("old", "1.0.0"), ("new", "1.1.0")):
         workspace = Workspace.make(project.directory, project.lockwarden.environment, {ADDRESS: version})

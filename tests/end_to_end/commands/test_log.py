@@ -114,6 +114,7 @@ def test_crash_logs_its_traceback_and_names_the_log(project: Project, log: Path,
     assert "LOCKWARDEN_LOG=" in project.check(expected=2).err
 
 
+@pytest.mark.integration
 def test_tui_logs_requests_and_errors(project: Project, log: Path) -> None:
     async def scenario(d: Driver) -> None:
         async def crash() -> None:

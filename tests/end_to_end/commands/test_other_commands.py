@@ -131,6 +131,7 @@ class TestKeys:
 
 
 class TestDemo:
+    @pytest.mark.integration
     def test_piped_verbose_demo_prints_every_scenario_verdict(
         self, lockwarden: Lockwarden, demo_world: DemoWorld, tmp_path: Path, refusing_address: str
     ) -> None:

@@ -57,6 +57,7 @@ def test_every_command_that_takes_paths_is_covered() -> None:
     assert names == set(ARGUMENTS)
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("arguments", [item for items in ARGUMENTS.values() for item in items], ids=" ".join)
 def test_recursive_changes_nothing_at_the_top(repository: Project, arguments: tuple[str, ...]) -> None:
     run(repository, *arguments, "-r", expected=None)  # Reports say whether a package came from the cache.
@@ -91,6 +92,7 @@ def test_fix_still_creates_the_lock_file_of_a_root_at_the_top(repository: Projec
 
 
 class TestWithoutAnyLockFile:
+    @pytest.mark.integration
     @pytest.mark.parametrize("top", [{}, {"versions.tf": require_widget()}])
     def test_check_suggests_a_command_that_creates_them(self, repository: Project, top: dict[str, str]) -> None:
         repository.write(top)

@@ -45,6 +45,7 @@ def render_lock_file(*blocks: str) -> str:
     return HEADER + "".join(blocks)
 
 
+@pytest.mark.integration
 def test_resolved_merge_matches_fresh_lock(
     three_providers: ThreeProviders,
     newer_release: Release,
@@ -191,6 +192,7 @@ def test_unconfirmed_version_is_not_written(
     assert (tmp_path / LOCK).read_text() == render_lock_file(block(release, AMD, constraints="~> 1.4"), block(two, AMD))
 
 
+@pytest.mark.integration
 def test_tui_opens_and_resolves_conflicted_file(
     three_providers: ThreeProviders, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

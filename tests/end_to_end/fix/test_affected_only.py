@@ -118,6 +118,7 @@ def test_edit_affects_the_roots_that_read_the_file(repository: Project) -> None:
     assert found == expected
 
 
+@pytest.mark.integration
 def test_deletion_affects_the_roots_that_read_the_file_at_the_base(repository: Project) -> None:
     expected = {
         "plain/README.md": set(),
@@ -159,6 +160,7 @@ def test_old_error_fails_only_a_change_that_affects_its_root(repository: Project
     check(repository, "--changed-only", expected=1)
 
 
+@pytest.mark.integration
 def test_problems_of_the_change_come_before_those_of_the_base(repository: Project) -> None:
     repository.write({"caller/main.tf": BACKEND + require_widget(">= 2.0")})
     repository.commit()
@@ -187,6 +189,7 @@ def test_cached_file_status_and_filters_do_not_decide(repository: Project) -> No
     assert not marker.exists()
 
 
+@pytest.mark.integration
 def test_key_file_of_a_policy_is_part_of_it(repository: Project, tmp_path) -> None:
     signer = "a@example.test ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAzdKDqDWQ0Y1kGRlKrDDWQmEb1fK7KpcGlPRz1CMh1m\n"
     policy = 'approvals {\n  allowed_signers = "signers"\n}\n'
@@ -241,6 +244,7 @@ def test_entries_are_verified_if_the_change_selects_another_client(repository: P
     assert list_verified() == ["live/unit"]
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "constraint",
     [

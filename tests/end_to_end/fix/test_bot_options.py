@@ -61,6 +61,7 @@ def append(project: Project, name: str, text: str = COMMENT) -> None:
         file.write(text)
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("edited", "expected"),
     [

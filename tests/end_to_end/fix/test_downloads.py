@@ -81,6 +81,7 @@ def misreport(project: Project, platform: str, *hashes: str) -> None:
     project.publish("tofu old", "tofu new")
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("registry", "platforms", "options", "downloads"),
     [
@@ -215,6 +216,7 @@ class TestCheck:
         project.write({".lockwarden.hcl": TRUST_RULE})
         assert count_downloads(project, "check", "--base=HEAD") == 14
 
+    @pytest.mark.integration
     @pytest.mark.parametrize("is_proposed", [False, True])
     def test_signature_rule_on_either_side_forces_the_downloads(self, project: Project, is_proposed: bool) -> None:
         rule = render_rule("require", "signed = true")
@@ -250,6 +252,7 @@ class TestCheck:
 
         drive(app, scenario, size=(120, 30))
 
+    @pytest.mark.integration_after(1)
     @pytest.mark.parametrize(
         ("options", "policy", "mentions"),
         [

@@ -65,6 +65,7 @@ def run_for_range(project: Project, hook: str, expected: int, target: str = "HEA
 
 
 class TestRange:
+    @pytest.mark.integration
     def test_committed_bump_is_checked_and_repaired(self, repository: Project) -> None:
         commit(repository, BUMP)
         commit(repository, {"README.md": ""})
@@ -96,6 +97,7 @@ class TestRange:
         result = run_hook(repository, CHECK, [f"app/{LOCK_FILE}"], 1, PRE_COMMIT_LOCAL_BRANCH="refs/heads/main")
         assert "without a base" in result.err
 
+    @pytest.mark.integration
     @each_hook
     def test_branch_that_is_not_checked_out(self, repository: Project, hook: str) -> None:
         git(repository.directory, "switch", "-c", "topic")
@@ -131,6 +133,7 @@ class TestRange:
 
 
 class TestInvalidRules:
+    @pytest.mark.integration_after(1)
     @each_hook
     @pytest.mark.parametrize("name", [".lockwarden.hcl", "no-roots/.lockwarden.hcl", ".lockwarden/approvals.hcl"])
     def test_edit_is_rejected_but_does_not_block_later_commits(self, repository: Project, hook: str, name: str) -> None:
@@ -188,6 +191,7 @@ class TestNewRoot:
         stage(repository, {f"added/{LOCK_FILE}": repository.render("old")})
         assert "uncommitted" in run_for_range(repository, CHECK, 2).err
 
+    @pytest.mark.integration
     @each_hook
     def test_ignored_lock_file(self, repository: Project, hook: str) -> None:
         commit(repository, REQUIRE_LOCK_FILE | {".gitignore": f"added/{LOCK_FILE}\n"})
@@ -233,6 +237,7 @@ class TestFixWithoutNetwork:
         repository.run("fix", "-r", "--changed-only", "--upgrade-all")
         assert '"1.1.0"' in repository.read_lock("app")
 
+    @pytest.mark.integration
     @pytest.mark.parametrize(
         "files",
         [

@@ -17,6 +17,7 @@ def copy_packages(project: Project, name: str, address: str = "") -> MirroredRel
     return MirroredRelease(address=address or release.address, version=release.version, packages=packages)
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(("constraint", "options"), [("~> 1.1", ["--with-origin"]), ("", ["--upgrade=widget=1.1.0"])])
 def test_hint_for_a_lagging_mirror_leads_to_a_passing_check(project: Project, tmp_path, constraint, options) -> None:
     mirror = tmp_path / "mirror"

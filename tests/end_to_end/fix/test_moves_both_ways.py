@@ -66,6 +66,7 @@ def test_partly_read_root_keeps_the_old_entry_and_says_so(move: Move) -> None:
     assert move.list_locked() == [move.old, move.new]
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("is_official", [False, True])
 def test_dropping_an_approved_build_needs_a_review(move: Move, is_official: bool, monkeypatch) -> None:
     if is_official:
@@ -94,6 +95,7 @@ def test_dropping_a_trusted_mirrors_build_needs_a_review(move: Move) -> None:
     assert move.list_locked() == [move.old]
 
 
+@pytest.mark.integration
 def test_build_that_is_approved_for_both_addresses_moves(move: Move) -> None:
     move.lock("before", move.own_h1)
     move.approve(move.old, move.new)
@@ -104,6 +106,7 @@ def test_build_that_is_approved_for_both_addresses_moves(move: Move) -> None:
     assert list_codes(move.run("check", "--base=HEAD")) == []
 
 
+@pytest.mark.integration_after(1)
 def test_build_on_a_mirror_moves_once_its_approval_is_copied(move: Move) -> None:
     move.project.publish("before", "after", mirrored=["own before", "own after"])
     move.lock("before", move.own_h1)

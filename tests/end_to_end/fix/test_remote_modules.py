@@ -47,6 +47,7 @@ def count_requests(project: Project) -> Counter:
     return Counter(request.path for request in project.server.journal.to(MODULE_HOST))
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     "kind", ["archive", "nested", *(pytest.param(kind, marks=pytest.mark.thorough) for kind in ("registry", "git"))]
 )
@@ -61,6 +62,7 @@ def test_constraint_in_a_remote_module_is_checked_and_fixed(project: Project, ki
     assert project.lockwarden.leftovers() == []
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("source", [f"{GIT_MODULE}//child?ref=v2.0.0", f"tfr://{REGISTRY_MODULE}?version=2.0.0"])
 def test_remote_terragrunt_source_is_read(project: Project, source: str) -> None:
     (project.directory / "main.tf").unlink()
@@ -68,6 +70,7 @@ def test_remote_terragrunt_source_is_read(project: Project, source: str) -> None
     project.assert_fixed(project.render("new", constraints="1.1.0"))
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("installed", ["terraform", "tofu"])
 def test_unit_starts_from_the_lock_file_of_its_remote_source(project: Project, tmp_path, installed: str) -> None:
     programs = tmp_path / "programs"
@@ -86,6 +89,7 @@ def test_module_cannot_read_outside_its_package(project: Project) -> None:
     assert "outside the module's package" in project.check("--fetch-modules").out
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("option", ["--fetch-modules", "--modules"])
 def test_each_revision_is_downloaded_once(project: Project, option: str) -> None:
     for name, version in {"a": "1.0.0", "b": "1.0.0", "c": "~> 1.0"}.items():
@@ -115,6 +119,7 @@ def test_fix_can_leave_modules_unread(project: Project, option: str) -> None:
     assert not count_requests(project)
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("source", ["git::https://down.invalid/{}.git", "down.invalid/acme/{}/cloud"])
 def test_unreachable_host_is_tried_once(project: Project, proxy, source: str) -> None:
     def count_attempts(modules: int) -> int:
@@ -142,6 +147,7 @@ def test_changed_only_fetches_for_affected_roots(project: Project) -> None:
     assert not project.server.journal.to(MODULE_HOST, "/2.0.0.zip")
 
 
+@pytest.mark.integration
 def test_tui_fetches_modules_with_one_key(project: Project, world) -> None:
     project.require("", NEEDS_NEW["registry"])
 
@@ -194,6 +200,7 @@ def test_no_lock_file_is_created_from_partial_requirements(project: Project) -> 
 S3_MODULE = render_call("s3::https://s3.example.test/modules/net.zip")
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("call", "is_changed", "option", "expected"),
     [
@@ -221,6 +228,7 @@ def test_committed_call_is_compared_with_the_base(project: Project) -> None:
     assert list_codes(project.assert_unchanged("--base=HEAD~1", expected=3)) == ["module-not-read"]
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("call", "is_changed", "option", "is_upgraded"),
     [

@@ -114,6 +114,7 @@ LOGINS = {
 }
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("login", LOGINS)
 def test_login_is_used(setup: Setup, login: str) -> None:
     setup.check(*LOGINS[login], "--base=HEAD", expected=READ)
@@ -144,6 +145,7 @@ def test_include_for_another_directory_does_not_apply(setup: Setup) -> None:
     assert "give Git a login" in setup.check(GIT_MODULE, config, {}, "--base=HEAD", expected=NOT_READ)
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("source", "config", "variables", "arguments", "ignored"),
     [
@@ -171,6 +173,7 @@ def test_other_settings_survive_the_removal_of_one(setup: Setup) -> None:
     setup.check(GIT_MODULE, config, {"GH_TOKEN": TOKEN}, "--base=HEAD", expected=READ)
 
 
+@pytest.mark.integration
 def test_own_settings_may_name_the_checkout_without_a_base(setup: Setup) -> None:
     setup.check(SSH_MODULE, "", {"GIT_SSH_COMMAND": "{tools}/login -i {checkout}/key"}, expected=READ)
     setup.check(GIT_MODULE, "[include]\npath = {checkout}/gitconfig\n", {}, expected=READ)
@@ -193,6 +196,7 @@ def test_repository_of_a_hook_is_neither_read_nor_written(setup: Setup, tmp_path
     assert sorted(other.rglob("*")) == before
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("config", "variables"),
     [

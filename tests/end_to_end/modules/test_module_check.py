@@ -48,6 +48,7 @@ def tree(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> PullReques
     return repo
 
 
+@pytest.mark.integration
 def test_moved_tag_reports_both_revisions_in_every_format(sources: Sources, tree: PullRequest, tmp_path: Path) -> None:
     assert codes(check_modules(tree, expected=0)) == {}
     assert codes(check_modules(tree, "--base=HEAD", expected=0)) == {}
@@ -93,6 +94,7 @@ def test_modules_are_unresolved_when_unreachable_or_offline(sources: Sources, tr
     assert sources.server.journal.requests == ()
 
 
+@pytest.mark.integration
 def test_moved_tag_is_detected_in_real_registry(
     registry: Registry, https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:

@@ -79,6 +79,7 @@ def test_relocking_moved_tag_fails_against_base(sources: Sources, mixed_tree: Pu
     assert codes(check_modules(mixed_tree, "--base=HEAD", expected=0)) == {}
 
 
+@pytest.mark.integration
 def test_relock_is_detected_under_equivalent_source(sources: Sources, mixed_tree: PullRequest) -> None:
     sources.push({**SECOND, "child/main.tf": b"# child\n"})
     sources.git.commit_files({"main.tf": "# two\n"})
@@ -90,6 +91,7 @@ def test_relock_is_detected_under_equivalent_source(sources: Sources, mixed_tree
     assert "equivalent `source` address" in result.out
 
 
+@pytest.mark.integration
 def test_added_entry_is_verified_against_upstream(sources: Sources, tree: PullRequest, tmp_path: Path) -> None:
     sources.push(SECOND, tag="2.0.0")
     source = f"{OCI}?tag=2.0.0"
@@ -165,6 +167,7 @@ def test_reports_relocked_entry_outside_checked_paths(sources: Sources, tree: Pu
     assert f"{OCI}?tag=1.0.0" in text
 
 
+@pytest.mark.integration
 def test_recursive_includes_configurations_without_lock_file(sources: Sources, tree: PullRequest) -> None:
     tree.write({"hidden/main.tf": call("vpc", f"{OCI}?tag=2.0.0")})
     tree.write({"local/main.tf": call("below", "../below"), "below/main.tf": call("vpc", f"{OCI}?tag=3.0.0")})

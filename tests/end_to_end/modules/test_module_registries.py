@@ -39,6 +39,7 @@ def list_tokens(project: Project) -> set[str | None]:
     }
 
 
+@pytest.mark.integration
 def test_module_at_a_commit_id_can_be_locked(project: Project, site) -> None:
     project.publish("old", "new", sites=[(MODULE_HOST, site)])
     project.require("", render_call(f"{REGISTRY_MODULE}//modules/child", "1.0.0"))

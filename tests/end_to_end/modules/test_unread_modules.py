@@ -37,6 +37,7 @@ def test_failed_download_is_incomplete(project: Project, source: str, token: str
     assert hint in problem["hint"]
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("name", "template"),
     [

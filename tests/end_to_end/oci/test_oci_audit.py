@@ -29,6 +29,7 @@ from servers.oci_registry import OCI_INDEX, PASSWORD, Registry, TokenGate, basic
 from lockwarden.demo.world import Response
 
 
+@pytest.mark.integration
 def test_oci_and_filesystem_mirrors_give_same_verdicts(
     folder: Path, registry: Registry, three_providers: ThreeProviders, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
@@ -62,6 +63,7 @@ def test_oci_and_filesystem_mirrors_give_same_lock_file(
             assert all(f'"{hash_}",' in files["oci"] for hash_ in package.hashes)
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("gated", [False, True], ids=["open", "behind a token server"])
 def test_anonymous_audit_over_https(
     folder: Path, registry: Registry, https_server: HttpsServer, lockwarden: Lockwarden, gated: bool

@@ -136,6 +136,7 @@ def test_rewording_preserves_verdicts_and_changes(lockwarden: Lockwarden, projec
     assert {"disowned", "unexplained", "change-version-down"} <= codes.keys()
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(("suffix", "status"), [("/versions", 403), ("SHA256SUMS", 503), (".zip", 403)])
 def test_request_ids_in_server_errors_do_not_split_a_failure(
     suffix: str,

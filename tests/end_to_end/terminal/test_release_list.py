@@ -115,6 +115,7 @@ def _in_project(project: Project, monkeypatch) -> None:
     (project.directory / "main.tf").unlink()
 
 
+@pytest.mark.integration
 def test_bump_is_one_row_that_names_the_lost_platform_and_is_fixed_in_one_write(project: Project) -> None:
     world = project.publish("old", "new")
     write_roots(project, *[project.render("old")] * 3)
@@ -141,6 +142,7 @@ def test_bump_is_one_row_that_names_the_lost_platform_and_is_fixed_in_one_write(
     assert {project.read_lock(root) for root in ROOTS} == {project.render("new")}
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("has_mirror", [True, pytest.param(False, marks=pytest.mark.thorough)])
 def test_fix_narrows_to_the_selected_row_and_keeps_all_other_results(project: Project, *, has_mirror: bool) -> None:
     world = project.publish("old", "new", "old gadget", mirrored=["old", "new", "old gadget"])
@@ -193,6 +195,7 @@ def test_fix_narrows_to_the_selected_row_and_keeps_all_other_results(project: Pr
     drive(open_app(spy.setup), scenario, size=(120, 40))
 
 
+@pytest.mark.integration
 def test_escape_does_not_cancel_the_audit_after_a_fix(project: Project) -> None:
     world = project.publish("old", "new")
     write_roots(project, *[project.render("old")] * 3)
@@ -254,6 +257,7 @@ def test_fix_is_not_offered_again_once_it_has_refused(project: Project) -> None:
     assert {project.read_lock(root) for root in ROOTS} == {project.render("old")}
 
 
+@pytest.mark.integration
 def test_dropping_a_hash_reaches_every_matching_root_in_one_write(project: Project) -> None:
     world = project.publish("old")
     write_roots(project, project.render("old"), *[project.render("old", PLANTED_ZH)] * 2)
@@ -300,6 +304,7 @@ def test_provider_that_is_required_but_not_locked_has_a_row(project: Project) ->
     run(project, world, scenario)
 
 
+@pytest.mark.integration
 def test_rotated_key_is_one_finding_and_its_pin_reaches_every_policy(project: Project) -> None:
     world = project.publish("new, other key")
     write_roots(project, *[project.render("new, other key")] * 3)
@@ -327,6 +332,7 @@ def test_rotated_key_is_one_finding_and_its_pin_reaches_every_policy(project: Pr
     project.check("-r")
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     "is_private_path",
     [False, pytest.param(True, marks=pytest.mark.thorough)],

@@ -140,7 +140,6 @@ def run_task(window: Window, cell: str, spec: Task) -> None:
 
 
 # Both layouts use the same keys, and the per-screen tests already cover the wide one.
-@pytest.mark.integration
 @pytest.mark.parametrize(
     "size", [(80, 24), pytest.param((120, 40), marks=pytest.mark.thorough)], ids=["80x24", "120x40"]
 )

@@ -165,6 +165,7 @@ def test_exit_code_reflects_worst_file(paths: tuple[object, ...], code: int) -> 
     assert drive(files_app({path: data for path, data in repository().items() if path in paths}), scenario) == code
 
 
+@pytest.mark.integration
 def test_source_change_applies_to_all_files() -> None:
     audit = PreparedAudit(AUDITS)
 
@@ -193,6 +194,7 @@ def test_audit_failure_is_shown_and_no_root_passes() -> None:
     drive(files_app(repository(), audit=audit), scenario)
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("count", [100, pytest.param(1000, marks=pytest.mark.thorough)])
 def test_decision_and_undo_scale_to_many_files(count: int) -> None:
     disk = FilesOnDisk(identical_files(count))
@@ -273,6 +275,7 @@ async def check_n_cycles_through_problems(d: Driver) -> None:
     assert stops == [(PROD, EDGE.address), (STAGE, TIME.address), (BROKEN, None), (STAGE, TIME.address)]
 
 
+@pytest.mark.integration
 def test_navigation_in_several_roots() -> None:
     drive(
         files_app(repository()),

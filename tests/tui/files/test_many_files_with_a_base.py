@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from fakes.audit_runner import Disk
 from fakes.conflicts import CONFLICT, ConflictsInMemory
 from fakes.driver import Driver, drive
@@ -66,6 +67,7 @@ async def check_path_filter(d: Driver) -> None:
     assert len(list_roots(d)) == 6
 
 
+@pytest.mark.integration
 def test_list_marks_and_filters_changed_files() -> None:
     drive(
         make_app_with_two_changes(),
@@ -96,6 +98,7 @@ def test_conflicted_file_comes_first() -> None:
     drive(app, scenario)
 
 
+@pytest.mark.integration
 def test_v_lists_the_unchanged_releases() -> None:
     unchanged = join_entries(NULL_ENTRY, TIME_ENTRY)
     before = {PROD: unchanged, OLD: join_entries(NULL_ENTRY)}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 
+import pytest
 from fakes.driver import Driver, drive
 from fakes.lock_files import EDGE, NULL, PLANTED, block, signed
 from fakes.many_files import (
@@ -80,6 +81,7 @@ def test_dropping_a_bad_hash_reaches_roots_that_lock_other_hashes_too() -> None:
     assert disk.data == {path: data.replace(planted_line, b"") for path, data in before.items()}
 
 
+@pytest.mark.integration
 def test_write_shows_diff_and_saves_all_files() -> None:
     disk = FilesOnDisk(repository())
 
@@ -160,6 +162,7 @@ async def check_decisions_survive_rerun(d: Driver) -> None:
     assert d.app.files.session.review.get_provider(NULL.address).audit is not None
 
 
+@pytest.mark.integration
 def test_decisions_are_shared_between_files() -> None:
     drive(
         files_app(repository()),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import NULL, World, every_verdict
@@ -54,6 +55,7 @@ def get_audit(address: object) -> Audit:
     return next(result for result in changed().audits if result.address == address)
 
 
+@pytest.mark.integration
 def test_untrusted_key_is_listed_first_with_its_lookalike() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(KILN_UP.address)
@@ -121,6 +123,7 @@ def test_unknown_and_missing_keys_are_explained() -> None:
     drive(change_app(audit=prepared), scenario, size=(110, 60))
 
 
+@pytest.mark.integration
 def test_tab_opens_on_selected_providers_key() -> None:
     missing = override_audits(with_unknown_signer(get_audit(LENS.address)), keyless(get_audit(SIGNAL_UP.address)))
 
@@ -168,6 +171,7 @@ def test_mirror_only_audit_suggests_adding_origin() -> None:
     drive(change_app(audit=mirrors_only, against=""), scenario, size=(80, 24))
 
 
+@pytest.mark.integration
 def test_palette_runs_screen_action() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(KILN_UP.address)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from fakes.driver import Driver, drive
 from fakes.pull_request import BUILDS, GAUGE, KILN, NAMESAKE, POLICY, SIGNAL, TOOLS, build_change_store, change_app
 
@@ -57,6 +58,7 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
     drive(change_app(store), scenario, size=(110, 60))
 
 
+@pytest.mark.integration
 def test_trusting_changed_key_warns_then_clears_finding() -> None:
     store = build_change_store()
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
 from fakes.modules import (
@@ -100,6 +101,7 @@ def test_moved_module_diff_lists_changed_files(tmp_path: Path) -> None:
     drive(modules_app(configuration(tmp_path), files), scenario, size=(120, 40))
 
 
+@pytest.mark.integration
 def test_pin_shows_diff_and_rewrites_source_line(tmp_path: Path) -> None:
     directory = configuration(tmp_path, main=SECRET + MAIN)
 
@@ -173,6 +175,7 @@ def commit_lock_change(directory: Path, text: str) -> Path:
     return directory
 
 
+@pytest.mark.integration
 def test_module_lock_changes_are_shown_with_key_hints(tmp_path: Path) -> None:
     added = LOCK.replace(f"{GIT}?ref=v1.2.0", f"{OCI}?tag=2.0").replace(SECOND, DIGEST)
     directory = commit_lock_change(configuration(tmp_path), LOCK.replace(SECOND, FIRST) + added)

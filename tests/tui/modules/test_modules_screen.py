@@ -37,6 +37,7 @@ from lockwarden.tui.screens.help import HelpScreen
 SECRET = 'module "secret" {\n  source = "https://ada:s3cret@example.test/vpc.zip"\n}\n'
 
 
+@pytest.mark.integration
 def test_lists_module_calls_with_details(tmp_path: Path) -> None:
     directory = configuration(tmp_path, main=MAIN + SECRET)
 
@@ -217,6 +218,7 @@ def test_modules_are_those_of_the_selected_root() -> None:
     drive(app, scenario, size=(140, 40))
 
 
+@pytest.mark.integration
 def test_directory_without_configuration_shows_error(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
         await open_modules_screen(d)

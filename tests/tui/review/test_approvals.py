@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 from unittest.mock import patch
 
+import pytest
 from fakes.driver import Driver, drive
 from fakes.lock_files import MADE_UP
 from fakes.pull_request import ANVIL, GAUGE, KILN, UNPUBLISHED_H1, build_change_store, change_app, record
@@ -64,6 +65,7 @@ def test_approval_is_validated_written_and_applied() -> None:
     drive(change_app(store), scenario)
 
 
+@pytest.mark.integration
 def test_approval_in_signed_file_prompts_to_sign_again() -> None:
     store = build_change_store(approvals=b"document {\n  serial = 3\n}\n")
 
@@ -130,6 +132,7 @@ def test_approval_requires_single_finding_and_author() -> None:
     drive(change_app(store), scenario)
 
 
+@pytest.mark.integration
 def test_form_receives_input_during_identity_lookup() -> None:
     store, ready = build_change_store(), threading.Event()
 

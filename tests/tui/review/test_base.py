@@ -138,6 +138,7 @@ def test_policy_change_is_an_error_row_and_problem_codes_filter() -> None:
     drive(change_app(build_change_store(problems=(POLICY_CHANGED, RENAMED))), scenario, size=(150, 36))
 
 
+@pytest.mark.integration
 def test_base_picker_selects_and_clears_revision() -> None:
     runs = PreparedAudit(changed().audits, earlier=earlier())
 
@@ -237,6 +238,7 @@ def test_verdicts_and_top_finding_fit_small_terminals() -> None:
     drive(change_app(), scenario, size=(100, 30))
 
 
+@pytest.mark.integration
 def test_changed_providers_and_hashes_are_marked() -> None:
     drive(
         change_app(),

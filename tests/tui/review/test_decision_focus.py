@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, PLANTED, TIME, every_verdict
 
@@ -56,6 +57,7 @@ def test_hash_actions_are_disabled_in_provider_details() -> None:
     drive(app_of(every_verdict()), scenario, size=(80, 24))
 
 
+@pytest.mark.integration
 def test_status_line_names_decided_hash_and_provider() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(EDGE.address)

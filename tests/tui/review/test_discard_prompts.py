@@ -38,6 +38,7 @@ def test_unsaved_count_is_visible(size: tuple[int, int]) -> None:
     drive(app_of(every_verdict()), scenario, size=size)
 
 
+@pytest.mark.integration
 def test_quit_prompt_offers_cancel_write_and_quit() -> None:
     disk = Disk(every_verdict().data)
 
@@ -82,6 +83,7 @@ async def check_typing_and_pasting_focus_input(d: Driver) -> None:
     assert d.screen.focused.value == MIRROR
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     ("submit_before_discard", "submit_before_rerun"),
     [(True, False), pytest.param(False, True, marks=pytest.mark.thorough)],
@@ -176,6 +178,7 @@ def test_audit_finished_during_prompt_is_not_cancelled() -> None:
     drive(app, scenario, settled=False)
 
 
+@pytest.mark.integration
 def test_source_input_is_not_lost() -> None:
     drive(
         app_of(every_verdict()),

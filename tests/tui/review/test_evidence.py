@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from pathlib import Path
 
+import pytest
 from builders.evidence import Case, make_loaded_file, make_opened_evidence
 from builders.three_providers import ThreeProviders
 from fakes.driver import Driver, app_of, drive
@@ -28,6 +29,7 @@ DOWNLOAD = DownloadRecord(
 )
 
 
+@pytest.mark.integration
 def test_review_shows_evidence_bundle_and_its_age(key_maker: KeyMaker, tmp_path: Path) -> None:
     three = ThreeProviders.make(key_maker, platforms=("linux_amd64",))
     entries = [

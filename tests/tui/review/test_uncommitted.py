@@ -49,6 +49,7 @@ def build_app(root: Path, *names: str) -> LockwardenApp:
     )
 
 
+@pytest.mark.integration
 def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
         assert "Cannot commit" in driver.lines[0]
@@ -74,6 +75,7 @@ def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
     drive(build_app(tmp_path, "prod"), scenario, size=(80, 24))
 
 
+@pytest.mark.integration
 def test_several_roots_open_on_the_modified_one(tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
         assert "1 of 2 roots changed since HEAD" in driver.lines[0]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from builders.reading import parse
 from fakes.audit_runner import Disk
 from fakes.driver import Driver, app_of, drive
@@ -105,6 +106,7 @@ async def check_platforms_include_unsaved_decisions(d: Driver) -> None:
     assert "✗ linux_amd64 none" in d.detail
 
 
+@pytest.mark.integration
 def test_undo_reverts_write_and_restores_decisions() -> None:
     disk = Disk(every_verdict().data)
 
@@ -133,6 +135,7 @@ def test_undo_reverts_write_and_restores_decisions() -> None:
     assert disk.saved == [every_verdict().data.replace(line, b""), every_verdict().data]
 
 
+@pytest.mark.integration
 def test_revert_warns_about_removing_protection() -> None:
     begin, end = (every_verdict().data.index(marker) for marker in (b"  hashes = [", b"  ]\n"))
     data = every_verdict().data[:begin] + every_verdict().data[end + len(b"  ]\n") :]
