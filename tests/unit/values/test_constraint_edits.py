@@ -71,3 +71,9 @@ def test_constraint_is_told_from_the_same_text_nearby(name: str, line: int, text
 )
 def test_generated_file_is_known_by_its_name_or_header(name: str, text: str, expected: bool) -> None:
     assert is_generated(name, text.encode()) is expected
+
+
+def test_one_line_can_repeat_a_constraint() -> None:
+    data = b'{"terraform":{"required_providers":{"x":{},"w":"1"}},"provider":{"x":{},"w":{"version":"1"}}}'
+    starts = [start for start, _ in find_version_spans(data, "a.tf.json", VersionLiteral("w", 1, "1"))]
+    assert starts == [data.index(b'"1"'), data.rindex(b'"1"')]
