@@ -40,7 +40,7 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Give the provider the same `source` in both modules.",
     ),
     ProblemCode.LOCK_FILE_BYPASSED: ProblemDescription(
-        "Terragrunt upgrades providers during init",
+        "lock file bypassed by Terragrunt",
         "Terragrunt's `extra_arguments` pass `-upgrade` to `init`. The client then ignores the locked versions, and "
         "installs the newest that the constraints allow. That release may be denied or signed by another key.",
         "Remove `-upgrade`, and change versions with `lockwarden upgrade`.",
