@@ -7,6 +7,7 @@ from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.constraint_conflicts import (
+    describe_constraints,
     explain_conflict,
     is_contradictory,
     select_allowed,
@@ -18,6 +19,7 @@ from lockwarden.core.values import Platform, ProblemCode, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, LockVersion, suggest_unhiding
 
+_MAX_NAMED: Final = 3
 _MAX_PREFERRED: Final = 3
 """A search tries few versions, and must reach the next major version if all of this one are bad."""
 
@@ -107,7 +109,9 @@ def suggest_version_for(
     # 3. Only the user can decide to allow another version.
     if releases := select_allowed((), suitable):
         version = prefer_locked_major(releases, entry.version)[0]
-        finding = f"no allowed version supports {names}, but {version} does. "
+        excluding = [located for located in constraints if not located.allows(version)]
+        places = describe_constraints(excluding, _MAX_NAMED)
+        finding = f"version {version} supports {names}, but is excluded by {places}. "
         return finding + context.hints.constraints.suggest_locking(entry.address, version)
     return (
         f"the registry lists no release of this provider for {names}. Replace the provider, run `init` on a platform "

@@ -99,7 +99,7 @@ def missing_platform(user: User) -> str:
 def missing_platform_in_every_allowed_version(user: User) -> str:
     error = missing_platform(user)
     user.project.require("1.0.0")
-    user.edit = "at main.tf:3", {"main.tf": require_widget(">= 1.0")}
+    user.project.commit()  # The suggested command edits only tracked files.
     return error
 
 
