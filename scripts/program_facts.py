@@ -107,7 +107,7 @@ VARIABLES: Final[Definitions] = (
         "Select Git's configuration files. With `--base`, they must be outside the working tree.",
     ),
     (
-        "GIT_SSH_COMMAND, GIT_SSH, GIT_ASKPASS, SSH_ASKPASS, GIT_SSL_CAINFO, GIT_SSL_CAPATH",
+        "GIT_SSH_COMMAND, GIT_SSH, GIT_ASKPASS, SSH_ASKPASS, GIT_SSL_CAINFO, GIT_SSL_CAPATH, GIT_SSL_CERT, GIT_SSL_KEY",
         "Passed to Git when it fetches module sources, with the rest of the environment.",
     ),
     ("SUDO_UID", "The user whose repositories Git trusts under sudo."),

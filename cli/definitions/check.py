@@ -28,8 +28,8 @@ from lockwarden.cli.shared.options import (
 @click.option(
     "--fetch-known-modules",
     is_flag=True,
-    help="Read the remote modules of the affected roots, but only from the hosts that `--base` already uses. Safe for "
-    "untrusted pull requests. A module that cannot be read does not change the exit code.",
+    help="Read the remote modules of the affected roots, but only from the hosts that `--base` already uses and their "
+    "storage. Safe for untrusted pull requests. A module that cannot be read does not change the exit code.",
 )
 @click.option(
     "--changed-only",

@@ -79,6 +79,7 @@ CLI_ONLY_PATHS: Final = (
     "core/modules/rules/review.py",  # `check --modules` only
 )
 CLI_ONLY_TERMS: Final = {
+    "core/module_audit/fetch/git_logins.py": "--fetch-known-modules",  # only `check` has this option
     "core/review/checks/configuration_rules.py": "lockwarden fix, --prune",  # no key in the TUI prunes
     "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
