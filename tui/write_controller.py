@@ -10,6 +10,7 @@ from typing import Any
 from msgspec.structs import replace
 from textual.app import App
 
+from lockwarden.core.review.gate.by_hand import permit_by_hand
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockFileChangedError, LockwardenError
@@ -98,7 +99,7 @@ class LockFileWriter:
     def _restore(self, file: WrittenFile) -> None:
         setup = self._app.setup
         if file.is_lock_file and file.before is not None:  # It may be a symlink.
-            setup.save(file.path, file.before, expected=file.after)
+            setup.save(file.path, permit_by_hand(file.before), expected=file.after)
         else:
             setup.restore(file.path, file.before, expected=file.after)
 
@@ -115,7 +116,7 @@ class LockFileWriter:
                 continue
             path, before = Path(change.before.path), change.before.data
             try:
-                await asyncio.to_thread(self._app.setup.save, path, change.after, expected=before)
+                await asyncio.to_thread(self._app.setup.save, path, permit_by_hand(change.after), expected=before)
                 written[target] = WrittenFile(path=path, before=before, after=change.after, is_lock_file=True)
             except LockwardenError as error:
                 failures[change.path] = error

@@ -1,4 +1,4 @@
-"""`lockwarden resolve`: merge conflicting lock files, keeping only confirmed hashes."""
+"""`lockwarden resolve`: merge conflicting lock files, keeping only confirmed or approved hashes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,13 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.cli.shared.output import print_diagnostic, print_file_problems, print_skipped_paths, write_stdout
+from lockwarden.cli.shared.output import (
+    print_diagnostic,
+    print_file_problems,
+    print_skipped_paths,
+    print_styled,
+    write_stdout,
+)
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import run_interruptible
@@ -23,12 +29,12 @@ from lockwarden.core.conflicts.auditing import audit_sides
 from lockwarden.core.conflicts.loading import find_conflict, load_conflict_sides, resolve_lock_file, save_resolved
 from lockwarden.core.conflicts.merge import MergeChoices, parse_merge_choices
 from lockwarden.core.conflicts.resolution import ResolvedFile, validate_merge_choices
-from lockwarden.core.conflicts.text_report import render_resolution_text
+from lockwarden.core.conflicts.text_report import convert_to_result, render_resolution_text
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.reports.model.limits import join_within_limit
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.text.report import MAX_SIZE
+from lockwarden.core.reports.text.report import MAX_SIZE, render_text_report
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
@@ -84,17 +90,24 @@ def run_resolve(
     for file in files:
         if file.conflict is not None:
             _resolve(file, [reviews[name] for name in _list_side_names(file.conflict)], choices, options, runtime)
+            _print_rule_problems(file, has_text_report=output_format != "json")
     for file in files:
         if write and file.resolution is not None and file.resolution.after is not None:
             _write(file)
     code = combine_exit_codes(file.exit_code for file in files)
-    lines = _format_files(files, write=write)
-    write_stdout(
-        _render_json(files, result, code)
-        if output_format == "json"
-        else join_within_limit(map(escape_log_line, lines), MAX_SIZE)
-    )
+    if output_format == "json":
+        write_stdout(_render_json(files, result, code))
+    else:
+        write_stdout(join_within_limit(map(escape_log_line, _format_files(files, write=write)), MAX_SIZE))
+        _print_findings(files, result, code)
     return int(code)
+
+
+def _print_findings(files: Iterable[_File], result: RunResult, code: ExitCode) -> None:
+    results = tuple(convert_to_result(file.resolution) for file in files if file.resolution is not None)
+    if results:
+        write_stdout("\n")
+        print_styled(render_text_report(replace(result, files=results), quiet=True, exit_code=code))
 
 
 def _find_conflicts(
@@ -157,14 +170,22 @@ def _resolve(
     file: _File, reviews: Sequence[Review], choices: MergeChoices, options: AuditOptions, runtime: Runtime
 ) -> None:
     assert file.conflict is not None  # noqa: S101 - checked by the caller
-    for problem in reviews[0].context.problems:
-        print_diagnostic(problem.message, hint=problem.hint, prefix=f"{file.path}: {problem.severity}: ")
     try:
         file.resolution = resolve_lock_file(
             file.conflict, reviews, choices, options, create_checking_loader(options, runtime)
         )
     except (LockFileEditError, LockFileError) as error:
         _record_error(file, error)
+
+
+def _print_rule_problems(file: _File, *, has_text_report: bool) -> None:
+    """Print the problems of the policy and the approvals that no report shows."""
+    if file.resolution is None or (has_text_report and file.resolution.review is not None):
+        return
+    for problem in file.resolution.resolution.reviews[0].context.problems:
+        # The notes say that a merged policy has no effect, but it applies to the entries that its commit brings.
+        if problem.severity is not Severity.NOTE:
+            print_diagnostic(problem.message, hint=problem.hint, prefix=f"{file.path}: {problem.severity}: ")
 
 
 def _write(file: _File) -> None:

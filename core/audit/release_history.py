@@ -1,6 +1,6 @@
 """Look up locked hashes in the origin registry releases cached by earlier runs."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Self
 
@@ -12,6 +12,7 @@ from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.other_versions import VersionHashes, collect_origin_hashes, collect_origin_signers
+from lockwarden.core.review.context import ReleaseState
 from lockwarden.core.values import ProviderAddress, Version
 
 
@@ -21,6 +22,7 @@ class CachedReleaseHistory:
     def __init__(self, cache: ReleaseCache) -> None:
         self._cache = cache
         self._by_provider: dict[ProviderAddress, tuple[CachedRelease, ...]] = {}
+        self._states: dict[ProviderAddress, tuple[ReleaseState, ...]] = {}
 
     @classmethod
     def open(cls, directory: Path | None, state: Path | None) -> Self | None:
@@ -51,6 +53,15 @@ class CachedReleaseHistory:
                     for release in releases
                 )
         return matches
+
+    def index_states(
+        self, addresses: Collection[ProviderAddress]
+    ) -> Mapping[ProviderAddress, tuple[ReleaseState, ...]]:
+        """Return every recorded state of the providers' releases."""
+        for address in set(addresses) - self._states.keys():
+            states = self._cache.list_releases(address, with_history=True)
+            self._states[address] = tuple(ReleaseState(state.version, state.hashes, state.signers) for state in states)
+        return {address: self._states[address] for address in addresses}
 
     def record(self, audits: Iterable[Audit], *, now: float) -> None:
         """Record the hashes that origin registries authenticated. `now` is a Unix timestamp."""

@@ -79,23 +79,20 @@ class ReleaseCache:
         self._directory = directory
         self._key = key
 
-    def list_releases(self, address: ProviderAddress) -> tuple[CachedRelease, ...]:
+    def list_releases(self, address: ProviderAddress, *, with_history: bool = False) -> tuple[CachedRelease, ...]:
+        """Return the last state of each release. `with_history` puts its earlier states before it."""
         releases = []
         for version, record in self._read(address).items():
+            states: tuple[_ReleaseRecord | _StateRecord, ...] = (record,)
+            if with_history:
+                states = (*record.before, record)
             with contextlib.suppress(InvalidVersionError, ValueError, OverflowError, OSError):
-                releases.append(_decode_release(Version.parse(version), record))
+                releases += [_decode_release(Version.parse(version), state) for state in states]
         return tuple(releases)
 
     def list_states(self, address: ProviderAddress, version: Version) -> tuple[CachedRelease, ...]:
         """Return a release's recorded states, oldest first. There are several if it was republished."""
-        record = self._read(address).get(str(version))
-        if record is None:
-            return ()
-        states: tuple[_ReleaseRecord | _StateRecord, ...] = (*record.before, record)
-        try:
-            return tuple(_decode_release(version, state) for state in states)
-        except (ValueError, OverflowError, OSError):
-            return ()
+        return tuple(state for state in self.list_releases(address, with_history=True) if state.version == version)
 
     def add(
         self,

@@ -187,7 +187,9 @@ def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
     """Add the advice that needs further Git commands. A check that passes runs none of them."""
     if result.exit_code is ExitCode.OK:
         return result
-    files = result.files
+    from lockwarden.core.commands.committed_hashes import add_committed_entries
+
+    files = tuple(add_committed_entries(file, finder) for file in result.files)
     if any(file.review is not None and file.review.asks_for_pin for file in files):
         from lockwarden.core.commands.pin_advice import PinAdvisor
 

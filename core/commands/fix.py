@@ -11,13 +11,13 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.batch import LockedRelease
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.requested_platforms import add_policy_platforms, reject_misspelled_platforms
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.commands.committed_hashes import add_committed_entries
 from lockwarden.core.commands.fix_saving import report_not_written, save_fixes
 from lockwarden.core.commands.fix_targets import load_with_modules
 from lockwarden.core.commands.pin_advice import PinAdvisor
@@ -36,13 +36,13 @@ from lockwarden.core.fix.model import (
 )
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.steps import fix_entries, review_file, uses_any
-from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.targets import load_targets
 from lockwarden.core.fix.upgrades import describe_unlocked_roots, is_upgradable, limit_to_upgrades, match_upgrades
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.context import FixRun
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.gate.content import permit_content
 from lockwarden.core.review.rows import UNKNOWN_PLATFORM
 from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.values import Platform, ProviderAddress
@@ -134,19 +134,18 @@ async def fix_lock_files(
 
     # 4. Repair the entries in memory, and check the result.
     groups = plan_audit(((target.lock_file, target.context) for target in targets), options, runtime)
-    history = CachedReleaseHistory.open(runtime.cache_dir, runtime.state_dir) if options.use_cache else None
-    replaced: dict[LockedRelease, str] = {}
+    if options.use_cache and (history := CachedReleaseHistory.open(runtime.cache_dir, runtime.state_dir)):
+        targets = [_add_earlier_states(target, history) for target in targets]
     async with open_runners(groups, options, report) as runners:
-        tools: dict[str, tuple[Releases, TamperingGuard]] = {}
+        releases_by_path: dict[str, Releases] = {}
         for group, runner in runners:
             releases = Releases(runner, group.sources, group.settings)
-            guard = TamperingGuard(releases, finder, history, replaced)
-            tools |= {lock_file.path: (releases, guard) for lock_file, _ in group.files}
+            releases_by_path |= {lock_file.path: releases for lock_file, _ in group.files}
         jobs = []
         for target in targets:
-            releases, guard = tools[target.lock_file.path]
+            releases = releases_by_path[target.lock_file.path]
             platforms = add_policy_platforms(options.platforms, [target.context])
-            jobs.append(FixJob(target=target, platforms=platforms, releases=releases, guard=guard))
+            jobs.append(FixJob(target=target, platforms=platforms, releases=releases))
         await fix_entries(jobs, upgrades, finder)
         audits = (audit for releases in {job.releases for job in jobs} for audit in releases.audits.values())
         reject_misspelled_platforms(options.platforms, audits)
@@ -155,6 +154,7 @@ async def fix_lock_files(
 
     advisor = PinAdvisor(finder)
     files = [replace(file, result=advisor.advise(file.result)) for file in _warn_about_ignored(files, finder)]
+    files = [replace(file, result=add_committed_entries(file.result, finder)) for file in files]
     run = build_run_result(groups, (file.result for file in files), options, runtime)
     if recursive and not only_upgrades:
         # `fix` creates no lock file that Git ignores, or for a possible module. The report names those roots.
@@ -179,6 +179,11 @@ def _cancel_incomplete_groups(files: Sequence[FixedFile]) -> list[FixedFile]:
             for file in group:
                 cancelled[file.result.path] = FixedFile(result=replace(failed[0], path=file.result.path))
     return [cancelled.get(file.result.path, file) for file in files]
+
+
+def _add_earlier_states(target: FixTarget, history: CachedReleaseHistory) -> FixTarget:
+    """The gate needs them also with `--fresh`, and for providers that are not locked yet."""
+    return replace(target, context=replace(target.context, earlier_states=history.index_states(target.addresses)))
 
 
 def _warn_about_ignored(files: Sequence[FixedFile], finder: ContextFinder) -> Iterator[FixedFile]:
@@ -213,6 +218,7 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
             edited = write_entries(lock_file, [fix.after for fix in fixes], removed, finder.second_reader)
             lock_file = finder.with_base("").apply_client_rules(edited)
             await releases.audit(job.request(entry) for entry in lock_file.moved if target.selects(entry.address))
+        content = permit_content(lock_file, target.lock_file.providers, (fix.ruling for fix in fixes))
     except LockwardenError as error:
         return replace(report_not_written(lock_file.path, error), constraint_edits=tuple(job.constraint_edits))
     review = review_file(job, lock_file, None if stays_missing else finder)
@@ -226,7 +232,7 @@ async def _finish_file(job: FixJob, finder: ContextFinder, upgrades: Collection[
     return FixedFile(
         result=FileResult(path=lock_file.path, review=review),
         before=target.original,
-        after=lock_file.data if is_changed else None,
+        after=content if is_changed else None,
         fixes=tuple(fixes),
         pruned=pruned,
         original=target.lock_file,

@@ -15,7 +15,7 @@ from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import LockwardenError, SaveError
-from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
+from lockwarden.core.workspace.files.lock_file_saving import save_lock_file, undo_save
 
 _WRITERS: Final = 4
 
@@ -110,4 +110,5 @@ def _save_lock_file(file: FixedFile) -> None:
 
 def _restore_lock_file(file: FixedFile) -> None:
     """A new lock file is never restored, because it is alone in its group."""
-    save_lock_file(Path(file.result.path), file.before or b"", expected=file.after or b"")
+    assert file.before is not None and file.after is not None  # noqa: S101, PT018
+    undo_save(Path(file.result.path), file.before, saved=file.after)

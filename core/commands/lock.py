@@ -1,7 +1,7 @@
 """The steps of `lock`: audit the lock files, choose the hashes to add, and write them."""
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from msgspec import Struct
@@ -28,11 +28,15 @@ from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.evidence.source_answers import Audit, Problem
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.exit_codes import ExitCode, get_lock_exit_code
+from lockwarden.core.review.gate.additions import report_withheld_hashes
+from lockwarden.core.review.gate.content import permit_content
+from lockwarden.core.review.gate.decision import decide_write, propose_additions
+from lockwarden.core.review.gate.model import PermittedContent, Ruling
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -50,7 +54,7 @@ class LockUpdate(Struct, frozen=True, kw_only=True):
 
     review: Review
     """The review of the original file, with the additions as its decisions."""
-    content: bytes
+    content: PermittedContent
 
 
 class LockedFile(Struct, frozen=True, kw_only=True):
@@ -71,7 +75,7 @@ class LockedFile(Struct, frozen=True, kw_only=True):
 
     @property
     def refused(self) -> bool:
-        """Whether a package was left unlocked because its hashes are restricted."""
+        """Whether a package was left unlocked because its hashes did not pass the gate."""
         providers = self.result.review.providers if self.result.review else ()
         return any(
             problem.code == ProblemCode.HASHES_WITHHELD for provider in providers for problem in provider.problems
@@ -120,9 +124,12 @@ async def add_hashes(
             continue
         review = _review_again(result.review, result.review.lock_file, options, audits[result.review.lock_file.path])
         real_path = os.path.realpath(review.lock_file.path)  # Directories can share a lock file through a symlink.
+        rulings = {}
         if real_path not in written_paths:
-            review = _choose_hashes(review, accept_unmatched_mirror=accept_unmatched_mirror)
-        file = _update_file(result, review, options, runtime, dry_run=dry_run)
+            for provider in review.providers:
+                proposal = propose_additions(provider, review.context, accepts_unmatched_mirror=accept_unmatched_mirror)
+                rulings[provider.address] = decide_write(proposal)
+        file = _update_file(result, review, rulings, options, runtime, dry_run=dry_run)
         files.append(file)
         if file.written:
             written_paths.add(real_path)
@@ -169,37 +176,51 @@ def _needs_all_platforms(provider: ProviderReview) -> bool:
     return unmatched_zh and any(row.needs_consent for row in provider.rows)
 
 
-def _choose_hashes(review: Review, *, accept_unmatched_mirror: bool) -> Review:
-    chosen = list(review.list_suggestions(review.providers))
-    if accept_unmatched_mirror:
-        chosen += [
-            (HashKey.from_hash(provider.address, row.hash), Decision.ADD)
-            for provider in review.providers
-            for row in provider.rows
-            if row.needs_consent
-        ]
-    return review.with_decisions(Decisions().decide(chosen))
+def _add_decisions(review: Review, entries: Iterable[LockedProvider]) -> Review:
+    additions: list[tuple[HashKey, Decision]] = []
+    for entry in entries:
+        added = entry.hash_set - review.get_provider(entry.address).entry.hash_set
+        additions += ((HashKey.from_hash(entry.address, hash_), Decision.ADD) for hash_ in added)
+    return review.with_decisions(Decisions().decide(additions))
+
+
+def _report_withheld(provider: ProviderReview, ruling: Ruling | None) -> ProviderReview:
+    if ruling is None or not ruling.withheld:
+        return provider
+    return replace(provider, problems=(*provider.problems, *report_withheld_hashes(ruling, provider)))
 
 
 def _update_file(
-    result: FileResult, review: Review, options: AuditOptions, runtime: Runtime, *, dry_run: bool
+    result: FileResult,
+    review: Review,
+    rulings: Mapping[ProviderAddress, Ruling],
+    options: AuditOptions,
+    runtime: Runtime,
+    *,
+    dry_run: bool,
 ) -> LockedFile:
     path, reader, client = review.lock_file.path, runtime.second_reader, options.client
     if review.settings.client is not (client_named_in(review.lock_file.data) or Client.OPENTOFU):
         client = review.settings.client  # The root's configuration overrides the header.
+    permitted = [ruling.entry for ruling in rulings.values() if ruling.entry is not None]
+    review = _add_decisions(review, permitted)
+    update = None
     try:
-        update = LockUpdate(review=review, content=review.render_lock_file(reader)) if review.changes else None
-        if update and dry_run:
-            parsed = parse_lock_file(update.content, path=path, second_reader=reader, client=client)
+        if review.changes:
+            parsed = parse_lock_file(review.render_lock_file(reader), path=path, second_reader=reader, client=client)
             lock_file = reinterpret_for_client(parsed, reader, client=client)
-        else:
-            if update:
+            content = permit_content(lock_file, review.lock_file.providers, rulings.values())
+            update = LockUpdate(review=review, content=content)
+            if not dry_run:
                 save_lock_file(Path(path), update.content, expected=review.lock_file.data)
+        else:
             lock_file = read_for_client(Path(path), reader, client=client)
     except LockwardenError as error:
         problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
         return LockedFile(result=replace(result, problems=(*result.problems, problem)), write_error=problem)
     (updated,) = annotate_misplaced_hashes([_review_again(review, lock_file, options, collect_audits(review))])
+    providers = (_report_withheld(provider, rulings.get(provider.address)) for provider in updated.providers)
+    updated = replace(updated, providers=tuple(providers))
     return LockedFile(
         result=replace(result, review=updated),
         update=update,

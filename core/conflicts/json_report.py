@@ -145,15 +145,17 @@ class ResolvedProviderJson(Struct, frozen=True, kw_only=True):
     """The selected version."""
     why: str
     resolved: bool
-    """False if no hash is confirmed, in which case the file is not written."""
+    """False if the entry needs a review, in which case the file is not written."""
     constraints: str
     hashes: list[str]
-    """The hashes of the resolved entry. All are confirmed."""
+    """The hashes of the resolved entry. All are confirmed or approved."""
     left_out: list[LeftOutHashJson]
     notes: list[str]
+    problems: list[ProblemJson]
+    """Why the provider is not resolved, or the findings about its resolved entry, such as a new signer."""
 
     @classmethod
-    def from_provider(cls, provider: ResolvedProvider) -> Self:
+    def from_provider(cls, provider: ResolvedProvider, problems: Iterable[Problem]) -> Self:
         entry = provider.entry
         return cls(
             address=str(provider.address),
@@ -165,6 +167,7 @@ class ResolvedProviderJson(Struct, frozen=True, kw_only=True):
             hashes=[] if entry is None else encode_hashes(entry.hash_set),
             left_out=[LeftOutHashJson.from_hash(omitted) for omitted in provider.omitted],
             notes=list(provider.notes),
+            problems=[ProblemJson.from_problem(problem) for problem in problems],
         )
 
 
@@ -197,7 +200,10 @@ class ResolvedFileJson(Struct, frozen=True, kw_only=True):
             written=written,
             hunks=[HunkJson.from_hunk(hunk) for hunk in result.conflict.hunks],
             sides=[SideJson.from_side(side) for side in result.conflict.sides],
-            providers=[ResolvedProviderJson.from_provider(provider) for provider in result.providers],
+            providers=[
+                ResolvedProviderJson.from_provider(provider, resolved_file.list_problems(provider))
+                for provider in result.providers
+            ],
             alike=[str(provider.address) for provider in result.unchanged],
             difference=_truncate_diff(list(map(format_diff_line, lines))),
             problems=[ProblemJson.from_problem(problem) for problem in errors],

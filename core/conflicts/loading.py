@@ -14,7 +14,7 @@ from lockwarden.core.audit.batch import build_review, collect_audits
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.conflicts.merge import MergeChoices
-from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict
+from lockwarden.core.conflicts.resolution import Resolution, ResolvedFile, resolve_conflict
 from lockwarden.core.git.listing import BASE, OURS, THEIRS
 from lockwarden.core.git.repository import find_repository
 from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError
@@ -26,8 +26,10 @@ from lockwarden.core.lockfile.conflict_sides import (
     parse_conflict,
     parse_index_stages,
 )
+from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.review.gate.content import permit_content
 from lockwarden.core.review.review import Review
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
 from lockwarden.core.values import Client
@@ -118,15 +120,31 @@ def resolve_lock_file(
         return ResolvedFile(resolution=result, after=None, review=None)
     data = result.render_lock_file(second_reader)
     after = parse_lock_file(data, path=conflict.path, second_reader=second_reader, client=conflict.client)
-    context = (
-        checker.add_problems(finder.apply_client_rules(after), reviews[0].context) if checker else reviews[0].context
-    )
-    choice = add_policy_platforms(options.platforms, [context])
-    return ResolvedFile(
-        resolution=result,
-        after=data,
-        review=build_review(after, collect_audits(*reviews), reviews[0].settings, choice, context),
-    )
+    content = permit_content(after, result.unchanged, (provider.ruling for provider in result.providers))
+    return ResolvedFile(resolution=result, after=content, review=_review_result(after, result, options, finder))
+
+
+def _review_result(after: LockFile, resolution: Resolution, options: AuditOptions, finder: ContextFinder) -> Review:
+    """Review each entry under the rules that the commit hook applies to it, and add the gate's warnings."""
+    ours = resolution.reviews[0]
+    context = ours.context
+    if finder.configurations is not None:
+        context = finder.configurations.add_problems(finder.apply_client_rules(after), context)
+    # The rules that a merged commit has may be unreadable.
+    unread = (item for side in resolution.reviews[1:] for item in side.context.problems if item.code.is_incomplete)
+    context = replace(context, problems=tuple(dict.fromkeys((*context.problems, *unread))))
+
+    has_merged_rules = any(side.context.rules.before_merge is not None for side in resolution.reviews)
+    warnings = {provider.address: provider.problems for provider in resolution.providers}
+    audits, choice = collect_audits(*resolution.reviews), add_policy_platforms(options.platforms, [context])
+    providers = []
+    for entry in after.providers:
+        alone, rules = replace(after, providers=(entry,)), context.rules
+        if has_merged_rules:
+            rules = finder.load_merge_context(alone, unfinished=True).rules
+        (provider,) = build_review(alone, audits, ours.settings, choice, context.with_rules(rules)).providers
+        providers.append(replace(provider, problems=(*warnings.get(entry.address, ()), *provider.problems)))
+    return replace(ours, lock_file=after, providers=tuple(providers), context=context)
 
 
 def save_resolved(resolved_file: ResolvedFile) -> None:

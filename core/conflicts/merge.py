@@ -1,7 +1,7 @@
-"""Merge conflicting provider entries into one version with only its confirmed hashes.
+"""Merge conflicting provider entries into one version with only its confirmed or approved hashes.
 
-An unverified hash can easily slip in through a merge, so hashes not confirmed for the selected version are omitted and
-reported. A provider with no confirmed hash gets no entry, because an entry without hashes accepts any package.
+An unverified hash can easily slip in through a merge, so every other hash is omitted and reported.
+The gate then decides whether the entry may be written.
 """
 
 from __future__ import annotations
@@ -15,10 +15,16 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
+from lockwarden.core.review.gate.additions import report_withheld_hashes
+from lockwarden.core.review.gate.decision import decide_write
+from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Ruling
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_h1_platforms, find_replaced_platforms
+from lockwarden.core.review.repair_rules import find_h1_platforms
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
@@ -114,14 +120,19 @@ class ResolvedProvider(Struct, frozen=True, kw_only=True):
     version: Version
     reason: str
     """Why this version was selected."""
-    entry: LockedProvider | None
-    """The entry to write, or None if no hash is confirmed or the release may have been replaced."""
+    ruling: Ruling
+    problems: tuple[Problem, ...]
+    """The gate's warnings."""
     retained: tuple[HashRow, ...]
     omitted: tuple[OmittedHash, ...]
     notes: tuple[str, ...] = ()
-    may_be_replaced: bool = False
-    unknown_constraint: str = ""
-    """Describes the constraint that prevents selecting a version, if there is one. `entry` is then None."""
+    is_undecided: bool = False
+    """Whether an unreadable constraint prevents selecting a version. `entry` is then None."""
+
+    @property
+    def entry(self) -> LockedProvider | None:
+        """The entry to write, or None if the gate has refused it."""
+        return self.ruling.entry
 
     @property
     def address(self) -> ProviderAddress:
@@ -136,6 +147,14 @@ class ResolvedProvider(Struct, frozen=True, kw_only=True):
     def is_incomplete(self) -> bool:
         """Whether a hash of this version was omitted because it could not be checked."""
         return any(omitted.row.verdict is Verdict.UNCHECKED and not omitted.other_version for omitted in self.omitted)
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """A refusal is a finding, unless it only follows from something that could not be checked."""
+        refusals = filter(None, (self.ruling.refusal, *self.ruling.withheld.values()))
+        kinds = {refusal.kind for refusal in refusals}
+        is_incomplete = self.is_incomplete or RefusalKind.INCOMPLETE in kinds
+        return select_exit_code(failed=bool(kinds - {RefusalKind.INCOMPLETE}), incomplete=is_incomplete)
 
 
 def has_conflict(candidates: Sequence[Candidate], sides: Sequence[str]) -> bool:
@@ -216,50 +235,52 @@ def merge_entries(
 
 
 def resolve_provider(
-    candidates: tuple[Candidate, ...], evaluated: ProviderReview, *, reason: str, required: str | None = None
+    candidates: tuple[Candidate, ...],
+    evaluated: ProviderReview,
+    rules: ReviewContext,
+    *,
+    ours: LockedProvider | None,
+    reason: str,
+    required: str | None = None,
 ) -> ResolvedProvider:
-    """Keep the confirmed hashes. `evaluated` is the merged entry reviewed against the selected version."""
+    """Propose the accepted hashes to the gate. `evaluated` is the review of the merged entry."""
     version = evaluated.entry.version
-    locked = [_restrict_addition(row, candidates, version) for row in evaluated.rows if row.locked]
-    retained = tuple(row for row in locked if row.verdict is Verdict.CONFIRMED and not row.withheld)
-    entry = replace(evaluated.entry, hashes=tuple(_sort_retained_hashes(evaluated.entry, retained)))
-    omitted = tuple(
-        OmittedHash(
-            row=row,
-            sides=tuple(candidate.side for candidate in candidates if row.hash in candidate.entry.hash_set),
-            other_version=all(
-                row.hash not in candidate.entry.hash_set
-                for candidate in candidates
-                if candidate.entry.version == version
-            ),
-        )
-        for row in locked
-        if row.verdict is not Verdict.CONFIRMED or row.withheld
+    same_release = [candidate.review for candidate in candidates if candidate.entry.version == version]
+    rows = {row.hash: row for row in evaluated.rows if row.locked}
+    # A side may have an approval that the other one lacks.
+    rows |= {row.hash: row for side in same_release for row in side.rows if row.is_accepted and row.approval}
+    accepted = [row for row in rows.values() if row.is_accepted]
+
+    merge = Merge(
+        entry=replace(evaluated.entry, hashes=tuple(_sort_retained_hashes(evaluated.entry, accepted))),
+        rules=rules,
+        sides=tuple(candidate.review for candidate in candidates),
+        selected=same_release[0],
+        keeps_our_version=ours is not None and ours.version == version,
     )
-    may_be_replaced = entry.protects and _may_be_replaced(candidates, version)
+    ruling = decide_write(merge)
+    rows |= {hash_: _mark_withheld(rows[hash_], refusal) for hash_, refusal in ruling.withheld.items()}
+
+    retained, omitted = [], []
+    for row in rows.values():
+        if row.is_accepted and not row.withheld:
+            retained.append(row)
+            continue
+        sides = tuple(candidate.side for candidate in candidates if row.hash in candidate.entry.hash_set)
+        is_of_other_version = all(row.hash not in side.entry.hash_set for side in same_release)
+        omitted.append(OmittedHash(row=row, sides=sides, other_version=is_of_other_version))
     return ResolvedProvider(
         candidates=candidates,
         version=version,
         reason=reason,
-        entry=entry if entry.protects and not may_be_replaced else None,
-        may_be_replaced=may_be_replaced,
-        retained=retained,
-        omitted=omitted,
+        ruling=ruling,
+        problems=(*ruling.problems, *report_withheld_hashes(ruling, evaluated)),
+        retained=tuple(retained),
+        omitted=tuple(omitted),
         notes=(
             *_check_constraints(candidates, evaluated.entry, required),
             *_check_lost_platforms(candidates, retained),
         ),
-    )
-
-
-def _may_be_replaced(candidates: Sequence[Candidate], version: Version) -> bool:
-    """Return whether omitting a side's rejected hashes could hide that the release was replaced."""
-    others = (candidate.review for candidate in candidates if candidate.entry.version != version)
-    foreign = {row.hash for review in others for row in review.rows if row.observations}
-    return any(
-        find_replaced_platforms(candidate.review, candidate.entry.hash_set - foreign)
-        for candidate in candidates
-        if candidate.entry.version == version
     )
 
 
@@ -280,21 +301,13 @@ def restore_platforms(candidates: Iterable[Candidate], merged: ProviderReview, r
     return review.evaluate_entry(merged, replace(merged.entry, hashes=(*merged.entry.hashes, *added)))
 
 
-def _restrict_addition(row: HashRow, candidates: Sequence[Candidate], version: Version) -> HashRow:
-    """Withhold a confirmed hash if `lock` would refuse to add it to a side that lacks it."""
-    shared = len(candidates) > 1 and all(row.hash in side.entry.hash_set for side in candidates)
-    if shared or row.verdict is not Verdict.CONFIRMED:
-        return row
-    side_rows = (other for side in candidates if side.entry.version == version for other in side.review.rows)
-    restriction = next((other.restriction for other in side_rows if other.hash == row.hash and other.restriction), None)
-    if restriction is None:
-        return row
+def _mark_withheld(row: HashRow, refusal: Refusal) -> HashRow:
     reasons = (
-        Reason(kind=ReasonKind.RESTRICTED, tone=Tone.AGAINST, text=restriction.reason),
+        Reason(kind=ReasonKind.RESTRICTED, tone=Tone.AGAINST, text=refusal.message),
         *row.reasons,
         Reason(kind=ReasonKind.HINT, tone=Tone.ADVICE, text="to keep this hash, resolve the conflict in an editor"),
     )
-    return replace(row, restriction=restriction, withheld=True, reasons=reasons)
+    return replace(row, withheld=True, reasons=reasons)
 
 
 def _sort_retained_hashes(entry: LockedProvider, retained: Iterable[HashRow]) -> list[LockedHash]:
@@ -320,17 +333,11 @@ def _check_constraints(candidates: Iterable[Candidate], entry: LockedProvider, r
 
 def _check_lost_platforms(candidates: Iterable[Candidate], retained: Iterable[HashRow]) -> Iterator[str]:
     """Yield a hint for each platform that loses its `h1` in the merge."""
-    before = _find_confirmed_h1_platforms(
-        row for candidate in candidates for row in candidate.review.rows if row.locked
-    )
-    for lost in sorted(before - _find_confirmed_h1_platforms(retained)):
+    before = {platform for candidate in candidates for platform in find_h1_platforms(candidate.review)}
+    after = {platform for row in retained if row.hash.scheme == H1 for platform in row.platforms}
+    for lost in sorted(before - after):
         yield Hint(
             f"{lost} no longer has an h1 hash after the merge. Run `lockwarden lock --platform {lost}` to add one",
             Action.LOCK_LOST_PLATFORM,
             platform=lost,
         )
-
-
-def _find_confirmed_h1_platforms(rows: Iterable[HashRow]) -> frozenset[Platform]:
-    confirmed = (row for row in rows if row.hash.scheme == H1 and row.verdict is Verdict.CONFIRMED)
-    return frozenset(platform for row in confirmed for platform in row.platforms)

@@ -18,16 +18,19 @@ from lockwarden.core.conflicts.merge import (
     restore_platforms,
     select_version,
 )
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.lockfile.resolved_text import render_resolved_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
+from lockwarden.core.review.gate.hints import TAKE_SIDE_HINT
+from lockwarden.core.review.gate.model import PermittedContent, Refusal, Ruling
 from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.review.review import Review
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import InputError
 
 
@@ -45,7 +48,7 @@ class Resolution(Struct, frozen=True, kw_only=True):
 
     @property
     def unresolved(self) -> tuple[ResolvedProvider, ...]:
-        """Providers without a confirmed hash. Any of these prevents writing the file."""
+        """Providers that the gate has refused. Any of these prevents writing the file."""
         return tuple(provider for provider in self.providers if provider.entry is None)
 
     @property
@@ -57,21 +60,11 @@ class Resolution(Struct, frozen=True, kw_only=True):
         return render_resolved_lock_file(self.conflict, self.entries, second_reader)
 
     def compute_exit_code(self, after: Review | None) -> ExitCode:
-        """Return the exit code, given the review `after` of the resolved file.
-
-        A provider without a confirmed hash is a finding. Omitting an unchecked hash makes the result incomplete
-        instead.
-        """
-        codes = [
-            select_exit_code(
-                failed=provider.may_be_replaced
-                or provider.has_withheld_hashes
-                or (provider.entry is None and not provider.is_incomplete),
-                incomplete=provider.is_incomplete,
-            )
-            for provider in self.providers
-        ]
-        return combine_exit_codes(codes if after is None else (*codes, after.exit_code))
+        """Return the exit code, given the review `after` of the resolved file."""
+        codes = [provider.exit_code for provider in self.providers]
+        if after is not None:
+            codes.append(after.exit_code)
+        return combine_exit_codes(codes)
 
 
 def resolve_conflict(
@@ -106,13 +99,14 @@ def resolve_conflict(
         number, selected = next(pair for pair in entries if pair[1].entry.version == version)
         evaluated = reviews[number].evaluate_entry(selected.review, merged)
         evaluated = restore_platforms(candidates, evaluated, reviews[number])
-        resolved = resolve_provider(candidates, evaluated, reason=reason, required=constraints)
+        rules, ours = reviews[number].context, reviews[0].lock_file.provider(address)
+        resolved = resolve_provider(candidates, evaluated, rules, ours=ours, reason=reason, required=constraints)
         # A constraint that cannot be read may exclude either version, so only the user can choose.
         unknown = required.find_unknown_constraint(address)
         if unknown is not None and is_version_open(candidates, choices, allows):
-            resolved = replace(
-                resolved, entry=None, omitted=(), notes=(), unknown_constraint=unknown.describe(format_path)
-            )
+            refusal = Refusal(unknown.describe(format_path), "correct the configuration first, or " + TAKE_SIDE_HINT)
+            ruling = Ruling(refusal=refusal)
+            resolved = replace(resolved, ruling=ruling, problems=(), omitted=(), notes=(), is_undecided=True)
         providers.append(resolved)
     return Resolution(
         conflict=conflict,
@@ -146,7 +140,7 @@ class ResolvedFile(Struct, frozen=True, kw_only=True):
     """A resolution and the file content it produces."""
 
     resolution: Resolution
-    after: bytes | None
+    after: PermittedContent | None
     """The resolved content, or None if any provider is unresolved."""
     review: Review | None
     """Review of the resolved file, reusing the audits of the sides."""
@@ -158,3 +152,18 @@ class ResolvedFile(Struct, frozen=True, kw_only=True):
     @property
     def exit_code(self) -> ExitCode:
         return self.resolution.compute_exit_code(self.review)
+
+    def list_problems(self, provider: ResolvedProvider) -> list[Problem]:
+        """Return the gate's refusal or warnings, and the problems of the resolved entry."""
+        if self.review is not None:
+            return list(self.review.get_provider(provider.address).problems)
+        refusal = provider.ruling.refusal
+        if refusal is None:
+            return list(provider.problems)
+        code, severity = ProblemCode.FIX_REFUSED, Severity.ERROR
+        if provider.exit_code is ExitCode.INCOMPLETE:
+            code, severity = ProblemCode.FIX_INCOMPLETE, Severity.WARNING
+        message = f"cannot resolve {provider.address}: {refusal.message}"
+        return [
+            Problem(code=code, severity=severity, message=message, hint=refusal.hint, subject=str(provider.address))
+        ]

@@ -1,4 +1,4 @@
-"""Text output of `resolve`. The caller must escape control characters."""
+"""Describe how `resolve` merges the sides. The caller must escape control characters."""
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
@@ -8,12 +8,10 @@ from lockwarden.core.conflicts.merge import Candidate, ResolvedProvider
 from lockwarden.core.conflicts.resolution import ResolvedFile
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, ConflictKind
 from lockwarden.core.reports.model.diffs import DiffLine, Sign, compute_diff
-from lockwarden.core.reports.model.headline import format_headline
 from lockwarden.core.reports.model.reason_lines import GLYPHS, format_hash_row, format_reasons
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_LISTED_HUNKS: Final = 12
@@ -37,30 +35,21 @@ def render_resolution_text(resolved_file: ResolvedFile) -> Iterator[str]:
     for provider in result.providers:
         yield ""
         yield from render_resolved_provider(provider)
-    yield ""
-    if undecided := [str(provider.address) for provider in result.unresolved if provider.unknown_constraint]:
-        yield f"Cannot write the lock file: no version was selected for {', '.join(undecided)}"
-        yield "  help: correct the configuration first, or choose a version with `--take`"
-        return
-    if resolved_file.after is None:
-        names = ", ".join(str(resolved_provider.address) for resolved_provider in result.unresolved)
-        refused = any(provider.has_withheld_hashes or provider.may_be_replaced for provider in result.unresolved)
-        yield (
-            f"Cannot write the lock file: the hashes of {names} need manual review"
-            if refused
-            else f"Cannot write the lock file: no confirmed hash for {names}"
-        )
-        return
-    yield "Diff"
-    for line in compute_diff(result.conflict.data, resolved_file.after):
-        yield f"  {format_diff_line(line)}"
-    if resolved_file.review is not None:
+    if resolved_file.after is not None:
         yield ""
-        yield f"After resolving: {format_headline(FileResult(path=resolved_file.path, review=resolved_file.review))}"
-        for problem in resolved_file.review.problems:
-            if problem.severity is Severity.ERROR:
-                yield f"  error[{problem.code}]: {problem.message}"
-                yield f"    help: {problem.hint}"
+        yield "Diff"
+        for line in compute_diff(result.conflict.data, resolved_file.after):
+            yield f"  {format_diff_line(line)}"
+
+
+def convert_to_result(resolved_file: ResolvedFile) -> FileResult:
+    """Return the input of the report that all commands share, which has the findings and the result line."""
+    if resolved_file.review is not None:
+        return FileResult(path=resolved_file.path, review=resolved_file.review)
+    unresolved = resolved_file.resolution.unresolved
+    problems = (problem for provider in unresolved for problem in resolved_file.list_problems(provider))
+    checked = f"the sides of {resolved_file.path}, which stays in conflict"
+    return FileResult(path=resolved_file.path, problems=tuple(problems), checked=checked)
 
 
 def describe_conflict(conflict: ConflictedLockFile) -> str:
@@ -94,22 +83,19 @@ def format_row_verdicts(rows: Iterable[HashRow]) -> str:
 
 
 def format_selected_version(provider: ResolvedProvider) -> str:
-    if provider.unknown_constraint:
-        return f"✗ no version was selected: {provider.unknown_constraint}"
-    if provider.may_be_replaced:
-        return (
-            f"✗ the packages of {provider.version} may have been replaced since they were locked. Review the "
-            "hashes listed below, then resolve the conflict in an editor"
-        )
-    if provider.entry is None and provider.has_withheld_hashes:
-        return f"✗ {provider.version}, {provider.reason}: no hash can be locked automatically, for the reasons below"
+    if provider.is_undecided:
+        return "✗ no version was selected"
     if provider.entry is None:
-        return (
-            f"✗ {provider.version}, {provider.reason}: cannot be locked because no hash is confirmed by a "
-            "registry or mirror"
-        )
-    count = format_count(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
-    return f"→ {provider.version}, {provider.reason}: {count}"
+        return f"✗ {provider.version}, {provider.reason}: cannot be locked"
+    return f"→ {provider.version}, {provider.reason}: {count_retained_hashes(provider)}"
+
+
+def count_retained_hashes(provider: ResolvedProvider) -> str:
+    confirmed = sum(row.verdict is Verdict.CONFIRMED for row in provider.retained)
+    text = format_count(confirmed, "confirmed hash", "confirmed hashes")
+    if approved := len(provider.retained) - confirmed:
+        return f"{text}, {approved} approved"
+    return text
 
 
 def render_omitted_hashes(provider: ResolvedProvider) -> Iterator[str]:

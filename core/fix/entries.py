@@ -23,7 +23,7 @@ An `h1` does not name its platform, so `fix` works out the platforms that the en
 (e) The old entry has more unmatched `h1` hashes than the new one has platforms. Refuse if that stays so.
     With or without `zh`, the rule also applies if the old entry has as many `h1` hashes as there are platforms.
 
-`gate.py` applies the last column. `--drop-platform` removes a platform from rules 3 to 7, but never removes a valid
+The gate applies the last column. `--drop-platform` removes a platform from rules 3 to 7, but never removes a valid
 hash. Every rule adds to `platforms`, and `kept_h1` holds the platforms whose `h1` stays.
 """
 
@@ -34,17 +34,17 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
 from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
-from lockwarden.core.fix.gate import check_current_entry, check_proposal, inspect_outgoing_entry
 from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
+from lockwarden.core.fix.proposals import pass_gate, refuse_early
 from lockwarden.core.fix.releases import AuditRequest, Releases
-from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.versions import Selection, find_equivalent_entry
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.approved_builds import iter_approved_builds
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
+from lockwarden.core.review.gate.model import Tampering
+from lockwarden.core.review.locked_platforms import find_locked_platforms, find_served_platforms
 from lockwarden.core.review.outgoing_entries import count_unknown_h1, find_outgoing_h1_platforms
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_gate import find_locked_platforms, find_served_platforms
 from lockwarden.core.review.repair_rules import find_h1_platforms, find_leftover_hashes
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import ReasonKind
@@ -60,13 +60,13 @@ _NO_PLATFORMS: Final = frozenset[Platform]()
 # Stage 1: plan from the entries that are locked now.
 
 
-async def plan_entry(
+def plan_entry(
     address: ProviderAddress,
     selection: Selection,
     target: FixTarget,
     choice: PlatformChoice,
     releases: Releases,
-    guard: TamperingGuard,
+    tampering: Tampering,
 ) -> EntryPlan:
     """Choose the hashes to keep and the platforms to lock. Raises FixRefusedError."""
     entry = target.lock_file.provider(address)
@@ -75,17 +75,15 @@ async def plan_entry(
     removed: dict[Hash, str] = {}
     warnings: list[str] = []
 
-    # Deleting the lock file or an entry must not skip the review, so the base's entry takes its place.
-    old = entry or find_equivalent_entry(address, target) or find_deleted_entry(address, target)
+    old = find_old_entry(address, target)
     if old is not None:
         previous = releases.review(old, target.context, choice.requested)
     # An entry for the other default registry only passes on its platforms. It stays locked until the move is done.
     if previous is not None and previous.address == address:
         current = previous
         if selection.version == current.entry.version:
-            previous = await check_current_entry(current, target, guard)
-        else:
-            previous, warnings = await inspect_outgoing_entry(current, target, guard)
+            refuse_early(current, tampering, target, releases)
+        previous = tampering.owner or current
         # The hashes of a release that lacks a pin are not bad themselves, and the warning already names the key.
         blocking = (row for row in current.rows if row.is_blocking and not row.awaits_pin)
         removed = {row.hash: _explain_removal(row, current.entry, previous.entry) for row in blocking}
@@ -109,6 +107,7 @@ async def plan_entry(
         current=current,
         previous=previous,
         warnings=tuple(warnings),
+        tampering=tampering,
         is_relocked=is_relocked,
         kept_h1=_NO_PLATFORMS if is_relocked else find_h1_platforms(releases.review(draft, target.context)),
         # Rules 1 and 2. A platform that the policy requires has its own finding, which `check` reports.
@@ -116,7 +115,6 @@ async def plan_entry(
         named_platforms=get_explicit_platforms(choice, current_platform()) - target.context.policy.platforms,
     )
     if is_relocked:
-        await _check_committed_release(plan, target, releases, guard)
         plan = _keep_previous_platforms(plan, target)
     return _restore_committed_platforms(plan, target, releases)
 
@@ -127,21 +125,18 @@ def _keep_approved_hashes(draft: LockedProvider, old: LockedProvider, target: Fi
     return replace(draft, hashes=tuple(approved))
 
 
+def find_old_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
+    """Deleting the lock file or an entry must not skip the review, so the base's entry takes its place."""
+    entry = target.lock_file.provider(address)
+    return entry or find_equivalent_entry(address, target) or find_deleted_entry(address, target)
+
+
 def find_deleted_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
     """Return the committed entry of a provider that the lock file no longer has, for either default registry."""
     addresses = (address, *iter_equivalent_addresses(address))
     if target.committed is None or any(map(target.lock_file.provider, addresses)):
         return None
     return next(filter(None, map(target.committed.provider, addresses)), None)
-
-
-async def _check_committed_release(
-    plan: EntryPlan, target: FixTarget, releases: Releases, guard: TamperingGuard
-) -> None:
-    """Refuse to relock a release that changed since it was committed, whatever the entry was edited to since."""
-    committed = find_committed_entry(plan.draft.address, target)
-    if committed is not None and committed.version == plan.draft.version:
-        await guard.check_and_identify_release(releases.review(committed, target.context), target)
 
 
 def _explain_removal(row: HashRow, entry: LockedProvider, owner: LockedProvider) -> str:
@@ -305,11 +300,12 @@ def propose_entry(plan: EntryPlan, target: FixTarget, releases: Releases) -> Loc
     return replace(plan.draft, hashes=(*plan.draft.hashes, *verified))
 
 
-def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard: TamperingGuard) -> EntryFix | None:
+def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases) -> EntryFix | None:
     """Pass the proposed entry through the gate. Return None if nothing changes. Raises FixRefusedError."""
     before = target.lock_file.provider(plan.draft.address)
     after = propose_entry(plan, target, releases)
-    warnings = check_proposal(plan, after, _review_draft(plan, target, releases), target, releases, guard)
+    ruling = pass_gate(plan, after, _review_draft(plan, target, releases), target, releases)
+    warnings = (*ruling.warnings, *plan.warnings)
 
     changes_hashes = after.hashes != plan.draft.hashes or bool(plan.removed)
     if before is not None and not changes_hashes and before.constraints == after.constraints:
@@ -327,7 +323,9 @@ def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases, guard
     previous = before
     if before is None and plan.previous is not None:
         previous = plan.previous.entry
-    return EntryFix(before=before, after=after, previous=previous, removed=removed, notes=warnings, replaces=replaces)
+    return EntryFix(
+        before=before, after=after, previous=previous, removed=removed, notes=warnings, replaces=replaces, ruling=ruling
+    )
 
 
 def _find_superseded_entry(plan: EntryPlan, after: LockedProvider, target: FixTarget) -> ProviderAddress | None:
@@ -337,9 +335,8 @@ def _find_superseded_entry(plan: EntryPlan, after: LockedProvider, target: FixTa
         return None
     # Removing an entry with an unconfirmed hash would hide that finding.
     for row in old.rows:
-        is_accepted = row.verdict is Verdict.CONFIRMED or row.approval is not None
         # Terraform cannot check a registry that has no key, but the new registry may confirm the same hash.
         is_confirmed_again = row.verdict is Verdict.UNCHECKED and row.hash in after.hash_set
-        if row.locked and not is_accepted and not is_confirmed_again:
+        if row.locked and not row.is_accepted and not is_confirmed_again:
             return None
     return old.address

@@ -17,7 +17,6 @@ from lockwarden.core.fix.model import (
     MirrorLag,
 )
 from lockwarden.core.fix.releases import AuditRequest, Releases
-from lockwarden.core.fix.tampering import TamperingGuard
 from lockwarden.core.fix.versions import Selection
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.edits import ConstraintEdit, Hold
@@ -30,7 +29,6 @@ class FixJob(Struct, kw_only=True):
     target: FixTarget
     platforms: PlatformChoice
     releases: Releases
-    guard: TamperingGuard
     selections: dict[ProviderAddress, Selection | FixRefusedError] = field(default_factory=dict)
     plans: list[EntryPlan] = field(default_factory=list)
     fixes: list[EntryFix] = field(default_factory=list)

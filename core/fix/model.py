@@ -14,6 +14,7 @@ from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.constraint_conflicts import LocatedConstraint, locate_constraints
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.gate.model import PermittedContent, Ruling, Tampering
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
@@ -156,6 +157,7 @@ class EntryPlan(Struct, frozen=True, kw_only=True):
     """The review of the entry as it is."""
     previous: ProviderReview | None
     """The review of the release that the old hashes belong to, which may have another version or registry."""
+    tampering: Tampering
     is_relocked: bool
     """Whether the release has no locked hashes yet, so that nothing but the sources vouches for it."""
     platforms: PlatformChoice
@@ -171,7 +173,7 @@ class EntryPlan(Struct, frozen=True, kw_only=True):
     optional: frozenset[Platform] = frozenset()
     """Platforms to add if possible, because the committed entry or the file's other providers have them."""
     warnings: tuple[str, ...] = ()
-    """Warnings about the release that is being replaced."""
+    """Warnings about the selected version."""
     follows_other_entries: bool = False
     """Whether the entry's own platforms are unknown, so that it gets those of the file's other providers."""
 
@@ -188,6 +190,8 @@ class EntryFix(Struct, frozen=True, kw_only=True):
     notes: tuple[str, ...] = ()
     replaces: ProviderAddress | None = None
     """The entry for the other default registry that is removed in favour of this one."""
+    ruling: Ruling = Ruling()
+    """The entry is saved only if this permits it."""
 
     @property
     def is_major(self) -> bool:
@@ -217,7 +221,7 @@ class FixedFile(Struct, frozen=True, kw_only=True):
     result: FileResult
     """The audit result after the fix."""
     before: bytes | None = None
-    after: bytes | None = None
+    after: PermittedContent | None = None
     """None if neither the file nor its constraints change."""
     fixes: tuple[EntryFix, ...] = ()
     pruned: tuple[LockedProvider, ...] = ()

@@ -1,4 +1,4 @@
-"""Compare signers across the roots of one `fix`. `gate.py` compares each entry only with its own predecessor."""
+"""Compare signers across the roots of one `fix`. The gate compares each entry only with its own predecessor."""
 
 from collections.abc import Collection, Iterable, Sequence
 

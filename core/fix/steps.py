@@ -19,6 +19,7 @@ from lockwarden.core.fix.entries import (
     request_missing_packages,
 )
 from lockwarden.core.fix.holds import find_beyond_level, find_hold
+from lockwarden.core.fix.inspection import Findings, SelectedRelease, collect_findings
 from lockwarden.core.fix.jobs import FixJob, list_known_entries
 from lockwarden.core.fix.missing_versions import (
     ExcludedError,
@@ -39,9 +40,9 @@ from lockwarden.core.fix.versions import Selection, select_version
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.locked_platforms import find_served_platforms
 from lockwarden.core.review.other_releases import ReleaseSearch
 from lockwarden.core.review.outgoing_entries import has_only_origin, infer_h1_platforms
-from lockwarden.core.review.repair_gate import find_served_platforms
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -69,9 +70,10 @@ async def fix_entries(
     await _audit(jobs, _request_known_entries)
 
     # 3. Inspect each current entry, and plan its repair.
-    for job in jobs:
-        if not _is_bystander(job, upgrades, finder):
-            await _plan_entries(job, upgrades)
+    active = [job for job in jobs if not _is_bystander(job, upgrades, finder)]
+    findings = await collect_findings(_list_selected_releases(active), finder)
+    for job in active:
+        await _plan_entries(job, upgrades, findings)
     await _audit(jobs, _request_followed_entries)
     for job in jobs:
         job.plans = follow_other_entries(job.plans, job.target, job.releases)
@@ -88,7 +90,7 @@ async def fix_entries(
     for job in jobs:
         for plan in job.plans:
             try:
-                if fix := complete_entry(plan, job.target, job.releases, job.guard):
+                if fix := complete_entry(plan, job.target, job.releases):
                     job.fixes.append(fix)
             except FixRefusedError as error:
                 job.refusals.append((plan.draft, error))
@@ -252,13 +254,21 @@ def _is_bystander(job: FixJob, upgrades: Collection[ProviderAddress], finder: Co
     return review_file(job, target.lock_file, finder).exit_code is not ExitCode.FINDINGS
 
 
-async def _plan_entries(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade]) -> None:
+def _list_selected_releases(jobs: Sequence[FixJob]) -> Iterator[SelectedRelease]:
+    for job in jobs:
+        for address, selection in job.selections.items():
+            if isinstance(selection, Selection):
+                yield SelectedRelease(address, selection.version, job.target, job.platforms.requested, job.releases)
+
+
+async def _plan_entries(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade], findings: Findings) -> None:
     for address, selection in job.selections.items():
         if isinstance(selection, FixRefusedError):
             job.problems.append(selection.to_problem(address))
             continue
         try:
-            job.plans.append(await plan_entry(address, selection, job.target, job.platforms, job.releases, job.guard))
+            tampering = findings[job.target.lock_file.path, address]
+            job.plans.append(plan_entry(address, selection, job.target, job.platforms, job.releases, tampering))
             await _note_newer_versions(job, address, selection, upgrades.get(address))
         except FixRefusedError as error:
             # The refusal is about the current or committed entry that has the selected version.

@@ -22,7 +22,6 @@ from lockwarden.core.reports.model.failures import AffectedProvider, group_findi
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding, format_release
 from lockwarden.core.reports.model.grouping import MAX_LISTED_PATHS
 from lockwarden.core.reports.model.headline import describe_skipped_entries
-from lockwarden.core.reports.model.incomplete_sources import OpenRequest, iter_open_requests
 from lockwarden.core.reports.model.json_text import Json, format_json
 from lockwarden.core.reports.model.limits import truncate_lines, truncate_text
 from lockwarden.core.reports.model.module_findings import (
@@ -35,6 +34,7 @@ from lockwarden.core.reports.model.policy_lines import group_paths_by_context
 from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
 from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
+from lockwarden.core.review.incomplete_sources import OpenRequest, iter_open_requests
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count

@@ -6,7 +6,7 @@ effect is displayed but never determines the result.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import date, datetime
 from functools import cached_property
 from itertools import chain
@@ -29,7 +29,7 @@ from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.ignores import NO_IGNORES, Ignores, select_ignores
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.recorded_evidence import restrict_untrusted_bundle
-from lockwarden.core.values import Hash, Platform, ProviderAddress
+from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 
 _EPOCH_DATE = NO_TIME.date()
 
@@ -63,6 +63,14 @@ class FixRun(Struct, frozen=True):
     """Whether `fix` could not create the lock file."""
 
 
+class ReleaseState(Struct, frozen=True):
+    """A release as an earlier run saw it at the origin registry."""
+
+    version: Version
+    hashes: frozenset[Hash]
+    signers: frozenset[str]
+
+
 class HintFacts(Struct, frozen=True, kw_only=True):
     """The facts of a run that only `planner.py` and other hints use. None of it changes a verdict."""
 
@@ -74,6 +82,8 @@ class HintFacts(Struct, frozen=True, kw_only=True):
     """The readable version constraints of the roots."""
     target_policies: tuple[tuple[str, Policy], ...] = ()
     """The policy on each branch that this one may be merged into. Loaded only if a finding asks for a pin."""
+    committed_entries: tuple[LockedProvider, ...] = ()
+    """The entries in the Git history that have one of the file's bad hashes."""
     fix_run: FixRun | None = None
     """Set for the check at the end of `fix`."""
 
@@ -100,6 +110,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     """Providers that this run's lock files lock at different versions."""
     cached_releases: VersionIndex = field(default_factory=lambda: EMPTY_VERSION_INDEX)
     """Origin releases from earlier runs that contain a locked hash."""
+    earlier_states: Mapping[ProviderAddress, tuple[ReleaseState, ...]] = {}
+    """For the gate and the hints. It changes no verdict."""
 
     committed: ReviewContext | None = None
     """The context that the commit hook would use. The TUI shows its result, which never decides the exit code."""
@@ -144,6 +156,9 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     def get_entry_problems(self, address: ProviderAddress) -> tuple[Problem, ...]:
         subject = str(address) if self.problems else ""
         return tuple(problem for problem in self.problems if problem.subject == subject)
+
+    def list_earlier_states(self, entry: LockedProvider) -> list[ReleaseState]:
+        return [state for state in self.earlier_states.get(entry.address, ()) if state.version == entry.version]
 
     def needs_release_date(self, entry: LockedProvider) -> bool:
         """Return whether the policy in force, or a proposed one, limits the age of the entry's release."""

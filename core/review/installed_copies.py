@@ -8,7 +8,6 @@ from lockwarden.core.evidence.source_answers import InstalledCopy, Problem
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
-from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode, Severity
 from lockwarden.core.values.hints import suggest_fix, suggests
 
@@ -31,7 +30,7 @@ def report_installed_copies(provider: ProviderReview, providers_directories: Col
 def _report_copy(provider: ProviderReview, copy: InstalledCopy) -> ProviderReview:
     # The user has accepted this package, for example as their own build.
     row = next((row for row in provider.rows if row.locked and row.hash == copy.h1), None)
-    is_accepted = row is not None and (row.verdict is Verdict.CONFIRMED or row.approval is not None)
+    is_accepted = row is not None and row.is_accepted
     if is_accepted:
         return provider
 

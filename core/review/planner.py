@@ -21,11 +21,12 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.other_releases import ReleaseSearch
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import find_leftover_hashes
+from lockwarden.core.review.replaced_packages import find_hashes_of_replaced_packages
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.pending_checks import add_bundle_hint, is_origin_failure
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Action, ProblemCode, ProviderAddress
+from lockwarden.core.values import Action, Hash, ProblemCode, ProviderAddress
 from lockwarden.core.values.hints import (
     LOCK_ACTIONS,
     Command,
@@ -40,6 +41,7 @@ from lockwarden.core.values.hints import (
     suggests,
 )
 from lockwarden.core.values.remedies import (
+    REPLACEMENT_HINT,
     REVIEW_HINT,
     DropLeftovers,
     LeaveRelease,
@@ -61,6 +63,7 @@ _MERGE_POLICY: Final = (
     "this change lifts the ban, but only the base's policy applies. If that is intended, merge the policy in a pull "
     "request of its own. Then update this branch"
 )
+_MAY_BE_REPLACED: Final = "the release may have been replaced, so " + REPLACEMENT_HINT
 _MERGE_APPROVAL: Final = "merge the approval first, in a pull request of its own. Then update this branch"
 
 
@@ -237,6 +240,11 @@ class _EntryPlanner:
             return _MERGE_APPROVAL
         if is_last and row.hash in find_leftover_hashes(provider):
             return offer + ". If it is left over from an earlier build, " + DropLeftovers().offer()
+        # Such a hash is the only record of what was published, so `fix` refuses to remove it.
+        if row.hash in self._replaced_hashes:
+            if not is_last:
+                return ""
+            return self._skip_tried(join_sentences(_MAY_BE_REPLACED, self.way_out))
         if not self.way_out or not is_last or provider.audit is None:
             return self.plan(offer)
 
@@ -247,6 +255,10 @@ class _EntryPlanner:
         if row.is_blocking and may_be_republished(provider.entry, provider.audit) and not is_edited:
             return self._skip_tried(join_sentences(offer, self.way_out))
         return self.plan(offer)
+
+    @cached_property
+    def _replaced_hashes(self) -> frozenset[Hash]:
+        return find_hashes_of_replaced_packages(self._provider, self._context)
 
     def plan(self, offer: str) -> str:
         """Apply the preconditions of the remedy, whichever finding offers it."""

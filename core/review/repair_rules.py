@@ -7,6 +7,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
@@ -62,6 +64,22 @@ def find_replaced_platforms(provider: ProviderReview, locked: AbstractSet[Hash])
     return frozenset(published.difference(*matching))
 
 
+def find_ever_replaced_platforms(provider: ProviderReview, earlier: Iterable[LockedProvider]) -> frozenset[Platform]:
+    """Like `find_replaced_platforms`, for the entry and for its `earlier` states."""
+    replaced: set[Platform] = set()
+    for entry in (provider.entry, *earlier):
+        if (entry.address, entry.version) == (provider.address, provider.entry.version):
+            replaced |= find_replaced_platforms(provider, entry.hash_set)
+    return frozenset(replaced)
+
+
+def was_published(provider: ProviderReview, locked: AbstractSet[Hash], context: ReviewContext) -> bool:
+    """Return whether an earlier run saw the origin registry publish a hash in `locked` that is bad now."""
+    suspects = find_suspect_hashes(provider) & locked
+    states = context.list_earlier_states(provider.entry)
+    return any(state.hashes & suspects for state in states) and not may_be_unmirrored(provider)
+
+
 def find_missing_witness(provider: ProviderReview, trusted_mirrors: Collection[str]) -> str:
     """Return a source that could have confirmed a blocking hash but responded "not found", or an empty string.
 
@@ -87,7 +105,7 @@ def may_be_unmirrored(provider: ProviderReview) -> bool:
 
 def find_unmatched_package(provider: ProviderReview) -> Restriction | None:
     """Return the restriction on a mirror's package that may have replaced a locked one."""
-    if all(row.verdict is Verdict.CONFIRMED or row.approval is not None for row in provider.rows if row.locked):
+    if all(row.is_accepted for row in provider.rows if row.locked):
         return None  # Every locked package is still there.
     restrictions = (row.restriction for row in provider.rows if row.computed and row.restriction)
     return next((item for item in restrictions if item.kind is RestrictionKind.UNMATCHED_MIRROR), None)
@@ -111,7 +129,7 @@ def find_leftover_hashes(provider: ProviderReview) -> frozenset[Hash]:
 
 def find_h1_platforms(provider: ProviderReview) -> frozenset[Platform]:
     """Return the platforms that have a confirmed or approved `h1` in the entry."""
-    accepted = (row for row in provider.rows if row.verdict is Verdict.CONFIRMED or row.approval is not None)
+    accepted = (row for row in provider.rows if row.is_accepted)
     return frozenset(platform for row in accepted if row.hash.scheme == H1 for platform in row.platforms)
 
 

@@ -30,6 +30,7 @@ from lockwarden.core.values.hints import get_offer, suggests
 
 if TYPE_CHECKING:
     from lockwarden.core.lockfile.edit import HashChange
+    from lockwarden.core.review.gate.model import Refusal
 
 
 class Review(Struct, frozen=True, kw_only=True):
@@ -127,13 +128,22 @@ class Review(Struct, frozen=True, kw_only=True):
         )
 
     def list_suggestions(self, providers: Iterable[ProviderReview]) -> tuple[tuple[HashKey, Decision], ...]:
-        """Return the decisions for a bulk approval. Findings and already decided hashes are excluded."""
-        return tuple(
-            (HashKey.from_hash(provider.address, row.hash), suggested_decision)
-            for provider in providers
-            for row, suggested_decision in provider.suggested
-            if self.get_decision(provider, row) is Decision.UNDECIDED
-        )
+        """Return the decisions for a bulk approval: the new hashes that pass the gate and are still undecided."""
+        suggestions = []
+        for provider in providers:
+            withheld = self.find_withheld_suggestions(provider)
+            for row, decision in provider.suggested:
+                if row.hash not in withheld and self.get_decision(provider, row) is Decision.UNDECIDED:
+                    suggestions.append((HashKey.from_hash(provider.address, row.hash), decision))
+        return tuple(suggestions)
+
+    def find_withheld_suggestions(self, provider: ProviderReview) -> Mapping[Hash, Refusal]:
+        """Return the new hashes that only a decision on that one hash can add."""
+        if not provider.suggested:
+            return {}
+        from lockwarden.core.review.gate.decision import decide_write, propose_additions
+
+        return decide_write(propose_additions(provider, self.context)).withheld
 
     @property
     def changes(self) -> Mapping[ProviderAddress, HashChange]:

@@ -94,6 +94,11 @@ class HashRow(Struct, frozen=True, kw_only=True):
         return ""
 
     @property
+    def is_accepted(self) -> bool:
+        """Whether the hash is locked, and is confirmed or approved. A disowned hash cannot be approved."""
+        return self.verdict is Verdict.CONFIRMED or (self.approval is not None and not self.is_blocking)
+
+    @property
     def is_blocking(self) -> bool:
         """Whether the hash is disowned, or is unexplained and has no approval."""
         return self.verdict is Verdict.DISOWNED or (self.verdict is Verdict.UNEXPLAINED and self.approval is None)

@@ -6,6 +6,7 @@
 | --------------------------- | ----------------------------------------------------------------------- |
 | CI, `fix --affected-only`   | The merge base with `--base`                                            |
 | The commit hook, the TUI    | HEAD. In a merge, also the merged commits, marked as `is_merged`        |
+| `resolve`                   | The same as the commit hook                                             |
 | The push hook               | The newest commit that the branch shares with another remote branch     |
 """
 

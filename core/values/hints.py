@@ -76,6 +76,7 @@ class Action(Enum):
     TRUST_EVIDENCE_SIGNER = auto()
     UNSET_VARIABLE = auto()
     USE_NEW_RULES = auto()
+    TAKE_SIDE = auto()
     UPGRADE = auto()
 
     # Aliases for backward compatibility.

@@ -6,7 +6,7 @@ The main rule is that a change must not choose the rules by which it is reviewed
 - With a base revision, the base's policy and approvals apply. Those in the working tree are only a proposal, which is
   evaluated separately and shown to the reviewer.
 - During a merge, those of HEAD apply, because the working tree already contains the incoming side's files. Only the
-  commit hook applies a merged commit's rules, to the entries that it brings. See `review/scope.py`.
+  commit hook and `resolve` apply a merged commit's rules, to the entries that it brings. See `review/scope.py`.
 
 Start reading at `ContextFinder.load_context`.
 """
@@ -14,7 +14,7 @@ Start reading at `ContextFinder.load_context`.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from datetime import UTC, datetime
 from enum import Enum, auto
@@ -27,7 +27,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals, DocumentVerdict
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
@@ -36,10 +36,10 @@ from lockwarden.core.review.changes.comparison import EMPTY_VERSION_INDEX, Compa
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name, report_unknown_name
-from lockwarden.core.review.context import RequiredPlatforms, ReviewContext, RootFacts
+from lockwarden.core.review.context import ReleaseState, RequiredPlatforms, ReviewContext, RootFacts
 from lockwarden.core.system.project_files import save_project_file
-from lockwarden.core.values import Client, ProviderAddress
-from lockwarden.core.values.errors import GitError, PolicyError
+from lockwarden.core.values import Client, Hash, ProviderAddress
+from lockwarden.core.values.errors import GitError, PolicyError, ToolError
 from lockwarden.core.values.versions import Version
 from lockwarden.core.workspace.files.approvals_files import (
     locate_approvals,
@@ -85,6 +85,11 @@ class ReleaseHistory(Protocol):
 
     def find_other_versions(self, lock_file: LockFile) -> Mapping[ProviderAddress, tuple[VersionHashes, ...]]:
         """Return the matching releases of each provider that locks a hash of another version."""
+
+    def index_states(
+        self, addresses: Collection[ProviderAddress]
+    ) -> Mapping[ProviderAddress, tuple[ReleaseState, ...]]:
+        """Return every recorded state of the providers' releases."""
 
 
 class _Caches:
@@ -239,7 +244,12 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
 
         # The working tree contains the incoming side's policy and approvals, which must not control their own review.
         now = self._get_utc_now()
-        context = self._load_base_rules(lock_file, self.resolve_baselines(path, repository, "HEAD"), now)
+        baselines = self.resolve_baselines(path, repository, "HEAD")
+        context = self._load_base_rules(lock_file, baselines, now)
+
+        # As in the commit hook, what a merged commit brings is judged by that commit's rules too.
+        sides = tuple(replace(self, judges_commit=True)._load_sides(lock_file, baselines[-1], context.policy))
+        context = self._apply_merged_rules(lock_file, baselines, context.with_sides(sides), now).with_sides(())
         return self._add_time_and_cached_releases(lock_file, context, now)
 
     def apply_client_rules(self, lock_file: LockFile) -> LockFile:
@@ -402,6 +412,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         cached_releases = EMPTY_VERSION_INDEX
         if self.release_history is not None:
             cached_releases = self.release_history.find_other_versions(lock_file)
+            addresses = [entry.address for entry in lock_file.entries]
+            context = replace(context, earlier_states=self.release_history.index_states(addresses))
         return replace(context, now=now, today=now.date(), cached_releases=cached_releases)
 
     def _get_utc_now(self) -> datetime:
@@ -489,6 +501,15 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
             baseline = self.resolve_baselines(path, self.require_repository(path), self.base or "HEAD")[-1]
             return list_locked_versions(address, baseline, baseline.merge_base.id)
         return set()
+
+    def list_committed_entries(
+        self, path: Path, address: ProviderAddress, hashes: frozenset[Hash]
+    ) -> list[LockedProvider]:
+        """Return the entries in HEAD's history that lock any of the hashes. Return none if Git cannot say."""
+        with suppress(GitError, ToolError):
+            head = self.resolve_baselines(path, self.require_repository(path), "HEAD")[-1]
+            return list(self._caches.histories.load(head, self.second_reader).find_entries(address, hashes))
+        return []
 
     def find_left_behind(self, directory: Path) -> BaseSide | None:
         """Return the lock file of a moved root's old directory at the base, or else at HEAD."""

@@ -14,6 +14,7 @@ from lockwarden.core.conflicts.text_report import format_row_verdicts
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.reports.model.diffs import compute_diff
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.baseline.baselines import HEAD
@@ -194,4 +195,7 @@ def _build_diff_notes(resolved: ResolvedFile) -> list[str]:
     if omitted_rows:
         notes.append(f"Hashes left out of the resolved lock file: {format_row_verdicts(omitted_rows)}")
     notes += [f"{provider.address}: " + note for provider in resolution.providers for note in provider.notes]
+    for provider in resolution.providers:
+        warnings = (problem for problem in resolved.list_problems(provider) if problem.severity is Severity.WARNING)
+        notes += (f"▲ {provider.address}: {problem.message}" for problem in warnings)
     return notes

@@ -5,8 +5,9 @@ from collections.abc import Iterator
 from textual.content import Content
 
 from lockwarden.core.conflicts.merge import ResolvedProvider
-from lockwarden.core.conflicts.text_report import describe_conflict, format_row_verdicts
+from lockwarden.core.conflicts.text_report import count_retained_hashes, describe_conflict, format_row_verdicts
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import (
@@ -18,7 +19,7 @@ from lockwarden.tui.render.prose import (
     render_message,
     wrap_hanging,
 )
-from lockwarden.tui.render.styles import TONES, VERDICTS, Indicator, render_glyph
+from lockwarden.tui.render.styles import SEVERITIES, TONES, VERDICTS, Indicator, render_glyph
 from lockwarden.tui.render.text import join_lines, join_spaced, render_plain, shorten, shorten_start
 from lockwarden.tui.state.resolving import ConflictState, list_candidate_versions
 
@@ -31,7 +32,11 @@ def get_conflict_indicator(provider: ResolvedProvider) -> Indicator:
         return TONES[Tone.AGAINST]
     if any(omitted.row.verdict.is_finding and not omitted.other_version for omitted in provider.omitted):
         return TONES[Tone.AGAINST]
-    return TONES[Tone.OPEN] if provider.is_incomplete else TONES[Tone.FOR]
+    if provider.is_incomplete:
+        return TONES[Tone.OPEN]
+    if any(problem.severity is Severity.WARNING for problem in provider.problems):
+        return SEVERITIES[Severity.WARNING]
+    return TONES[Tone.FOR]
 
 
 def render_conflict_row(provider: ResolvedProvider, width: int) -> Content:
@@ -43,7 +48,7 @@ def render_conflict_row(provider: ResolvedProvider, width: int) -> Content:
     if provider.entry is None:
         text = _describe_unresolved(provider)
     else:
-        text = format_count(len(provider.entry.hash_set), "confirmed hash", "confirmed hashes")
+        text = count_retained_hashes(provider)
     omitted_count = sum(not omitted.other_version for omitted in provider.omitted)
     suffix = f", {omitted_count} omitted" if omitted_count else ""
     second_line = Content.styled(shorten(f"{text}{suffix}", max(_MIN_NAME_WIDTH, width - 2)), QUIET)
@@ -51,9 +56,9 @@ def render_conflict_row(provider: ResolvedProvider, width: int) -> Content:
 
 
 def _describe_unresolved(*providers: ResolvedProvider) -> str:
-    if any(provider.unknown_constraint for provider in providers):
+    if any(provider.is_undecided for provider in providers):
         return "no selected version"
-    refused = any(provider.has_withheld_hashes or provider.may_be_replaced for provider in providers)
+    refused = any(provider.has_withheld_hashes or provider.retained for provider in providers)
     return "no acceptable hashes" if refused else "no confirmed hashes"
 
 
@@ -93,11 +98,16 @@ def render_conflict_detail(provider: ResolvedProvider, width: int) -> Iterator[C
         yield from render_field("", render_plain(text, QUIET), width)
     indicator = TONES[Tone.AGAINST if provider.entry is None else Tone.FOR]
     selected = f"{provider.version}, {provider.reason}"
-    if provider.unknown_constraint:
-        selected = f"none: {provider.unknown_constraint}"
+    if provider.is_undecided:
+        selected = "none"
     yield from render_field("Selected", render_plain(selected, indicator.style), width)
     if len(list_candidate_versions(provider)) > 1:
         yield from render_field("", render_plain(expand_keys("press ⟨switch version⟩ to switch version"), QUIET), width)
+    if refusal := provider.ruling.refusal:
+        yield from render_message(TONES[Tone.AGAINST], refusal.message, width)
+        yield from render_hint(refusal.hint, width)
+    for problem in provider.problems:
+        yield from render_message(SEVERITIES[problem.severity], problem.message, width)
     for note in provider.notes:
         yield from render_message(TONES[Tone.NOTE], note, width)
     rejected = [omitted for omitted in provider.omitted if not omitted.other_version]

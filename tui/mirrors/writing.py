@@ -13,6 +13,7 @@ from lockwarden.core.policy.edit import with_sources
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.diffs import Sign
 from lockwarden.core.reports.model.hash_results import HashResult
+from lockwarden.core.review.gate.by_hand import permit_by_hand
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.package_diff import PackageDiff
@@ -175,7 +176,7 @@ def _edit_lock_file(setup: ReviewSetup, review: Review) -> FileEdit:
         path,
         before,
         review.render_lock_file(setup.second_reader),
-        partial(setup.save, path, expected=before),
+        lambda confirmed: setup.save(path, permit_by_hand(confirmed), expected=before),
         is_lock_file=True,
     )
 

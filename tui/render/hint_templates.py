@@ -109,6 +109,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "Alternatively, pin the providers' keys in the policy"
     ),
     Action.UNSET_VARIABLE: "restart with {name} unset, or press ⟨base⟩ to choose another base revision",
+    Action.TAKE_SIDE: "press ⟨switch version⟩ to choose a side's version",
     Action.UPGRADE: "select {name} and press ⟨versions⟩ to lock {version}",
     Action.USE_NEW_RULES: "to review the roots under the new rules, press ⟨base⟩ and choose “no base”",
 }

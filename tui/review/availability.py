@@ -202,6 +202,8 @@ def _explain_accept_disabled(view: View) -> str:
         return ""
     if view.provider is not None and view.provider.key_changed:
         return _KEY_CHANGED
+    if view.provider is not None and view.review is not None and view.review.find_withheld_suggestions(view.provider):
+        return "the new hashes may replace a locked package, so add them one by one"
     return "no new hashes to add for this provider"
 
 

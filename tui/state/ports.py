@@ -21,6 +21,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.model.result import UsedConfiguration
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.gate.model import PermittedContent
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.system.project_files import restore_project_file
@@ -136,7 +137,7 @@ class ListRepositories(Protocol):
 class Save(Protocol):
     """Writes a lock file atomically."""
 
-    def __call__(self, path: Path, data: bytes, *, expected: bytes) -> None:
+    def __call__(self, path: Path, data: PermittedContent, *, expected: bytes) -> None:
         """Write `data`. Raises LockFileChangedError if the file no longer contains `expected`."""
 
 

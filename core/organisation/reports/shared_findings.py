@@ -13,8 +13,8 @@ from lockwarden.core.reports.model.findings import (
     iter_file_level_findings,
     rank_finding,
 )
-from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.incomplete_sources import iter_open_requests
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.reasons import Reason
 from lockwarden.core.review.verdicts.rules import Verdict

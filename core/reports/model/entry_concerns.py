@@ -9,7 +9,6 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import WOULD_FAIL, Attention, Concern, convert_problem, sort_concerns
 from lockwarden.core.reports.model.findings import convert_to_finding
 from lockwarden.core.reports.model.hash_concerns import describe_bad_hashes, describe_unchecked
-from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.platform_concerns import (
     describe_coverage,
     describe_lost_platforms,
@@ -18,6 +17,7 @@ from lockwarden.core.reports.model.platform_concerns import (
 from lockwarden.core.reports.model.problems import EntryFindings, identify_entry_problem
 from lockwarden.core.review.bumps import Bump
 from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.incomplete_sources import collect_causes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints

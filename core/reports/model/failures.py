@@ -8,7 +8,6 @@ from msgspec import Struct
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding, format_problem_message
 from lockwarden.core.reports.model.grouping import truncate_paths
-from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.pending import (
     KEY_WARNING_CODES,
     collect_failures,
@@ -18,6 +17,7 @@ from lockwarden.core.reports.model.pending import (
 )
 from lockwarden.core.reports.model.reason_lines import format_ranges
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.incomplete_sources import collect_causes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_count

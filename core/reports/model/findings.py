@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem, Suppression, format_source
-from lockwarden.core.reports.model.incomplete_sources import iter_open_requests
 from lockwarden.core.reports.model.reason_lines import format_reasons
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.incomplete_sources import iter_open_requests
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved

@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.findings import LocatedFinding, collect_file_findings, collect_run_findings
-from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.pending import shared_problems
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
+from lockwarden.core.review.incomplete_sources import collect_causes
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
 from lockwarden.core.review.verdicts.rules import Verdict

@@ -22,10 +22,10 @@ from lockwarden.core.reports.model.findings import (
     sort_findings,
 )
 from lockwarden.core.reports.model.folding import Fold, find_folds
-from lockwarden.core.reports.model.incomplete_sources import collect_causes
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.context import EMPTY_CONTEXT
+from lockwarden.core.review.incomplete_sources import collect_causes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow

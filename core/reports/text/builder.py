@@ -27,8 +27,6 @@ from lockwarden.core.reports.text.drift import (
 from lockwarden.core.reports.text.overview import build_overview
 from lockwarden.core.review.checks.drift import DriftKind
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.repair_rules import find_replaced_platforms
-from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hints import quote_command
@@ -127,9 +125,7 @@ def _summarize_new_hashes(result: RunResult, names: ProviderNames, *, verbose: b
         (review.lock_file.path, f"{names[provider.address]} {provider.entry.version}")
         for review in result.reviews
         for provider in review.providers
-        if not find_replaced_platforms(provider, provider.entry.hash_set)  # `lock` would accept the replacement.
-        for row in provider.rows
-        if row.verdict is Verdict.NEW
+        for _ in review.list_suggestions([provider])
     ]
     if new_hashes:
         hashes = format_count(len(new_hashes), "hash", "hashes")

@@ -11,6 +11,7 @@ from msgspec import Struct
 from lockwarden.core.review.bulk_exclusions import find_range_exclusion
 from lockwarden.core.review.decisions import Decision, HashKey, cycle_decision, list_allowed_decisions
 from lockwarden.core.review.editing.stale_rows import find_hash_row
+from lockwarden.core.review.gate.additions import find_possible_replacements
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
@@ -39,20 +40,21 @@ def decide_next(review: Review, provider: ProviderReview, keys: Sequence[HashKey
     if len(keys) < 2:
         return BulkDecision(
             decisions=tuple(
-                (key, first_choice) for key in _partition_eligible(first_choice, provider, rows, is_range=False)[0]
+                (key, first_choice)
+                for key in _partition_eligible(first_choice, review, provider, rows, is_range=False)[0]
             ),
             summary="",
         )
     skipped_note = ""
     start = allowed.index(first_choice)
     for decision in (*allowed[start:], *allowed[:start]):
-        eligible, skipped = _partition_eligible(decision, provider, rows, is_range=True)
+        eligible, skipped = _partition_eligible(decision, review, provider, rows, is_range=True)
         if any(review.get_decision(provider, rows[key]) is not decision for key in eligible):
             decided = tuple((key, decision) for key in eligible)
             return BulkDecision(decisions=decided, summary=_summarize(decision, len(eligible), skipped) + skipped_note)
         if not eligible:
             skipped_note += f"; “{decision}” skipped: {', '.join(skipped)}"
-    eligible, skipped = _partition_eligible(first_choice, provider, rows, is_range=True)
+    eligible, skipped = _partition_eligible(first_choice, review, provider, rows, is_range=True)
     return BulkDecision(
         decisions=tuple((key, first_choice) for key in eligible),
         summary=_summarize(first_choice, len(eligible), skipped),
@@ -60,15 +62,18 @@ def decide_next(review: Review, provider: ProviderReview, keys: Sequence[HashKey
 
 
 def _partition_eligible(
-    decision: Decision, provider: ProviderReview, rows: Mapping[HashKey, HashRow], *, is_range: bool
+    decision: Decision, review: Review, provider: ProviderReview, rows: Mapping[HashKey, HashRow], *, is_range: bool
 ) -> tuple[list[HashKey], Counter[str]]:
     """Return the hashes that allow the decision, and the number skipped for each reason."""
     eligible: list[HashKey] = []
     skipped = Counter[str]()
+    replacements = find_possible_replacements(provider, review.context)
     for key, row in rows.items():
         exclusion = find_range_exclusion(row, decision, key_changed=provider.key_changed) if is_range else ""
         if exclusion:
             skipped[exclusion] += 1
+        elif is_range and decision is Decision.ADD and row.hash in replacements:
+            skipped["a package that may replace a locked one must be added hash by hash"] += 1
         elif decision not in list_allowed_decisions(row.verdict, usable=row.hash.usable):
             skipped[f"“{decision}” does not apply"] += 1
         else:
@@ -99,7 +104,7 @@ def accept_suggested(
     reviewed = tuple(choice for choice in suggested if choice in displayed_suggestions)
     accepted = tuple(choice for choice in reviewed if choice[0] in visible)
     late, hidden = len(suggested) - len(reviewed), len(reviewed) - len(accepted)
-    notes = _describe_skipped(selected)
+    notes = _describe_skipped(review, selected)
     notes += f"; skipped {format_count(late, 'suggestion')} that just appeared" if late else ""
     notes += f"; skipped {format_count(hidden, 'hidden hash', 'hidden hashes')}" if hidden else ""
     if not accepted:
@@ -112,7 +117,7 @@ def accept_suggested(
     )
 
 
-def _describe_skipped(providers: Sequence[ProviderReview]) -> str:
+def _describe_skipped(review: Review, providers: Sequence[ProviderReview]) -> str:
     rows = [row for provider in providers if not provider.is_pending for row in provider.rows]
     findings = sum(row.is_blocking for row in rows)
     waiting = sum(provider.is_pending for provider in providers)
@@ -120,6 +125,8 @@ def _describe_skipped(providers: Sequence[ProviderReview]) -> str:
     parts = []
     if key_changes:
         parts.append(f"skipped {format_count(key_changes, 'provider')} whose signing key changed")
+    if withheld := sum(len(review.find_withheld_suggestions(provider)) for provider in providers):
+        parts.append(f"skipped {format_count(withheld, 'hash', 'hashes')} that may replace a locked package")
     if findings:
         parts.append(f"{format_count(findings, 'finding')} to review individually")
     if waiting:

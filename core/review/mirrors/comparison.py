@@ -9,6 +9,8 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.review.addition_rules import find_unapprovable_violations
 from lockwarden.core.review.context import ReviewContext, build_evidence
+from lockwarden.core.review.gate.additions import find_possible_replacements
+from lockwarden.core.review.gate.model import RefusalKind
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
@@ -16,6 +18,7 @@ from lockwarden.core.review.verdicts.disowned import is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hashes import Hash
+from lockwarden.core.values.hints import Action, Hint, quote_command
 from lockwarden.core.values.platforms import by_popularity
 
 
@@ -134,6 +137,7 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
         )
         return
     evidence = build_evidence(context.apply_policy_to(audit), frozenset())
+    replacements = find_possible_replacements(provider, context)
     missing = set((origin.platforms or frozenset()) - (mirror.platforms or frozenset()))
     for package in sorted(mirror.packages, key=lambda package: by_popularity(package.platform)):
         if package.outcome is Outcome.NOT_THERE:
@@ -147,6 +151,15 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
         # OpenTofu matches an OCI package by its zh. Everywhere else the h1 is enough.
         required = package.hashes if mirror.source.kind.traits.is_content_addressed else package.h1s
         hint = package.hint
+        # Identical packages are approved together. The mirror may have copied a replacement from the origin.
+        refusals = [replacements[hash_] for hash_ in required if hash_ in replacements]
+        if status is MirrorStatus.IDENTICAL and refusals:
+            status, detail, hint = MirrorStatus.REJECTED, refusals[0].message, refusals[0].hint
+            # This comparison does not search the origin's packages for a locked hash, but `lock` does.
+            if refusals[0].kind is RefusalKind.INCOMPLETE:
+                status = MirrorStatus.UNCHECKED
+                command = quote_command("lock", platforms=[package.platform])
+                hint = Hint("run " + command, Action.LOCK_PLATFORMS)
         if status.needs_reason and (obstacle := next(_find_obstacles(required, evidence, context), None)):
             reason, hint = obstacle
             status, detail = MirrorStatus.REJECTED, f"{detail}; {reason}"

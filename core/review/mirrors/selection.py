@@ -13,7 +13,6 @@ from lockwarden.core.review.mirrors.platforms import list_required_platforms
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, Severity
 from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.hashes import ZH
@@ -116,11 +115,7 @@ def find_release_blocker(review: Review, provider: ProviderReview) -> Problem | 
 
 
 def _select_package(provider: ProviderReview, audit: Audit, platform: Platform) -> Selection:
-    accepted = frozenset(
-        row.hash
-        for row in provider.rows
-        if row.locked and (row.verdict is Verdict.CONFIRMED or (row.approval is not None and not row.is_blocking))
-    )
+    accepted = frozenset(row.hash for row in provider.rows if row.is_accepted)
     candidates, reasons = [], []
     for result in audit.source_answers:
         package = result.package(platform)

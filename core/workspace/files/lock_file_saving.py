@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+from lockwarden.core.review.gate.model import PermittedContent
 from lockwarden.core.system.atomic_writing import describe_os_error, stage_file, sync_directory
 from lockwarden.core.system.symlinks import escapes_working_tree
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError, SaveError
@@ -10,7 +11,7 @@ from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_byt
 _RELOAD_HINT = "reload the lock file and make your changes again"
 
 
-def save_lock_file(path: Path, data: bytes, *, expected: bytes) -> None:
+def save_lock_file(path: Path, data: PermittedContent, *, expected: bytes) -> None:
     """Atomically write `data` if the lock file still contains `expected`.
 
     For a symlink, the target is replaced and keeps its mode, provided that it is in the same working tree. Raises
@@ -40,6 +41,11 @@ def save_lock_file(path: Path, data: bytes, *, expected: bytes) -> None:
             hint="make sure that the directory is writable and the disk is not full",
         ) from error
     sync_directory(target.parent)
+
+
+def undo_save(path: Path, original: bytes, *, saved: PermittedContent) -> None:
+    """Put back what the file contained before `saved` was written. Raises like `save_lock_file`."""
+    save_lock_file(path, PermittedContent(original), expected=saved)
 
 
 def _resolve_unchanged(path: Path, expected: bytes) -> Path:

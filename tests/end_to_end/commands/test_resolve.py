@@ -154,7 +154,7 @@ def test_merged_branch_cannot_override_policy(
     )
     assert f"{CONFIGURATION} as committed in HEAD" in result.err
     assert "✗ 1.4.0, the same version on both sides: cannot be locked" in result.out
-    assert "policy .lockwarden.hcl. That has no effect" in result.err
+    assert "error[fix-refused]" in result.out
     assert merge.lock_file.read_bytes() == before
 
 

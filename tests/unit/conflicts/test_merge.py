@@ -20,6 +20,7 @@ from lockwarden.core.conflicts.merge import MergeChoices, VersionPreference, par
 from lockwarden.core.conflicts.resolution import resolve_conflict, validate_merge_choices
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.gate.model import RefusalKind
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import InputError
@@ -46,7 +47,7 @@ def require(constraint: str, *gaps: str) -> ConfigurationRequirements:
 
 def test_possibly_replaced_release_is_not_resolved() -> None:
     resolution = make_resolution(conflict(entry_text(*AMD, BOGUS, OLD), entry_text(*ARM, BOGUS)), AUDIT)
-    assert [provider.may_be_replaced for provider in resolution.unresolved] == [True]
+    assert [provider.ruling.refusal.kind for provider in resolution.unresolved] == [RefusalKind.REPLACED]
     assert resolution.compute_exit_code(None) is ExitCode.FINDINGS
 
 
@@ -105,11 +106,17 @@ class TestOneVersion:
 
     def test_unchecked_hash_is_omitted_and_result_is_incomplete(self) -> None:
         only_amd = audit(origin_with(LINUX, listed_too=[DARWIN]))
-        resolution = make_resolution(conflict(entry_text(*AMD), entry_text(*ARM)), only_amd)
+        resolution = make_resolution(conflict(entry_text(*AMD), entry_text(AMD[0], *ARM)), only_amd)
         (provider,) = resolution.providers
         assert provider.entry is not None
         assert provider.entry.hash_set == {*AMD, ARM[0]}
         assert provider.is_incomplete
+        assert resolution.compute_exit_code(None) is ExitCode.INCOMPLETE
+
+    def test_unchecked_hash_beside_another_package_is_not_resolved(self) -> None:
+        only_amd = audit(origin_with(LINUX, listed_too=[DARWIN]))
+        resolution = make_resolution(conflict(entry_text(*AMD), entry_text(*ARM)), only_amd)
+        assert resolution.unresolved == resolution.providers
         assert resolution.compute_exit_code(None) is ExitCode.INCOMPLETE
 
     def test_conflicting_constraints_default_to_ours(self) -> None:

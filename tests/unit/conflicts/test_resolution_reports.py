@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.conflicts import json_report as json_resolution_module
 from lockwarden.core.conflicts.json_report import ResolvedFileJson, render_resolution_json
-from lockwarden.core.conflicts.text_report import render_resolution_text
+from lockwarden.core.conflicts.text_report import convert_to_result, render_resolution_text
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode
@@ -43,24 +43,23 @@ def test_text_shows_sides_result_omissions_and_diff() -> None:
     ]
     assert lines[9] == f"    omitted: ✗ unexplained {BOGUS} (line 8, platform unknown), from ours"
     assert "  -<<<<<<< HEAD" in lines
-    assert lines[-1] == "After resolving: Passed: 4 confirmed"
+    assert convert_to_result(resolved).review is resolved.review
 
 
 def test_possibly_replaced_release_is_not_resolved() -> None:
     conflict = make_resolved_file(HEADER + conflict_markers(entry_text(*AMD, BOGUS), entry_text(*ARM)), AUDIT)
-    assert any("may have been replaced" in line for line in render_resolution_text(conflict))
+    assert [problem.code for problem in convert_to_result(conflict).problems] == [ProblemCode.FIX_REFUSED]
     assert ResolvedFileJson.from_file(conflict, written=False).exit_code == 1
 
 
 def test_text_names_unresolved_providers() -> None:
-    lines = list(render_resolution_text(make_resolved_file(HEADER + entry_text(BOGUS) + entry_text(), AUDIT)))
+    resolved = make_resolved_file(HEADER + entry_text(BOGUS) + entry_text(), AUDIT)
+    lines = list(render_resolution_text(resolved))
     assert lines[0] == f"{PATH}: duplicate provider blocks"
     assert "  block-2 1.2.3, line 11: no hashes" in lines
-    assert (
-        "  ✗ 1.2.3, the same version on both sides: "
-        "cannot be locked because no hash is confirmed by a registry or mirror" in lines
-    )
-    assert lines[-1] == "Cannot write the lock file: no confirmed hash for registry.example.test/acme/widget"
+    assert "  ✗ 1.2.3, the same version on both sides: cannot be locked" in lines
+    (problem,) = convert_to_result(resolved).problems
+    assert (problem.code, problem.subject) == (ProblemCode.FIX_REFUSED, "registry.example.test/acme/widget")
 
 
 def test_many_conflicts_and_other_versions_are_counted() -> None:

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.evaluation import review_provider
-from lockwarden.core.review.repair_gate import find_new_problems
+from lockwarden.core.review.gate.releases import find_new_problems
 from lockwarden.core.values import ClientSettings, ProblemCode, Severity
 
 

@@ -212,10 +212,10 @@ class TestDecisions:
         assert result.render_lock_file(SECOND_READER) == result.lock_file.data
 
     def test_only_new_hashes_are_suggested(self) -> None:
-        result = review((*OWN, zh("planted")), audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
+        locked = (*OWN, zh("darwin_arm64"), zh("planted"))
+        result = review(locked, audit(origin_with(LINUX, DARWIN)), platforms=[LINUX, DARWIN])
         assert dict(result.list_suggestions(result.providers)) == {
-            HashKey.from_hash(ADDRESS, h1("darwin_arm64")): Decision.ADD,
-            HashKey.from_hash(ADDRESS, zh("darwin_arm64")): Decision.ADD,
+            HashKey.from_hash(ADDRESS, h1("darwin_arm64")): Decision.ADD
         }
 
     def test_decided_hash_is_not_suggested_again(self) -> None:

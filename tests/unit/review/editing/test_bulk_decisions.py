@@ -91,12 +91,12 @@ def test_decision_cycle_skips_ineligible_hashes() -> None:
     ]
 
 
-def test_accept_adds_new_hashes_and_counts_findings() -> None:
+def test_accept_adds_no_package_beside_a_bad_hash_and_counts_findings() -> None:
     review = audited()
     bulk = accept_suggested(review, [edge(review)], review, list_all_keys(review))
 
-    assert {key.hash for key, _ in bulk.decisions} == {EDGE.zh("linux_arm64").text, EDGE.zh("darwin_amd64").text}
-    assert {decision for _, decision in bulk.decisions} == {Decision.ADD}
+    assert review.find_withheld_suggestions(edge(review)).keys() == {EDGE.zh("linux_arm64"), EDGE.zh("darwin_amd64")}
+    assert bulk.decisions == ()
     assert "2 hashes" in bulk.summary
     assert "1 finding" in bulk.summary
 
@@ -105,7 +105,7 @@ def test_accept_all_summary_counts_providers() -> None:
     review = audited()
 
     assert (
-        "7 hashes for 2 providers; 2 findings"
+        "5 hashes for 1 provider; skipped 2 hashes"
         in accept_suggested(review, review.providers, review, list_all_keys(review)).summary
     )
 
@@ -195,7 +195,7 @@ def test_undisplayed_suggestions_are_not_accepted() -> None:
 
     assert accept_suggested(review, review.providers, None, list_all_keys(review)).decisions == ()
     assert "no more suggestions" in accept_suggested(review, review.providers, pending, list_all_keys(review)).summary
-    assert "skipped 7" in accept_suggested(review, review.providers, pending, list_all_keys(review)).summary
+    assert "skipped 5" in accept_suggested(review, review.providers, pending, list_all_keys(review)).summary
 
 
 def test_hidden_suggestions_are_skipped() -> None:

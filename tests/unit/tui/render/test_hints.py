@@ -84,7 +84,6 @@ CLI_ONLY_TERMS: Final = {
     "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
-    "core/conflicts/text_report.py": "--take",  # the report of `resolve`
     "core/fix/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
     "core/fix/model.py": "--level, --edit-constraints",  # interpolated into a `Hint`
     "core/review/planner.py": "--upgrade",  # replaces a command inside a `Hint`

@@ -1,13 +1,18 @@
-"""The hint for a release that `fix` refuses because of its signer."""
+"""The hints that several of the gate's refusals share."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
+from typing import Final
 
-from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
+from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hints import Remedy, quote_command
 from lockwarden.core.values.remedies import PinKey
+
+TAKE_SIDE_HINT: Final = Hint("choose a side's version with `--take`", Action.TAKE_SIDE)
+OTHER_SIDE_HINT: Final = TAKE_SIDE_HINT + ", or resolve the conflict in an editor"
 
 
 class InspectRelease(Remedy, frozen=True):
@@ -23,17 +28,32 @@ class InspectRelease(Remedy, frozen=True):
         )
 
 
-def suggest_key_review(entry: LockedProvider, signers: Collection[str], policy: Policy, releases: Releases) -> str:
+def suggest_key_review(
+    entry: LockedProvider, signers: Collection[str], policy: Policy, *, is_behind_mirror: bool
+) -> str:
     """Return the hint for a release that is signed by a new key. `signers` made its accepted signatures."""
     if not signers:
         return "ask the publisher why the release has no accepted signature"
     inspect = InspectRelease(entry.address, entry.version).offer()
     pin: str = PinKey(min(signers), entry.address, policy.file_name).offer()
     # A pin makes every check against a mirror alone incomplete.
-    if releases.is_behind_mirror(entry.address) and not policy.adds_origin(entry.address):
+    if is_behind_mirror and not policy.adds_origin(entry.address):
         block = f'sources {{ providers = ["{entry.address}"] with_origin = true }}'
         pin += f". Add `{block}` with it, because your mirror serves no signatures"
     hint = inspect + ". If the publisher confirms it, " + pin + ". Then update this branch, and try again"
     if policy.keys_for(entry.address):
         return hint
     return hint + ". A provider that has a pin accepts only pinned keys, so check the other roots that use it"
+
+
+def suggest_origin(purpose: str, provider: ProviderReview) -> Iterator[str]:
+    """Suggest `--with-origin`, unless it cannot work."""
+    is_offline = provider.audit is not None and provider.audit.is_offline
+    if not is_offline and not is_placeholder_host(provider.address.hostname.ascii):
+        yield Hint(f"add `--with-origin` to {purpose} the origin registry", Action.ADD_ORIGIN)
+
+
+def join_alternatives(first: str, *others: str) -> str:
+    for other in others:
+        first = first + ", or " + other  # Unlike `join`, `+` preserves a hint's action.
+    return first

@@ -1,26 +1,17 @@
-"""The gate before every write of `fix`: a proposed entry must be no worse than the one that it replaces.
+"""Find the platforms that an entry locks, that its sources serve, and that a new entry would lose."""
 
-The proposal is reviewed with the old entry as its base, so every rule of `check --base` applies.
-"""
-
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from collections.abc import Set as AbstractSet
 from enum import Enum, auto
-from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_WAITING, find_h1_platforms
+from lockwarden.core.review.repair_rules import find_h1_platforms
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Platform, ProblemCode, Severity
-from lockwarden.core.values.code_meanings import Fix
+from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import ZH
-from lockwarden.core.values.problem_codes import select_codes
-
-_BLOCKING_WARNINGS: Final = select_codes(Fix.DECISION)
-"""Warnings that ask a reviewer for a decision, which an unattended `fix` cannot make."""
 
 
 class Loss(Enum):
@@ -37,27 +28,9 @@ class LostPlatform(Struct, frozen=True):
     loss: Loss
 
 
-def find_new_problems(current: ProviderReview | None, proposed: ProviderReview) -> Iterator[Problem]:
-    """Yield the problems that forbid the write. Only a gap that the current entry has too may remain."""
-    known = () if current is None else current.problems
-    may_remain = FIXED_BY_HASHES
-    if current is not None and current.entry.version == proposed.entry.version:
-        may_remain |= FIXED_BY_WAITING
-    existing = {(problem.code, problem.subject) for problem in known if problem.code in may_remain}
-    blocking_warnings = _BLOCKING_WARNINGS
-    if current is None:
-        # Only a move to the other default registry swaps the hashes of a new entry, by dropping an own build.
-        blocking_warnings |= {ProblemCode.CHANGE_HASHES_SWAPPED}
-    for problem in proposed.problems:
-        needs_decision = problem.code in blocking_warnings and problem.severity is Severity.WARNING
-        is_new_error = problem.severity is Severity.ERROR and (problem.code, problem.subject) not in existing
-        if needs_decision or is_new_error:
-            yield problem
-
-
 def find_locked_platforms(provider: ProviderReview) -> frozenset[Platform]:
     """Return the platforms on which the entry lets `init` install a package, through an `h1` or a `zh`."""
-    accepted = (row for row in provider.rows if row.verdict is Verdict.CONFIRMED or row.approval is not None)
+    accepted = (row for row in provider.rows if row.is_accepted)
     platforms = {platform for row in accepted for platform in row.platforms}
     # A mirror lists no zh hashes. They come from one checksum file, so they cover whatever the mirror serves.
     if any(row.verdict is Verdict.UNCHECKED and row.hash.scheme == ZH for row in provider.rows):

@@ -1,0 +1,81 @@
+"""Collect the signs of tampering in all lock files of a run, before any entry is planned."""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.batch import LockedRelease
+from lockwarden.core.fix.entries import find_committed_entry, find_old_entry
+from lockwarden.core.fix.model import FixTarget
+from lockwarden.core.fix.releases import Releases
+from lockwarden.core.fix.tampering import find_swapped_package, inspect_entry
+from lockwarden.core.review.gate.model import Refusal, RefusalKind, Tampering
+from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, find_unfixable_error
+from lockwarden.core.values import Platform, ProviderAddress, Version
+from lockwarden.core.workspace.context_finder import ContextFinder
+
+
+class SelectedRelease(NamedTuple):
+    address: ProviderAddress
+    version: Version
+    target: FixTarget
+    platforms: frozenset[Platform]
+    releases: Releases
+
+
+Findings = dict[tuple[str, ProviderAddress], Tampering]
+"""By the lock file's path and the provider."""
+
+
+async def collect_findings(selections: Iterable[SelectedRelease], finder: ContextFinder) -> Findings:
+    """What one lock file shows about a release or a mirror also applies to the others, whatever their order."""
+    inspected = [(selected, await _inspect(selected, finder)) for selected in selections]
+
+    replaced: dict[LockedRelease, str] = {}
+    swapped: dict[tuple[Releases, ProviderAddress], Refusal] = {}
+    for (address, version, target, _, releases), found in inspected:
+        old = find_old_entry(address, target)
+        if old is not None and _is_replaced(found.current):
+            replaced[address, old.version] = target.lock_file.path
+        if _is_replaced(found.committed):
+            replaced[address, version] = target.lock_file.path
+        if found.swapped is not None:
+            swapped[releases, address] = found.swapped
+
+    findings: Findings = {}
+    for (address, version, target, _, releases), found in inspected:
+        findings[target.lock_file.path, address] = replace(
+            found, replaced_in=replaced.get((address, version), ""), swapped=swapped.get((releases, address))
+        )
+    return findings
+
+
+async def _inspect(selected: SelectedRelease, finder: ContextFinder) -> Tampering:
+    """Return what one lock file and its history show."""
+    address, version, target, platforms, releases = selected
+    found, keeps_hashes = Tampering(), False
+
+    old = find_old_entry(address, target)
+    if old is not None and old.address == address:
+        review = releases.review(old, target.context, platforms)
+        is_outgoing = old.version != version
+        # An error such as an unpinned key rejects every hash, which says nothing about the packages.
+        if not is_outgoing and find_unfixable_error(review, FIXED_BY_HASHES):
+            return found
+        found = await inspect_entry(review, target, releases, finder)
+        if is_outgoing:
+            found = replace(found, swapped=find_swapped_package(old, target, releases))
+        elif found.owner is None:
+            keeps_hashes = any(row.locked and row.hash.usable and not row.is_blocking for row in review.rows)
+
+    # If none of the entry's hashes stays, the committed entry is the only record of the selected release.
+    committed = find_committed_entry(address, target)
+    if committed is not None and committed.version == version and not keeps_hashes:
+        at_base = await inspect_entry(releases.review(committed, target.context), target, releases, finder)
+        found = replace(found, committed=at_base.current)
+    return found
+
+
+def _is_replaced(finding: Refusal | None) -> bool:
+    return finding is not None and finding.kind is RefusalKind.REPLACED

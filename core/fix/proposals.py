@@ -1,0 +1,98 @@
+"""Put a planned entry before the gate in `review/gate`, and raise its refusal as an error of `fix`."""
+
+from msgspec.structs import replace
+
+from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedError, FixTarget, SignerRefusedError
+from lockwarden.core.fix.releases import Releases
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.classification import find_pinned_namesakes
+from lockwarden.core.review.gate.decision import decide_write
+from lockwarden.core.review.gate.model import (
+    PlatformNeeds,
+    Refusal,
+    RefusalKind,
+    Repair,
+    Ruling,
+    Tampering,
+)
+from lockwarden.core.review.gate.old_entries import check_kept_release
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import ProviderAddress
+
+
+def refuse_early(current: ProviderReview, tampering: Tampering, target: FixTarget, releases: Releases) -> None:
+    """Raise FixRefusedError if the gate would refuse any repair of this version, which saves its downloads."""
+    is_behind_mirror = releases.is_behind_mirror(current.address)
+    for refusal in check_kept_release(current, tampering, target.context, is_behind_mirror=is_behind_mirror):
+        raise _build_error(refusal)
+
+
+def pass_gate(
+    plan: EntryPlan, entry: LockedProvider, draft: ProviderReview, target: FixTarget, releases: Releases
+) -> Ruling:
+    """Return the ruling that accepts the entry. Raises FixRefusedError."""
+    platforms = PlatformNeeds(
+        requested=plan.platforms.requested,
+        named=plan.named_platforms,
+        optional=plan.optional,
+        had_h1=plan.had_h1,
+        was_locked=plan.was_locked,
+        is_automatic=plan.platforms.is_automatic,
+    )
+    repair = Repair(
+        entry=entry,
+        rules=target.context,
+        current=plan.current,
+        previous=plan.previous,
+        draft=draft,
+        proposed=_review_against_old(plan, entry, target, releases),
+        is_relocked=plan.is_relocked,
+        platforms=platforms,
+        tampering=plan.tampering,
+        pinned_namesakes=_list_pinned_namesakes(entry.address, target),
+        client=target.client,
+        is_behind_mirror=releases.is_behind_mirror(entry.address),
+    )
+    ruling = decide_write(repair)
+    if ruling.refusal is not None:
+        raise _build_error(ruling.refusal)
+    return ruling
+
+
+def _list_pinned_namesakes(address: ProviderAddress, target: FixTarget) -> tuple[ProviderAddress, ...]:
+    if target.lock_file.provider(address) is not None:
+        return ()
+    files = (target.lock_file, target.committed)
+    namesakes = (old for file in files for old in find_pinned_namesakes(address, file, target.context.policy))
+    return tuple(dict.fromkeys(namesakes))
+
+
+def _build_error(refusal: Refusal) -> FixRefusedError:
+    if refusal.kind is RefusalKind.INCOMPLETE:
+        return FixIncompleteError(refusal.message, hint=refusal.hint)
+    if refusal.kind is RefusalKind.SIGNER:
+        return SignerRefusedError(refusal.message, hint=refusal.hint)
+    return FixRefusedError(refusal.message, hint=refusal.hint)
+
+
+def _review_against_old(
+    plan: EntryPlan, after: LockedProvider, target: FixTarget, releases: Releases
+) -> ProviderReview:
+    """Review the proposal as `check --base` would, with the old entry as the base."""
+    if plan.previous is None:
+        return releases.review(after, target.context, plan.platforms.requested)
+
+    old = plan.previous.entry
+    is_same_release = (old.address, old.version) == (after.address, after.version)
+    if is_same_release:
+        # The gate judges these removals separately, so they must not count against the proposal.
+        old = replace(old, hashes=tuple(locked for locked in old.hashes if locked.hash not in plan.removed))
+    base = BaseSide(
+        name="the current lock file",
+        commit="",
+        lock_file=replace(target.lock_file, providers=(old,), moved=()),
+        moved={} if old.address == after.address else {after.address: old},
+        audits=(releases.get_audit(old),),
+    )
+    return releases.review(after, target.context.with_sides([base]), plan.platforms.requested)

@@ -1,0 +1,77 @@
+"""Decide whether a command may write an entry without a person's decision.
+
+A write must not accept a replaced package, erase the evidence of one, or leave an entry worse than it was.
+A refusal leaves that entry unchanged, and does not stop the others.
+"""
+
+from collections.abc import Iterator, Mapping
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.model import LockedHash
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.gate import additions, old_entries, platforms, releases, signers
+from lockwarden.core.review.gate.model import Addition, Merge, Refusal, Repair, Ruling
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import Hash
+
+
+def decide_write(proposal: Addition | Merge | Repair) -> Ruling:
+    """Accept the entry, possibly with warnings or without some of its new hashes, or refuse it."""
+    withheld = additions.find_withheld_hashes(proposal)
+    warnings, problems = [], []
+    for finding in _apply_rules(proposal, withheld):
+        if isinstance(finding, Refusal):
+            return Ruling(refusal=finding, withheld=withheld)
+        if isinstance(finding, Problem):
+            problems.append(finding)
+        else:
+            warnings.append(finding)
+
+    hashes = tuple(locked for locked in proposal.entry.hashes if locked.hash not in withheld)
+    entry = replace(proposal.entry, hashes=hashes)
+    return Ruling(entry=entry, withheld=withheld, warnings=tuple(warnings), problems=tuple(problems))
+
+
+def _apply_rules(
+    proposal: Addition | Merge | Repair, withheld: Mapping[Hash, Refusal]
+) -> Iterator[Refusal | Problem | str]:
+    """Yield the refusals and the warnings. An addition needs no rule here, because it keeps all that is locked."""
+    if isinstance(proposal, Merge):
+        # 1. A side's rejected hash may be the only record of what was published.
+        yield from old_entries.check_sides(proposal)
+        # 2. The selected release must have a hash to lock, and bring no error.
+        yield from releases.check_merged_release(proposal, withheld)
+        # 3. A person has already chosen each side's version, so another signer is only a warning.
+        yield from signers.compare_sides(proposal)
+
+    if isinstance(proposal, Repair):
+        # 1. A repair must not hide a fault of the release. Leaving that release is allowed, with a warning.
+        yield from old_entries.check_old_entry(proposal)
+        # 2. The release must have no error of its own, such as a bad signature or a package mismatch.
+        yield from releases.check_release_errors(proposal)
+        # 3. No locked hash vouches for a relocked entry, so it must agree with everything else that is known.
+        if proposal.is_relocked:
+            yield from releases.check_relocked_release(proposal)
+            yield from signers.compare_with_earlier_runs(proposal)
+        # 4. A repair is written whole or not at all.
+        yield from platforms.check_h1_hashes(proposal)
+        yield from withheld.values()
+        # 5. `check --base` must find no new error and no new signer.
+        yield from releases.check_new_problems(proposal)
+        yield from signers.warn_about_lapsed_pins(proposal)
+        # 6. `init` must keep working on the platforms that were locked.
+        yield from platforms.check_lost_platforms(proposal)
+
+
+def propose_additions(
+    current: ProviderReview, rules: ReviewContext, *, accepts_unmatched_mirror: bool = False
+) -> Addition:
+    """Propose the authenticated hashes that the client would add."""
+    rows = [row for row, _ in current.suggested]
+    if accepts_unmatched_mirror:
+        rows += (row for row in current.rows if row.needs_consent)
+    added = (LockedHash(hash=row.hash, line=0) for row in rows)
+    entry = replace(current.entry, hashes=(*current.entry.hashes, *added))
+    return Addition(entry=entry, rules=rules, current=current, accepts_unmatched_mirror=accepts_unmatched_mirror)

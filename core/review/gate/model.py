@@ -1,0 +1,120 @@
+"""The inputs and the result of the gate."""
+
+from collections.abc import Mapping
+from enum import Enum, auto
+from typing import NewType
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import Client, Hash, Platform, ProviderAddress
+
+PermittedContent = NewType("PermittedContent", bytes)
+"""The only type that a lock file is saved from. `content.py` and `by_hand.py` produce it."""
+
+
+class RefusalKind(Enum):
+    REVIEW = auto()
+    """A person has to decide."""
+    REPLACED = auto()
+    """A locked package may have been replaced."""
+    SIGNER = auto()
+    """The release has another signer than the entry that it would replace."""
+    INCOMPLETE = auto()
+    """Something could not be checked, so a later run may succeed."""
+
+
+class Refusal(Struct, frozen=True):
+    message: str
+    hint: str = ""
+    kind: RefusalKind = RefusalKind.REVIEW
+
+
+class Ruling(Struct, frozen=True, kw_only=True):
+    """The result of `decide_write`. An empty one permits nothing."""
+
+    entry: LockedProvider | None = None
+    """The proposed entry without the withheld hashes, or None if it is refused."""
+    refusal: Refusal | None = None
+    withheld: Mapping[Hash, Refusal] = {}
+    warnings: tuple[str, ...] = ()
+    problems: tuple[Problem, ...] = ()
+    """The warnings that `check --base` also gives, with their codes."""
+
+
+class Proposal(Struct, frozen=True, kw_only=True):
+    """An entry that a command wants to write. Each review has an entry and the evidence about its release."""
+
+    entry: LockedProvider
+    rules: ReviewContext
+
+
+class Addition(Proposal, frozen=True, kw_only=True):
+    """More hashes for a locked release, from `lock` or the TUI's `a` and `A`."""
+
+    current: ProviderReview
+    accepts_unmatched_mirror: bool = False
+
+
+class Merge(Proposal, frozen=True, kw_only=True):
+    """The resolution of a conflict."""
+
+    sides: tuple[ProviderReview, ...]
+    """The entry of each side that has one, under that side's rules."""
+    selected: ProviderReview
+    """The side whose version and rules the entry has."""
+    keeps_our_version: bool
+
+
+class Tampering(Struct, frozen=True, kw_only=True):
+    """What the Git history, earlier runs and the other lock files show about one provider in one lock file."""
+
+    current: Refusal | None = None
+    """Why a bad hash of the current entry may be the record of a package that used to be published."""
+    committed: Refusal | None = None
+    """The same for the committed entry, if the selected version is the committed one."""
+    owner: ProviderReview | None = None
+    """If someone edited the version and left the hashes, their review against the version that they belong to."""
+    replaced_in: str = ""
+    """A lock file whose hashes show that the selected release may have been replaced."""
+    swapped: Refusal | None = None
+    """Why the mirror may have swapped one of the provider's packages, in any lock file."""
+
+
+class PlatformNeeds(Struct, frozen=True, kw_only=True):
+    """See `EntryPlan` for the fields, and `fix/entries.py` for the rules that set them."""
+
+    requested: frozenset[Platform]
+    named: frozenset[Platform]
+    optional: frozenset[Platform]
+    had_h1: frozenset[Platform]
+    was_locked: frozenset[Platform]
+    is_automatic: bool
+
+
+class Repair(Proposal, frozen=True, kw_only=True):
+    """An entry from `fix` or `upgrade`, which may remove hashes and choose another version."""
+
+    current: ProviderReview | None
+    previous: ProviderReview | None
+    """The review of the release that the old hashes belong to, which may have another version or registry."""
+    draft: ProviderReview
+    """The review of the new entry before any hash was added."""
+    proposed: ProviderReview
+    """The review of the new entry, with the previous one as its base."""
+    is_relocked: bool
+    """Whether the release has no locked hashes yet, so that nothing but the sources vouches for it."""
+    platforms: PlatformNeeds
+    tampering: Tampering
+    pinned_namesakes: tuple[ProviderAddress, ...]
+    """For a new provider without a pin, the pinned ones of the same name that it may replace."""
+    client: Client
+    is_behind_mirror: bool
+
+    @property
+    def is_move(self) -> bool:
+        """Whether the entry moves to the other default registry."""
+        return self.previous is not None and self.previous.address != self.entry.address

@@ -1,0 +1,105 @@
+"""The gate's rules for the entry that a write replaces. Its hashes are the only record of what was published."""
+
+from collections.abc import Iterator
+
+from lockwarden.core.review.checks.denials import DENIAL_CODES
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.gate.hints import join_alternatives, suggest_origin
+from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair, Tampering
+from lockwarden.core.review.gate.responses import describe_missing_response
+from lockwarden.core.review.gate.signers import check_same_signer
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.repair_rules import (
+    FIXED_BY_HASHES,
+    FIXED_BY_VERSION,
+    find_replaced_platforms,
+    find_unfixable_error,
+    find_unmatched_package,
+    may_be_unmirrored,
+    was_published,
+)
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Hash
+from lockwarden.core.values.remedies import REVIEW_HINT
+
+
+def check_old_entry(repair: Repair) -> Iterator[Refusal | str]:
+    current = repair.current
+    if current is not None and current.entry.version == repair.entry.version:
+        yield from check_kept_release(current, repair.tampering, repair.rules, is_behind_mirror=repair.is_behind_mirror)
+    elif current is not None and (fault := next(_describe_faults(current, repair), "")):
+        # The new version discards every hash, so this warning is what remains of the evidence.
+        yield f"the old version {current.entry.version} had a problem: {fault}"
+
+    # Editing or deleting the entry must not make it possible to lock a replaced release afresh.
+    if repair.is_relocked and repair.tampering.committed is not None:
+        yield repair.tampering.committed
+
+
+def check_kept_release(
+    current: ProviderReview, tampering: Tampering, rules: ReviewContext, *, is_behind_mirror: bool
+) -> Iterator[Refusal]:
+    """Refuse a repair that keeps the version and could hide tampering. This does not depend on the new entry."""
+    version = current.entry.version
+
+    # 1. Only missing or wrong hashes can be repaired. New hashes would make other errors disappear from the report.
+    if error := find_unfixable_error(current, FIXED_BY_HASHES):
+        hint: str = REVIEW_HINT
+        if error.code in DENIAL_CODES:
+            hint = error.hint
+        yield Refusal(f"version {version} needs a manual review ({error.message})", hint)
+
+    # 2. The release has a new signer, or a bad hash may belong to a package that was replaced or is no longer served.
+    yield from check_same_signer(current, rules, is_behind_mirror=is_behind_mirror)
+    if tampering.current is not None:
+        yield tampering.current
+
+    # 3. A trusted mirror may merely lack the hash's package. Only the origin registry knows every platform.
+    has_own_hashes = tampering.owner is None
+    if has_own_hashes and may_be_unmirrored(current):
+        yield Refusal(
+            f"a hash of version {version} may belong to a platform that the mirror lacks",
+            join_alternatives(*suggest_origin("check the hash at", current), REVIEW_HINT),
+        )
+
+
+def _describe_faults(outgoing: ProviderReview, repair: Repair) -> Iterator[str]:
+    """Yield what is wrong with a release that is being left. The later faults usually follow from the first."""
+    if error := find_unfixable_error(outgoing, FIXED_BY_VERSION):
+        yield error.message
+    for refusal in check_same_signer(outgoing, repair.rules):
+        yield refusal.message
+    if repair.tampering.current is not None:
+        yield repair.tampering.current.message
+    # An unchecked hash may have been a bad one.
+    if outgoing.counts.get(Verdict.UNCHECKED) and (reason := describe_missing_response(outgoing)):
+        yield f"its hashes could not be verified ({reason})"
+    if restriction := find_unmatched_package(outgoing):
+        yield restriction.reason
+
+
+def check_sides(merge: Merge) -> Iterator[Refusal]:
+    """Refuse if omitting a side's rejected hashes could hide that the release was replaced."""
+    if not merge.entry.protects:
+        return  # The reason to give is that no hash is confirmed.
+    explained = find_explained_hashes(merge)
+    for side in merge.sides:
+        if side.entry.version != merge.entry.version:
+            continue
+        accepted = {row.hash for row in side.rows if row.is_accepted}
+        own = side.entry.hash_set - (explained - accepted)
+        if find_replaced_platforms(side, own) or was_published(side, own, merge.rules):
+            yield Refusal(
+                f"the packages of {side.entry.version} may have been replaced since they were locked",
+                "ask the publisher whether the release was replaced, then resolve the conflict in an editor",
+                RefusalKind.REPLACED,
+            )
+
+
+def find_explained_hashes(merge: Merge) -> frozenset[Hash]:
+    """Return the hashes that some side's rules accept, or that a line-based merge took from another version."""
+    explained = set(merge.entry.hash_set)
+    for side in merge.sides:
+        if side.entry.version != merge.entry.version:
+            explained.update(row.hash for row in side.rows if row.observations)
+    return frozenset(explained)

@@ -1,0 +1,147 @@
+"""The gate's rules for the platforms of a repaired entry. `fix/entries.py` has a table of them."""
+
+from collections.abc import Iterator
+
+from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.gate.hints import join_alternatives, suggest_origin
+from lockwarden.core.review.gate.model import PlatformNeeds, Refusal, Repair
+from lockwarden.core.review.gate.responses import check_responses, check_signer_is_known
+from lockwarden.core.review.locked_platforms import (
+    Loss,
+    find_locked_platforms,
+    find_lost_platforms,
+    find_served_platforms,
+    format_platforms,
+)
+from lockwarden.core.review.outgoing_entries import count_unknown_h1, has_only_origin
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.repair_rules import (
+    find_h1_platforms,
+)
+from lockwarden.core.review.verdicts.pending_checks import suggest_origin_check
+from lockwarden.core.review.version_advice import suggest_version_for
+from lockwarden.core.values import Action, Hint, Platform, ProblemCode
+from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.remedies import suggest_adding_directory, suggest_unhiding
+
+
+def check_h1_hashes(repair: Repair) -> Iterator[Refusal]:
+    """Refuse if a needed platform got no `h1`."""
+    needs, draft, proposed = repair.platforms, repair.draft, repair.proposed
+    h1_platforms = find_h1_platforms(proposed)
+    has_no_h1 = repair.is_relocked and not h1_platforms
+
+    # If the policy or an untrusted mirror is why a hash was not added, that explains more than "no package".
+    needed = needs.requested - needs.optional
+    if has_no_h1 or needed - h1_platforms:
+        yield from check_signer_is_known(draft)
+        for row in draft.rows:
+            if row.withheld and row.computed and row.restriction:
+                yield Refusal(row.restriction.reason, hint=row.explain_withheld())
+
+    # A named platform must get an `h1`. The others may be missing, as long as the entry gets some `h1`.
+    mandatory = needs.named
+    if has_no_h1:
+        mandatory = needs.requested
+    if missing := mandatory - h1_platforms:
+        yield from check_responses(draft)  # A failed download does not show that the package is missing.
+        for problem in draft.problems:
+            if problem.code is ProblemCode.NO_EXECUTABLE:
+                message = f"version {proposed.entry.version} cannot be locked ({problem.message})"
+                yield Refusal(message, hint=problem.hint)
+        yield Refusal(
+            f"version {proposed.entry.version} has no verified package for {format_platforms(missing)}",
+            hint=_suggest_other_package(missing, draft, repair.rules),
+        )
+
+
+def _suggest_other_package(missing: frozenset[Platform], draft: ProviderReview, rules: ReviewContext) -> str:
+    audit, entry = draft.audit, draft.entry
+    assert audit is not None  # noqa: S101 - the draft's release has been audited
+    own_builds = (row.explain_withheld() for row in draft.rows if row.platforms & missing)
+    if hint := next(filter(None, own_builds), ""):
+        return hint
+    if hiding := [result.source.location for result in audit.hiding_results]:
+        return suggest_unhiding(entry.address, hiding)
+    if audit.hidden_mirrors and all(result.outcome is not Outcome.ANSWERED for result in audit.source_answers):
+        return suggest_adding_directory(entry.address, audit.hidden_mirrors[0])
+    # The mirror has the packages, but a pinned key accepts them only with the origin registry's signature.
+    packages = (package for result in audit.source_answers for package in result.packages)
+    served = {package.platform for package in packages if package.outcome is Outcome.ANSWERED}
+    if missing <= served and audit.origin is None:
+        return suggest_origin_check(audit)
+    other_version = suggest_version_for(missing, entry, audit, rules)
+    return other_version or "select other platforms, or a version or mirror that has this package"
+
+
+def check_lost_platforms(repair: Repair) -> Iterator[Refusal | str]:
+    """Refuse to lose a platform that the publisher may still build. Yield a warning for any other loss."""
+    needs, proposed = repair.platforms, repair.proposed
+    version = proposed.entry.version
+    losses = find_lost_platforms(proposed, needs.had_h1, needs.was_locked)
+
+    # A mirror that has not copied a package yet must not cost a teammate their platform.
+    if not_served := [item.platform for item in losses if item.loss is Loss.NOT_SERVED]:
+        yield Refusal(
+            f"{format_platforms(not_served)} would no longer be locked, because no source in use serves that package "
+            f"of version {version}",
+            hint=_suggest_other_source(not_served, proposed),
+        )
+
+    discontinued = {item.platform for item in losses}
+    if discontinued:
+        names = format_platforms(discontinued)
+        yield f"{names}: no longer locked, because the publisher builds no such package of version {version}"
+    if not_added := needs.optional - find_h1_platforms(proposed) - discontinued:
+        names = format_platforms(not_added)
+        yield f"{names}: no h1 was added, because version {version} has no verified package for it"
+
+    if repair.is_relocked and repair.previous is not None:
+        yield from _check_unknown_platforms(needs, repair.previous, proposed)
+        yield from _warn_about_lost_zh_hashes(repair.previous, proposed)
+
+
+def _check_unknown_platforms(
+    needs: PlatformNeeds, previous: ProviderReview, proposed: ProviderReview
+) -> Iterator[Refusal | str]:
+    """Handle old `h1` hashes that match no known platform, such as those of a withdrawn version."""
+    served = find_served_platforms(proposed)
+    has_every_platform = has_only_origin(proposed) and served <= find_h1_platforms(proposed)
+    if not count_unknown_h1(previous) or has_every_platform:
+        return
+    has_fewer_platforms = len(find_h1_platforms(proposed)) < _count_hashes(previous.entry, H1)
+    # With `zh` hashes, `init` still works on a platform that has lost its `h1`.
+    has_zh = _count_hashes(proposed.entry, ZH) > 0
+    if has_fewer_platforms and not has_zh and needs.is_automatic:
+        yield Refusal(
+            f"version {previous.entry.version} is no longer available, so its h1 hashes cannot be matched to "
+            "platforms, and the new version would have fewer",
+            hint=Hint("name each platform that you need with `--platform`", Action.CHOOSE_PLATFORMS),
+        )
+    yield (
+        "some old h1 hashes could not be matched to a platform, so they may have no replacement. Check "
+        "that all your platforms are still locked"
+    )
+
+
+def _warn_about_lost_zh_hashes(previous: ProviderReview, proposed: ProviderReview) -> Iterator[str]:
+    if _count_hashes(previous.entry, ZH) and not _count_hashes(proposed.entry, ZH):
+        yield (
+            "the provider now has only h1 hashes and no zh hashes, so `init` will work only on "
+            f"{format_platforms(find_locked_platforms(proposed))}. Lock your other platforms too, or lock from the "
+            "origin registry to get its zh hashes"
+        )
+
+
+def _count_hashes(entry: LockedProvider, scheme: str) -> int:
+    return sum(hash_.scheme == scheme for hash_ in entry.hash_set)
+
+
+def _suggest_other_source(platforms: list[Platform], proposed: ProviderReview) -> str:
+    options = " ".join(f"--drop-platform {platform}" for platform in platforms)
+    drop = Hint(f"add `{options}` if you no longer need it", Action.DROP_PLATFORM, options=options)
+    if proposed.audit is not None and proposed.audit.origin is not None:
+        return "try again once the package is available, or " + drop
+    return join_alternatives("copy the package to the mirror", *suggest_origin("get it from", proposed), drop)

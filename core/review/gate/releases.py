@@ -1,0 +1,108 @@
+"""The gate's rules for the release that a write locks."""
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.review.changes.signer_rules import list_signers
+from lockwarden.core.review.gate.hints import OTHER_SIDE_HINT, suggest_key_review
+from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair
+from lockwarden.core.review.gate.responses import check_responses, check_signer_is_known, is_at_origin
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_WAITING, find_unfixable_error
+from lockwarden.core.values import Action, Hash, ProblemCode, Severity
+from lockwarden.core.values.code_meanings import Fix
+from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.problem_codes import select_codes
+
+_BLOCKING_WARNINGS: Final = select_codes(Fix.DECISION)
+_SKIP_VERSION_HINT: Final = "to skip this version, exclude it with `!=` in the provider's `version` constraint"
+_SIGNER_CODES: Final = frozenset({ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.KEY_CHANGED})
+_MOVE_CODES: Final = frozenset({ProblemCode.CHANGE_HASHES_SWAPPED, ProblemCode.CHANGE_PROTECTION_REMOVED})
+
+
+def check_release_errors(repair: Repair) -> Iterator[Refusal]:
+    error = find_unfixable_error(repair.draft, FIXED_BY_HASHES)
+    if error is None:
+        return
+    # In a move between registries, a mismatch may be an own build that is not approved for the new address yet.
+    if error.code is ProblemCode.OTHER_BYTES and repair.is_move:
+        swaps = (problem for problem in repair.proposed.problems if problem.code is ProblemCode.CHANGE_HASHES_SWAPPED)
+        error = next(swaps, error)
+    yield _build_refusal(error, repair)
+
+
+def check_relocked_release(repair: Repair) -> Iterator[Refusal]:
+    yield from check_responses(repair.draft)
+    yield from check_signer_is_known(repair.draft)
+    if path := repair.tampering.replaced_in:
+        yield Refusal(
+            f"version {repair.entry.version} may have been republished: it does not match the hashes in {path}",
+            f"review this provider's findings in {path} before you lock this version",
+            RefusalKind.REPLACED,
+        )
+    # A mirror that has swapped one package needs the origin registry's confirmation of any other.
+    if repair.tampering.swapped is not None and not is_at_origin(repair.draft):
+        yield repair.tampering.swapped
+
+
+def check_new_problems(repair: Repair) -> Iterator[Refusal]:
+    for problem in find_new_problems(repair.current, repair.proposed):
+        yield _build_refusal(problem, repair)
+
+
+def find_new_problems(current: ProviderReview | None, proposed: ProviderReview) -> Iterator[Problem]:
+    """Yield the problems that forbid the write. Only a gap that the current entry has too may remain."""
+    known = () if current is None else current.problems
+    may_remain = FIXED_BY_HASHES
+    if current is not None and current.entry.version == proposed.entry.version:
+        may_remain |= FIXED_BY_WAITING
+    existing = {(problem.code, problem.subject) for problem in known if problem.code in may_remain}
+    blocking_warnings = _BLOCKING_WARNINGS
+    if current is None:
+        # Only a move to the other default registry swaps the hashes of a new entry, by dropping an own build.
+        blocking_warnings |= {ProblemCode.CHANGE_HASHES_SWAPPED}
+    for problem in proposed.problems:
+        needs_decision = problem.code in blocking_warnings and problem.severity is Severity.WARNING
+        is_new_error = problem.severity is Severity.ERROR and (problem.code, problem.subject) not in existing
+        if needs_decision or is_new_error:
+            yield problem
+
+
+def check_merged_release(merge: Merge, withheld: Mapping[Hash, Refusal]) -> Iterator[Refusal]:
+    version = merge.entry.version
+    has_hash = any(hash_.usable and hash_ not in withheld for hash_ in merge.entry.hash_set)
+
+    # Keeping our own version makes nothing worse. Its errors matter only as the reason why no hash is left.
+    if not merge.keeps_our_version or not has_hash:
+        for problem in merge.selected.problems:
+            if problem.severity is Severity.ERROR and problem.code not in FIXED_BY_HASHES:
+                yield Refusal(f"version {version} needs a manual review ({problem.message})", OTHER_SIDE_HINT)
+
+    # A hash must not be lost to an outage, because the conflict cannot be resolved a second time.
+    yield from (refusal for refusal in withheld.values() if refusal.kind is RefusalKind.INCOMPLETE)
+
+    # An entry without hashes would accept any package.
+    if not has_hash:
+        yield from withheld.values()
+        yield from check_responses(merge.selected)
+        kind = RefusalKind.REVIEW
+        if merge.selected.incomplete:
+            kind = RefusalKind.INCOMPLETE
+        yield Refusal(f"no hash of version {version} is confirmed by a registry or mirror", OTHER_SIDE_HINT, kind)
+
+
+def _build_refusal(problem: Problem, repair: Repair) -> Refusal:
+    message = f"version {repair.entry.version} needs a manual review ({problem.message})"
+    if problem.code in _SIGNER_CODES:
+        signers = list_signers(repair.draft.audit)
+        hint = suggest_key_review(repair.entry, signers, repair.rules.policy, is_behind_mirror=repair.is_behind_mirror)
+        return Refusal(message, hint, RefusalKind.SIGNER)
+    # No option of `fix` accepts such a release, so the way forward is the client's own migration.
+    if repair.is_move and problem.code in _MOVE_CODES:
+        migrate = f". If you accept the release as it is, lock it with `{repair.client.command} init`"
+        return Refusal(message, problem.hint + migrate)
+    # Advising `fix` would send the user in a circle.
+    if not problem.hint or suggests(problem.hint, Action.FIX):
+        return Refusal(message, _SKIP_VERSION_HINT)
+    return Refusal(message, problem.hint)

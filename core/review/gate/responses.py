@@ -1,0 +1,40 @@
+"""Tell whether the sources have said enough about a release for the gate to decide."""
+
+from collections.abc import Iterator
+
+from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.review.gate.model import Refusal, RefusalKind
+from lockwarden.core.review.incomplete_sources import iter_open_requests
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import ProblemCode
+
+
+def is_at_origin(provider: ProviderReview) -> bool:
+    audit = provider.audit
+    return audit is not None and audit.origin is not None and audit.origin.outcome is Outcome.ANSWERED
+
+
+def has_missing_response(provider: ProviderReview) -> bool:
+    return bool(describe_missing_response(provider))
+
+
+def describe_missing_response(provider: ProviderReview) -> str:
+    return next((request.text for request in iter_open_requests(provider, reported=())), "")
+
+
+def check_responses(provider: ProviderReview) -> Iterator[Refusal]:
+    """Refuse if any request for the release failed or was skipped."""
+    if reason := describe_missing_response(provider):
+        hints = (request.hint for request in iter_open_requests(provider, reported=()))
+        hint = next(filter(None, hints), "try again when the registry or mirror is available")
+        yield Refusal(
+            f"version {provider.entry.version} could not be verified ({reason})", hint, RefusalKind.INCOMPLETE
+        )
+
+
+def check_signer_is_known(provider: ProviderReview) -> Iterator[Refusal]:
+    """Refuse if the policy denies a key that may have signed the release."""
+    for problem in provider.problems:
+        if problem.code is ProblemCode.DENIED_KEY_UNCHECKED:
+            message = f"version {provider.entry.version} cannot be locked ({problem.message})"
+            yield Refusal(message, problem.hint, RefusalKind.INCOMPLETE)

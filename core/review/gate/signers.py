@@ -1,0 +1,119 @@
+"""The gate's comparisons of signers. For a repair, they add to those that `check --base` makes."""
+
+from collections.abc import Collection, Iterator
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.broken_releases import list_release_faults, list_revoked_signers
+from lockwarden.core.review.changes.kinds import ChangeContext
+from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.changes.other_versions import collect_origin_signers
+from lockwarden.core.review.changes.signer_rules import (
+    check_signers,
+    format_fingerprints,
+    is_official_build,
+    is_unsigned,
+    list_signers,
+    report_lapsed_pin,
+)
+from lockwarden.core.review.context import ReviewContext, build_evidence
+from lockwarden.core.review.gate.hints import OTHER_SIDE_HINT, suggest_key_review
+from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair
+from lockwarden.core.review.gate.responses import is_at_origin
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import Severity
+
+
+def check_same_signer(
+    provider: ProviderReview, rules: ReviewContext, *, is_behind_mirror: bool = False
+) -> Iterator[Refusal]:
+    """Refuse a release that an earlier run saw with another signer."""
+    audit = provider.audit
+    is_pinned = bool(rules.policy.keys_for(provider.address))  # Then the policy decides.
+    if audit is None or audit.origin is None or not audit.origin.lists or is_pinned:
+        return
+    for state in rules.list_earlier_states(provider.entry):
+        yield from _compare(provider, state.signers, rules, is_behind_mirror=is_behind_mirror)
+
+
+def compare_with_earlier_runs(repair: Repair) -> Iterator[Refusal | str]:
+    """`check --base` compares the signers of two available releases. This covers an old one that is gone or broken."""
+    old, new, rules = repair.previous, repair.draft, repair.rules
+    yield from check_same_signer(new, rules, is_behind_mirror=repair.is_behind_mirror)
+    if old is None or old.entry.version == new.entry.version or rules.policy.keys_for(new.address):
+        return
+
+    if is_at_origin(new):
+        known = _list_known_signers(old, new.entry, rules)
+        for signers in known:
+            yield from _compare(new, signers, rules, is_behind_mirror=repair.is_behind_mirror)
+        if _needs_no_warning(_get_audit(old), _get_audit(new)):
+            return
+        if known:
+            # CI does not have this cache, so it will warn about the signer.
+            yield f"{old.entry.version} had the same signer, but its signature can no longer be verified"
+            return
+    yield f"the signing keys of {old.entry.version} and {new.entry.version} could not be compared"
+
+
+def _compare(
+    provider: ProviderReview, expected: Collection[str], rules: ReviewContext, *, is_behind_mirror: bool
+) -> Iterator[Refusal]:
+    signers = collect_origin_signers(_get_audit(provider))
+    if expected and signers.isdisjoint(expected):
+        yield Refusal(
+            f"the signing key changed. Version {provider.entry.version} is signed by "
+            f"{format_fingerprints(signers) or 'no accepted key'} instead of {format_fingerprints(expected)}",
+            suggest_key_review(provider.entry, signers, rules.policy, is_behind_mirror=is_behind_mirror),
+        )
+
+
+def _list_known_signers(old: ProviderReview, new: LockedProvider, rules: ReviewContext) -> list[frozenset[str]]:
+    """Return the signers of the old release that its audit does not accept: in earlier runs, and with a revoked key."""
+    if old.address != new.address:
+        return []  # An official build has another signer on each registry.
+    accepted = collect_origin_signers(_get_audit(old))
+    known = [state.signers for state in rules.list_earlier_states(old.entry)]
+    if not accepted:
+        known.append(list_revoked_signers(_get_audit(old)))
+    return [signers for signers in known if signers and signers != accepted]
+
+
+def _needs_no_warning(earlier: Audit, later: Audit) -> bool:
+    is_compared_already = bool(list_signers(earlier))
+    # The report warns about every release of a provider whose registry has no key.
+    has_no_key = is_unsigned(earlier) and is_unsigned(later) and not list_release_faults(earlier)
+    return is_compared_already or has_no_key or is_official_build(later)
+
+
+def compare_sides(merge: Merge) -> Iterator[Refusal | Problem]:
+    """Compare the selected release with each one that the merge discards, as `check --base` would."""
+    for side in merge.sides:
+        if side.entry.version == merge.entry.version:
+            continue
+        facts = ChangeContext(
+            side=BaseSide(name="", commit="", lock_file=None, audits=(_get_audit(side),)),
+            evidence=build_evidence(merge.rules.apply_policy_to(_get_audit(merge.selected)), frozenset()),
+            pinned=merge.rules.list_pins(merge.entry.address),
+        )
+        for change in check_signers(side.entry, facts):
+            is_now_unsigned = change.severity is Severity.ERROR
+            if not is_now_unsigned:
+                yield change.problem
+            elif merge.keeps_our_version:
+                yield replace(change.problem, severity=Severity.WARNING)
+            else:
+                yield Refusal(change.message, OTHER_SIDE_HINT, RefusalKind.SIGNER)
+
+
+def warn_about_lapsed_pins(repair: Repair) -> Iterator[str]:
+    for namesake in repair.pinned_namesakes:
+        change = report_lapsed_pin(namesake, repair.entry.address)
+        yield f"{change.message}. To keep that protection, {change.hint}"
+
+
+def _get_audit(provider: ProviderReview) -> Audit:
+    assert provider.audit is not None  # noqa: S101 - a command audits each release before it proposes an entry
+    return provider.audit
