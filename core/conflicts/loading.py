@@ -92,13 +92,14 @@ def _read_index_stages(file: Path, environ: Mapping[str, str]) -> Mapping[int, b
 
 def load_conflict_sides(conflict: ConflictedLockFile, finder: ContextFinder) -> tuple[LoadedLockFile, ...]:
     """Load each side as a lock file to audit. Raises InputError and ToolError from loading the policy."""
-    return tuple(
-        LoadedLockFile(path=f"{conflict.path} ({side.name})", lock_file=side.lock_file, problems=(), context=context)
-        for side in conflict.sides
-        for context in (
-            replace(finder, configurations=None).load_merge_context(side.lock_file, unfinished=conflict.is_unfinished),
-        )
-    )
+    finder = replace(finder, configurations=None)
+    loaded = []
+    for side in conflict.sides:
+        is_ours = side is conflict.sides[0]
+        context = finder.load_merge_context(side.lock_file, unfinished=conflict.is_unfinished, is_ours=is_ours)
+        path = f"{conflict.path} ({side.name})"
+        loaded.append(LoadedLockFile(path=path, lock_file=side.lock_file, problems=(), context=context))
+    return tuple(loaded)
 
 
 def resolve_lock_file(

@@ -229,10 +229,10 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         repository = self.find_repository(path) if self.base else None
         return self.configurations.add_problems(lock_file, context, repository)
 
-    def load_merge_context(self, lock_file: LockFile, *, unfinished: bool) -> ReviewContext:
+    def load_merge_context(self, lock_file: LockFile, *, unfinished: bool, is_ours: bool = False) -> ReviewContext:
         """Load the context for a conflicted lock file. Raises like `load_context`.
 
-        `unfinished` says that Git's index lists the lock file as unmerged.
+        `unfinished` says that Git's index lists the lock file as unmerged. Our side always gets HEAD's rules.
         """
         path = Path(lock_file.path)
         repository = self.find_repository(path)
@@ -248,8 +248,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         context = self._load_base_rules(lock_file, baselines, now)
 
         # As in the commit hook, what a merged commit brings is judged by that commit's rules too.
-        sides = tuple(replace(self, judges_commit=True)._load_sides(lock_file, baselines[-1], context.policy))
-        context = self._apply_merged_rules(lock_file, baselines, context.with_sides(sides), now).with_sides(())
+        if not is_ours:
+            sides = tuple(replace(self, judges_commit=True)._load_sides(lock_file, baselines[-1], context.policy))
+            context = self._apply_merged_rules(lock_file, baselines, context.with_sides(sides), now).with_sides(())
         return self._add_time_and_cached_releases(lock_file, context, now)
 
     def apply_client_rules(self, lock_file: LockFile) -> LockFile:

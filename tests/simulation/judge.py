@@ -23,6 +23,8 @@ A warning counts only if it names the root, and the provider or unread module th
    See `Team.run` and `engineer.run_command`.
 7. An honest change is left alone. An upgrade by the same signer, or a new root, gets no warning about a downgrade, a
    removal or a signer.
+8. A write does no harm. Without a person's decision, it never accepts a replacement for a locked package, and never
+   breaks a working `init` without a warning. See `harm.py`.
 """
 
 import re

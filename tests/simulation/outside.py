@@ -1,6 +1,7 @@
 """The registries and the mirror, with the truth about who built and signed each package."""
 
 import json
+from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
@@ -43,6 +44,8 @@ class Outside:
         self.published: dict[tuple[str, str], Published] = {}
         self.foreign_hashes: set[str] = set()
         """The hashes of every package that its publisher did not build."""
+        self.builds: dict[tuple[str, str], dict[str, list[DemoPackage]]] = defaultdict(lambda: defaultdict(list))
+        """Every package that a release has ever had anywhere, by platform."""
         self.republished: set[tuple[str, str]] = set()
         self.hosts_down: set[str] = set()
         self.module_versions = ["1.0.0"]
@@ -69,6 +72,7 @@ class Outside:
         for platform in PUBLISHED_PLATFORMS:
             content = f"{address} for {platform} by {builder}".encode()
             packages[platform] = zip_package({name: content}, modified=datetime(2024, 1, 2, tzinfo=UTC))
+            self.builds[address, version][platform].append(packages[platform])
             if builder == ATTACKER:
                 self.foreign_hashes.update(packages[platform].hashes)
         return packages

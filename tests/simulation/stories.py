@@ -216,5 +216,18 @@ _STORIES = (
         setup=SetUp(),
         steps=[Step("root replaced by an unrelated one", lacks_lock_file=True)],
     ),
+    # 8. A write does no harm.
+    Story(
+        "lock adds a platform, but not a republished package",
+        promise=8,
+        setup=SetUp(),
+        steps=[Step("lock", platform="windows_amd64"), Step("release republished", age=1), Step("lock", is_bot=True)],
+    ),
+    Story(
+        "lock does not add a mirror's swapped package",
+        promise=8,
+        setup=SetUp(source="network mirror"),
+        steps=[Step("mirror swaps a package", versions=3), Step("lock")],
+    ),
 )
 STORIES = {story.name: story for story in _STORIES}

@@ -6,6 +6,7 @@ import shutil
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 
 import yaml
@@ -14,6 +15,7 @@ from servers.installed import Lockwarden
 
 from simulation.clients import ModelClient, RealClient
 from simulation.files import CLONE, Tree
+from simulation.harm import find_harm, list_sides
 from simulation.outside import TOKEN_VARIABLE, Outside
 from simulation.reports import Run, read_alerts
 from simulation.repository import Repository
@@ -88,12 +90,17 @@ class Team:
             cache = self.top.with_name("empty cache")
             shutil.rmtree(cache, ignore_errors=True)
             variables["XDG_CACHE_HOME"] = str(cache)
-        clone = self._read_clone()
+        clone, before = self._read_clone(), self.read()
         result = self.lockwarden.run(*arguments, folder=folder or self.top, **variables)
         run = Run(arguments, result.code, result.err + result.out)
         self.transcript.append(f"$ lockwarden {shlex.join(arguments)}\n{run.text}[exit {run.code}]")
         if self._read_clone() != clone:
             raise BrokenPromiseError(6, "a command wrote in another repository", arguments)
+        if (after := self.read()) != before:
+            for cause, detail in find_harm(
+                self.model, list_sides(before, after, partial(self.git, "show")), after, run
+            ):
+                raise BrokenPromiseError(8, cause, detail)
         return run
 
     def run_ci(self, *, base: str = "", has_token: bool = True, reads_modules: bool = True) -> Run:

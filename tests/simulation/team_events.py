@@ -28,7 +28,7 @@ from simulation.outside import ATTACKER
 from simulation.outside_events import rotate_key
 from simulation.reports import Run
 from simulation.repository import ORIGIN_MAIN
-from simulation.setups import CHOICES, TEAM_PLATFORMS, THIS_PLATFORM
+from simulation.setups import CHOICES, PUBLISHED_PLATFORMS, TEAM_PLATFORMS, THIS_PLATFORM
 from simulation.steps import Choices, event, require
 from simulation.team import Team
 
@@ -105,6 +105,14 @@ def _run_upgrade(team: Team, choices: Choices, *command: str) -> Run:
     if choices.flip("in_one_root"):
         paths = [_choose_widget_root(team, choices)]
     return run_command(team, [*command, WIDGET, *team.options, *paths], has_cache=not choices.flip("is_bot"))
+
+
+@change("lock", weight=3)
+def lock_platform(team: Team, choices: Choices) -> Run:
+    platform = choices.pick("platform", PUBLISHED_PLATFORMS)
+    require(platform in TEAM_PLATFORMS or not team.setup.has_mirror)
+    arguments = ["lock", "--platform", platform, *team.options, _choose_widget_root(team, choices)]
+    return run_command(team, arguments, has_cache=not choices.flip("is_bot"))
 
 
 @change("bump by init -upgrade", weight=4)

@@ -14,7 +14,7 @@ from simulation.setups import CHOICES, SetUp
 from simulation.steps import EVENTS, Step, plan
 from simulation.stories import STORIES, Story
 
-PROMISES = range(1, 8)
+PROMISES = range(1, 9)
 REAL_CLIENT_STORIES = (
     "a root moves without its lock file",
     "a module bump needs a newer provider",

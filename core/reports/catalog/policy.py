@@ -25,7 +25,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.HASHES_WITHHELD: ProblemDescription(
         "hashes not added",
         "Lockwarden did not add a package's hashes to the lock file. This happens if the policy forbids "
-        "them, or if the package comes from a mirror and nothing confirms that it is genuine.",
+        "them, if the package may have replaced a locked one, or if it could not be verified.",
         "Compare the package with the one at the origin registry. If you trust the package, add its hashes one by one "
         "in the TUI.",
     ),
@@ -279,7 +279,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.FIX_REFUSED: ProblemDescription(
         "entry not fixed",
-        "`upgrade` or `fix` refused to update a provider in the lock file. For example, the version was "
+        "`upgrade`, `fix` or `resolve` refused to update a provider in the lock file. For example, the version was "
         "republished with different packages, its signing key changed, it violates the policy, or no "
         "release satisfies the version constraints.",
         "If a version constraint is in the way, edit it and run the command again. For a new key or different "

@@ -94,6 +94,10 @@ def check_sides(merge: Merge) -> Iterator[Refusal]:
                 "ask the publisher whether the release was replaced, then resolve the conflict in an editor",
                 RefusalKind.REPLACED,
             )
+        # Without the side's leftover hash, a later `lock` would take the mirror's package for a new platform.
+        if own - accepted and (restriction := find_unmatched_package(side)):
+            message = f"the mirror may have swapped version {side.entry.version} ({restriction.reason})"
+            yield Refusal(message, restriction.hint, RefusalKind.REPLACED)
 
 
 def find_explained_hashes(merge: Merge) -> frozenset[Hash]:

@@ -78,6 +78,11 @@ def check_merged_release(merge: Merge, withheld: Mapping[Hash, Refusal]) -> Iter
         for problem in merge.selected.problems:
             if problem.severity is Severity.ERROR and problem.code not in FIXED_BY_HASHES:
                 yield Refusal(f"version {version} needs a manual review ({problem.message})", OTHER_SIDE_HINT)
+        # Like `fix`, do not move to a release that may be too young.
+        for problem in merge.selected.problems:
+            if problem.code is ProblemCode.RELEASE_AGE_UNKNOWN:
+                message = f"version {version} cannot be locked ({problem.message})"
+                yield Refusal(message, problem.hint, RefusalKind.INCOMPLETE)
 
     # A hash must not be lost to an outage, because the conflict cannot be resolved a second time.
     yield from (refusal for refusal in withheld.values() if refusal.kind is RefusalKind.INCOMPLETE)

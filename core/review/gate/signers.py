@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.broken_releases import list_release_faults, list_revoked_signers
-from lockwarden.core.review.changes.kinds import ChangeContext
+from lockwarden.core.review.changes.kinds import ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import collect_origin_signers
 from lockwarden.core.review.changes.signer_rules import (
@@ -99,6 +99,9 @@ def compare_sides(merge: Merge) -> Iterator[Refusal | Problem]:
             pinned=merge.rules.list_pins(merge.entry.address),
         )
         for change in check_signers(side.entry, facts):
+            # Our own release is not in doubt merely because the discarded one has no signature to compare.
+            if merge.keeps_our_version and change.kind is ChangeKind.SIGNER_UNKNOWN:
+                continue
             is_now_unsigned = change.severity is Severity.ERROR
             if not is_now_unsigned:
                 yield change.problem

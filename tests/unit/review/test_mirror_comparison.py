@@ -175,3 +175,15 @@ def test_roots_share_a_row_only_if_their_results_are_the_same() -> None:
     assert [review for review, _ in rows[MirrorStatus.DIFFERENT].uses] == [rebuilt]
     assert not rows[MirrorStatus.IDENTICAL].locked
     assert compare_mirror_for_roots([locked, locked])[0].locked
+
+
+@pytest.mark.parametrize(
+    ("hashes", "expected"),
+    [
+        ((WIDGET.zh(MAC),), MirrorStatus.IDENTICAL),
+        ((WIDGET.zh(MAC), REBUILT.packages[0].zh), MirrorStatus.REJECTED),
+        ((REBUILT.packages[0].h1_directory,), MirrorStatus.UNCHECKED),
+    ],
+)
+def test_copy_of_a_possible_replacement_is_not_approved_in_bulk(hashes, expected: MirrorStatus) -> None:
+    assert compare_mirror(build_review(CHECKSUMS, FAITHFUL, hashes=hashes))[0].status is expected

@@ -1,0 +1,101 @@
+"""What `lock` and the TUI add beside a doubtful hash, and what the report advises."""
+
+from dataclasses import replace
+
+import pytest
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry
+from end_to_end.fix.test_write_gate import read_accepted_hashes
+from end_to_end.fix_project import ADDRESS, PLANTED_H1, PLANTED_ZH, Project, drop_zh, list_codes, list_commands
+from fakes.driver import Driver, drive
+from servers.https import make_world_handler
+
+from lockwarden.core.values import Hash, ProviderAddress
+from lockwarden.demo.releases import HashesShape
+from lockwarden.demo.world import Response
+from lockwarden.tui.app import LockwardenApp
+
+
+def list_added(project: Project, command: str, *arguments: str, expected: int) -> set[str]:
+    before = read_accepted_hashes(project)
+    project.run(command, *arguments, expected=expected)
+    return read_accepted_hashes(project) - before
+
+
+def publish_without_windows_package(project: Project, name: str) -> None:
+    release = project.releases[name]
+    failure = {release.package_path(WINDOWS): Response.from_status(404)}
+    project.server.serve(make_world_handler(project.publish(name).with_responses(release.host, failure)))
+
+
+@pytest.mark.parametrize(("published", "is_added"), [("old", True), ("old, other key", False)])
+def test_platform_that_was_built_later_needs_the_same_signer(project: Project, published: str, is_added: bool) -> None:
+    project.publish("old, darwin only")
+    project.lock_file.write_text(project.render("old, darwin only", platforms=[DARWIN]))
+    project.lockwarden.run("check", f"--platform={DARWIN}", folder=project.directory, expected=0)
+    project.publish(published)
+    packages = project.releases["old"].packages
+    added = list_added(project, "lock", expected=int(not is_added))
+    assert added == ({*packages[LINUX].hashes, packages[WINDOWS].zh} if is_added else set())
+
+
+def test_only_locked_packages_and_other_entries_get_hashes_beside_a_bad_one(project: Project) -> None:
+    gadget = project.releases["old gadget"]
+    project.publish("darwin replaced", "old gadget")
+    project.write({LOCK_FILE: project.render("old", platforms=[]) + render_entry(gadget, list_hashes(gadget, []))})
+    added = list_added(project, "lock", "--accept-unmatched-mirror", expected=1)
+    assert added == {project.releases["old"].packages[LINUX].h1, gadget.packages[LINUX].h1}
+    assert "hashes-withheld" in list_codes(project.run("lock", expected=1).out)
+
+
+@pytest.mark.parametrize("command", ["lock", "fix"])
+def test_failed_download_does_not_let_a_replacement_in(project: Project, command: str) -> None:
+    project.lock_file.write_text(drop_zh(project.render("old")))
+    publish_without_windows_package(project, "linux replaced")
+    project.lockwarden.run(command, f"--platform={LINUX}", folder=project.directory)
+    assert read_accepted_hashes(project).isdisjoint(project.releases["linux replaced"].packages[LINUX].hashes)
+
+
+def test_reported_h1_of_a_withheld_package_is_not_added(project: Project) -> None:
+    release = replace(project.releases["old for tofu"], extra_hashes=HashesShape.PACKAGES)
+    project.releases["false h1"] = replace(release, reported={WINDOWS: (PLANTED_H1, release.packages[WINDOWS].zh)})
+    project.lock_file.write_text(project.render("false h1", platforms=[DARWIN]).replace("terraform init", "tofu init"))
+    publish_without_windows_package(project, "false h1")
+    assert list_added(project, "lock", expected=3) == {release.packages[LINUX].h1}
+
+
+@pytest.mark.parametrize("witness", ["the entry", "the history", "an earlier run"])
+def test_no_hint_removes_the_hash_of_a_replaced_package(project: Project, witness: str) -> None:
+    if witness == "the history":
+        project.commit()
+    if witness == "an earlier run":
+        project.check()
+    if witness != "the entry":
+        project.lock_file.write_text(project.render("old", *project.releases["linux replaced"].packages[LINUX].hashes))
+    project.publish("linux replaced", "new")
+    output = project.check(expected=1).out
+    assert "may have been replaced" in output
+    assert "remove th" not in output
+    assert list_commands(output, "fix|lock") == []
+
+
+def test_surplus_hash_is_still_removed_by_the_hint(project: Project) -> None:
+    project.lock_file.write_text(project.render("old", PLANTED_ZH))
+    project.commit()
+    project.run(*list_commands(project.check(expected=1).out)[0])
+    assert project.lock_file.read_text() == project.render("old")
+
+
+def test_person_accepts_a_replaced_package_hash_by_hash(project: Project) -> None:
+    old, new = (project.releases[name].packages[LINUX] for name in ("old", "linux replaced"))
+
+    async def scenario(driver: Driver) -> None:
+        await driver.press("a", "A")
+        assert not driver.review.changes
+        for text in (*old.hashes, *new.hashes):
+            await driver.select_hash(ProviderAddress.parse(ADDRESS), Hash(text))
+            await driver.press("space")
+        await driver.press("w", "y")
+        await driver.until(lambda: project.lock_file.read_text() == project.render("linux replaced"))
+
+    drive(LockwardenApp(project.build_setup(project.publish("linux replaced"))), scenario)
+    project.check()

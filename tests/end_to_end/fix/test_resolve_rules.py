@@ -1,0 +1,119 @@
+"""`resolve` applies the rules that the commit hook applies, and says what it has let in."""
+
+import subprocess
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry
+from end_to_end.fix.test_approved_builds import OWN, render_approval
+from end_to_end.fix.test_write_gate import read_accepted_hashes
+from end_to_end.fix_project import LOCKED, Project, list_codes
+from end_to_end.incidents import POLICY, deny_versions, pin
+from end_to_end.rule_changes import APPROVALS
+from fakes.git_commands import git
+
+ROTATED = "newest, other key"
+
+
+def start_merge(project: Project, *, base: dict[str, str], ours: dict[str, str], theirs: dict[str, str]) -> None:
+    project.write(base)
+    project.commit()
+    git(project.directory, "branch", "ours")
+    for checkout, files in ((["-b", "theirs"], theirs), (["ours"], ours)):
+        git(project.directory, "checkout", *checkout)
+        project.write(files)
+        project.commit()
+    with pytest.raises(subprocess.CalledProcessError):
+        git(project.directory, "merge", "theirs")
+
+
+def resolve(project: Project, *arguments: str, expected: int = 0) -> set[str]:
+    """Write the result, and return the codes of its errors and warnings, which both formats must have."""
+    arguments += ("--platform=auto",)
+    (file,) = project.run("resolve", "--format=json", *arguments, expected=expected).report["lock_files"]
+    problems = (problem for provider in file["providers"] for problem in provider["problems"])
+    codes = {problem["code"] for problem in problems if problem["severity"] != "note"}
+    assert codes <= set(list_codes(project.run("resolve", "--write", *arguments, expected=expected).out))
+    return codes
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs", "codes"),
+    [("new", "newest", set()), ("new", ROTATED, {"change-new-signer"}), (ROTATED, "new", {"change-new-signer"})],
+)
+def test_another_signer_is_a_warning(project: Project, ours: str, theirs: str, codes: set[str]) -> None:
+    project.publish(ours, theirs)
+    start_merge(project, base={}, ours={LOCK_FILE: project.render(ours)}, theirs={LOCK_FILE: project.render(theirs)})
+    assert resolve(project) == codes
+    assert project.lock_file.read_text() == project.render("newest")
+
+
+@pytest.mark.parametrize("is_ours", [False, True])
+def test_unsigned_release_replaces_a_signed_one_only_if_it_is_ours(project: Project, is_ours: bool) -> None:
+    project.releases["unsigned"] = replace(project.releases["new for tofu"], offered=())
+    project.publish("old for tofu", "unsigned")
+    sides = [
+        {LOCK_FILE: project.render(name).replace("terraform init", "tofu init")}
+        for name in ("old for tofu", "unsigned")
+    ]
+    start_merge(project, base={}, ours=sides[is_ours], theirs=sides[not is_ours])
+    if is_ours:
+        assert "change-protection-removed" in resolve(project)
+    else:
+        assert resolve(project, expected=1) == {"fix-refused"}
+        assert resolve(project, "--take=ours") == set()
+
+
+@pytest.mark.parametrize("has_pin", [True, False])
+def test_rotated_key_needs_the_merged_commits_pin(project: Project, has_pin: bool) -> None:
+    project.publish("new", ROTATED)
+    policy = pin(project.releases["new"])
+    theirs = {LOCK_FILE: project.render(ROTATED), POLICY: policy + has_pin * pin(project.releases[ROTATED])}
+    start_merge(project, base={POLICY: policy}, ours={LOCK_FILE: project.render("new")}, theirs=theirs)
+    if has_pin:
+        assert resolve(project) == {"merged-rules-used"}
+        assert project.lock_file.read_text() == project.render(ROTATED)
+    else:
+        assert resolve(project, expected=1) == {"fix-refused"}
+        assert not read_accepted_hashes(project)
+
+
+def test_merged_commit_cannot_lift_a_ban(project: Project) -> None:
+    project.publish("new", "newest")
+    theirs = {LOCK_FILE: project.render("newest"), POLICY: ""}
+    start_merge(project, base={POLICY: deny_versions("2.0.0")}, ours={LOCK_FILE: project.render("new")}, theirs=theirs)
+    assert resolve(project, expected=1) == {"fix-refused"}
+    assert not read_accepted_hashes(project)
+
+
+@pytest.mark.parametrize(("approver", "codes"), [("base", set()), ("theirs", {"merged-rules-used"}), ("ours", set())])
+def test_approved_hash_is_kept(project: Project, approver: str, codes: set[str]) -> None:
+    own = project.releases[OWN].packages[LINUX].h1
+    sides = {"base": {LOCK_FILE: project.render("new")}}
+    for name, platform in (("ours", DARWIN), ("theirs", WINDOWS)):
+        extra = [own] if approver in {"base", name} else []
+        sides[name] = {LOCK_FILE: project.render("old", *extra, platforms=[LINUX, platform])}
+    sides[approver][APPROVALS] = render_approval(SimpleNamespace(project=project))
+    start_merge(project, **sides)
+    # The merged commit's rules apply to a release that it locks, and they lack our approval.
+    exit_code = int(approver == "ours")
+    assert resolve(project, expected=exit_code) == codes
+    assert project.lock_file.read_text() == project.render("old", own, platforms=[LINUX, DARWIN, WINDOWS])
+    git(project.directory, "add", LOCK_FILE)
+    project.check("--names-follow", "--base=HEAD", LOCK_FILE, expected=exit_code)
+
+
+def test_our_entry_keeps_our_rules_beside_a_merged_one(project: Project) -> None:
+    project.publish("old", "new", ROTATED, "old gadget", "new gadget")
+    gadgets = (project.releases[name] for name in ("old gadget", "new gadget"))
+    old, new = (render_entry(release, list_hashes(release, LOCKED)) for release in gadgets)
+    policy = pin(project.releases["old"])
+    start_merge(
+        project,
+        base={POLICY: policy, LOCK_FILE: project.render("old") + old},
+        ours={POLICY: policy + pin(project.releases[ROTATED]), LOCK_FILE: project.render(ROTATED) + old},
+        theirs={LOCK_FILE: project.render("new") + new},
+    )
+    assert resolve(project) == set()
+    assert project.lock_file.read_text() == project.render(ROTATED) + new
