@@ -240,6 +240,7 @@ def resolve_provider(
     rules: ReviewContext,
     *,
     ours: LockedProvider | None,
+    is_open: bool,
     reason: str,
     required: str | None = None,
 ) -> ResolvedProvider:
@@ -257,6 +258,7 @@ def resolve_provider(
         sides=tuple(candidate.review for candidate in candidates),
         selected=same_release[0],
         keeps_our_version=ours is not None and ours.version == version,
+        is_version_open=is_open,
     )
     ruling = decide_write(merge)
     rows |= {hash_: _mark_withheld(rows[hash_], refusal) for hash_, refusal in ruling.withheld.items()}
@@ -269,6 +271,9 @@ def resolve_provider(
         sides = tuple(candidate.side for candidate in candidates if row.hash in candidate.entry.hash_set)
         is_of_other_version = all(row.hash not in side.entry.hash_set for side in same_release)
         omitted.append(OmittedHash(row=row, sides=sides, other_version=is_of_other_version))
+    notes = list(_check_constraints(candidates, evaluated.entry, required))
+    if ruling.entry is not None:
+        notes += _check_lost_platforms(candidates, retained)
     return ResolvedProvider(
         candidates=candidates,
         version=version,
@@ -277,10 +282,7 @@ def resolve_provider(
         problems=(*ruling.problems, *report_withheld_hashes(ruling, evaluated)),
         retained=tuple(retained),
         omitted=tuple(omitted),
-        notes=(
-            *_check_constraints(candidates, evaluated.entry, required),
-            *_check_lost_platforms(candidates, retained),
-        ),
+        notes=tuple(notes),
     )
 
 

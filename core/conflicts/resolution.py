@@ -100,10 +100,13 @@ def resolve_conflict(
         evaluated = reviews[number].evaluate_entry(selected.review, merged)
         evaluated = restore_platforms(candidates, evaluated, reviews[number])
         rules, ours = reviews[number].context, reviews[0].lock_file.provider(address)
-        resolved = resolve_provider(candidates, evaluated, rules, ours=ours, reason=reason, required=constraints)
+        is_open = is_version_open(candidates, choices, allows)
+        resolved = resolve_provider(
+            candidates, evaluated, rules, ours=ours, is_open=is_open, reason=reason, required=constraints
+        )
         # A constraint that cannot be read may exclude either version, so only the user can choose.
         unknown = required.find_unknown_constraint(address)
-        if unknown is not None and is_version_open(candidates, choices, allows):
+        if unknown is not None and is_open:
             refusal = Refusal(unknown.describe(format_path), "correct the configuration first, or " + TAKE_SIDE_HINT)
             ruling = Ruling(refusal=refusal)
             resolved = replace(resolved, ruling=ruling, problems=(), omitted=(), notes=(), is_undecided=True)

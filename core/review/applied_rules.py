@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import NO_APPROVALS, Approvals, DocumentVerdict
 from lockwarden.core.policy.model import NO_POLICY, Policy
@@ -57,3 +58,15 @@ class Rules(Struct, frozen=True, kw_only=True):
         if self.approvals_on_disk is None:
             return self.approvals
         return self.approvals_on_disk
+
+    def without_revoked_approvals(self) -> Rules:
+        """Drop the approvals that the working tree no longer has, as when the other side of a merge deleted them."""
+        kept = {
+            (item.address, item.version, hash_) for item in self.editable_approvals.records for hash_ in item.hashes
+        }
+        records = []
+        for record in self.approvals.records:
+            is_kept = all((record.address, record.version, hash_) in kept for hash_ in record.hashes)
+            if is_kept:
+                records.append(record)
+        return replace(self, approvals=replace(self.approvals, records=tuple(records)))

@@ -143,7 +143,9 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     def ignores(self) -> Ignores:
         if self.root.real_path is None:
             return NO_IGNORES
-        return select_ignores(self.policy, self.root.real_path, self.now.date())
+        # A merged branch must not hide the warnings about what it brings.
+        rules = self.rules.before_merge or self.rules
+        return select_ignores(rules.policy, self.root.real_path, self.now.date())
 
     def is_unchanged(self, entry: LockedProvider) -> bool:
         """Return whether the entry is identical on every side, with no relevant history or proposed rules.

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 class Action(Enum):
     """The action that a hint suggests. The TUI has one template for each member."""
 
+    ACCEPT_REPLACEMENT = auto()
     ACCEPT_MOVED_MODULE = auto()
     ADD_DIRECT_SOURCE = auto()
     ADD_MIRROR_SOURCE = auto()

@@ -18,10 +18,11 @@ ANY_VERSION: Final = "VERSION"
 ADD_TO_MIRROR_HINT: Final = Hint("add the package to the mirror", Action.ADD_TO_MIRROR)
 NO_RELEASE_HINT: Final = "ask the publisher for a new release, or replace the provider"
 REVIEW_HINT: Final = Hint("run " + quote_command("") + " to review this provider", Action.REVIEW_ENTRY)
-REPLACEMENT_HINT: Final = (
-    "keep the old hashes until the publisher has explained the change. To accept the new package, "
-    + REVIEW_HINT
-    + ", and add and drop the hashes one by one"
+REPLACEMENT_HINT: Final = Hint(
+    "keep the old hashes until the publisher has explained the change. To accept the new package, run "
+    + quote_command("")
+    + ", and add and drop the hashes one by one",
+    Action.ACCEPT_REPLACEMENT,
 )
 
 

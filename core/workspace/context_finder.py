@@ -251,6 +251,7 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         if not is_ours:
             sides = tuple(replace(self, judges_commit=True)._load_sides(lock_file, baselines[-1], context.policy))
             context = self._apply_merged_rules(lock_file, baselines, context.with_sides(sides), now).with_sides(())
+        context = replace(context, rules=context.rules.without_revoked_approvals())
         return self._add_time_and_cached_releases(lock_file, context, now)
 
     def apply_client_rules(self, lock_file: LockFile) -> LockFile:

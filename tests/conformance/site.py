@@ -34,7 +34,7 @@ from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.decisions import Decisions
+from lockwarden.core.review.decisions import Decisions, HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
@@ -200,9 +200,13 @@ def reevaluate(review: Review, locked: Mapping[str, Iterable[str]]) -> Review:
 
 
 def accept_suggestions(review: Review) -> LockFile:
-    """Return the lock file that `lockwarden lock` would write."""
-    decided = review.with_decisions(Decisions().decide(review.list_suggestions(review.providers)))
-    return parse(decided.render_lock_file(SECOND_READER), path=_PATH)
+    """Return the lock file with every `new` hash. `lockwarden lock` writes it if every locked hash is confirmed."""
+    new = []
+    for provider in review.providers:
+        new += [(HashKey.from_hash(provider.address, row.hash), decision) for row, decision in provider.suggested]
+        if all(row.is_accepted for row in provider.rows if row.locked):
+            assert not review.find_withheld_suggestions(provider)
+    return parse(review.with_decisions(Decisions().decide(new)).render_lock_file(SECOND_READER), path=_PATH)
 
 
 def get_provider(review: Review, address: str) -> ProviderReview:

@@ -286,7 +286,7 @@ def test_approval_unblocks_only_unexplained_hashes_and_keeps_verdicts(
         assert row.is_blocking == (old.is_blocking and not (accepted and row.verdict is Verdict.UNEXPLAINED))
         assert row.is_blocking or row.verdict is not Verdict.DISOWNED
     assert _EXIT_CODE_ORDER.index(baseline.exit_code) >= _EXIT_CODE_ORDER.index(approved.exit_code)
-    assert approved.list_suggestions(approved.providers) == baseline.list_suggestions(baseline.providers)
+    assert [row.hash for row, _ in provider.suggested] == [row.hash for row, _ in before.suggested]
 
 
 @with_fewer_examples
@@ -295,7 +295,9 @@ def test_suggestions_cover_only_new_hashes_without_key_change(audit: Audit, rule
     reviewed = build_review(audit, rules, hashes_)
     new = {row.hash.text for row in reviewed.providers[0].rows if row.verdict is Verdict.NEW and not row.locked}
     suggested = {hash_key.hash for hash_key, _ in reviewed.list_suggestions(reviewed.providers)}
-    assert suggested == (set() if reviewed.providers[0].key_changed else new)
+    withheld = {hash_.text for hash_ in reviewed.find_withheld_suggestions(reviewed.providers[0])}
+    assert suggested == (set() if reviewed.providers[0].key_changed else new - withheld)
+    assert not withheld or reviewed.exit_code is not ExitCode.OK
     if reviewed.providers[0].key_changed:
         assert reviewed.exit_code is ExitCode.FINDINGS
         assert reviewed.providers[0].problems[0].code == "key-changed"

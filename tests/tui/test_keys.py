@@ -101,12 +101,17 @@ async def check_finding_navigation(d: Driver) -> None:
 
 async def check_accept_skips_findings(d: Driver) -> None:
     await d.press("j", "a")
-    assert set(d.review.decisions.current.values()) == {Decision.ADD}
-    assert {key.address for key in d.review.decisions.current} == {str(EDGE.address)}
+    assert not d.review.decisions.current  # Its new packages may have replaced that of the bad hash.
     await d.press("A")
-    assert {key.address for key in d.review.decisions.current} == {str(EDGE.address), str(NULL.address)}
+    decided = dict(d.review.decisions.current)
+    assert set(decided.values()) == {Decision.ADD}
+    assert {key.address for key in decided} == {str(NULL.address)}
     assert d.decided(SUSPECT) is None
     assert "2 findings to review individually" in d.text
+    await d.press("z")
+    await d.select(NULL.address)
+    await d.press("a")
+    assert d.review.decisions.current == decided
 
 
 async def check_bulk_undo_and_redo(d: Driver) -> None:

@@ -8,6 +8,7 @@ from typing import Final
 from lockwarden.core.values import Action
 
 TEMPLATES: Final[Mapping[Action, str]] = {
+    Action.ACCEPT_REPLACEMENT: "ask the publisher before you press ⟨decide⟩ to drop or add a hash",
     Action.ACCEPT_MOVED_MODULE: (
         "find out why the module changed upstream; press ⟨module diff⟩ to see the changes and "
         "⟨accept module⟩ to lock them"

@@ -139,10 +139,10 @@ def _choose_hint(provider: ProviderReview, result: HashResult, row: HashRow) -> 
             if problem.code is ProblemCode.OTHER_BYTES and problem.hint:
                 return problem.hint
 
-    # 2. An automatic repair is the shortest way out.
+    # 2. An automatic repair is the shortest way out. The hash of a replaced package must not simply be dropped.
     hints = [reason.text for reason in _select_reasons(row, Tone.ADVICE)]
     for hint in hints:
-        if suggests(hint, Action.FIX):
+        if suggests(hint, Action.FIX, Action.ACCEPT_REPLACEMENT):
             return hint
 
     # 3. The other hints suggest more sources, which is pointless once the origin has ruled the hash out.

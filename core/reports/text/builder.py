@@ -125,6 +125,7 @@ def _summarize_new_hashes(result: RunResult, names: ProviderNames, *, verbose: b
         (review.lock_file.path, f"{names[provider.address]} {provider.entry.version}")
         for review in result.reviews
         for provider in review.providers
+        if not review.find_withheld_suggestions(provider)  # `lock` would fail.
         for _ in review.list_suggestions([provider])
     ]
     if new_hashes:

@@ -1,24 +1,29 @@
 """The gate's rules for each hash that a write adds."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from collections.abc import Set as AbstractSet
+from itertools import chain
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.review.changes.other_versions import collect_origin_hashes
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.gate.hints import join_alternatives, suggest_origin
 from lockwarden.core.review.gate.model import Addition, Merge, Refusal, RefusalKind, Repair, Ruling
 from lockwarden.core.review.gate.old_entries import find_explained_hashes
-from lockwarden.core.review.gate.responses import has_missing_response, is_at_origin
+from lockwarden.core.review.gate.releases import check_other_lock_file
+from lockwarden.core.review.gate.responses import find_unchecked_hashes, has_missing_response, is_at_origin
 from lockwarden.core.review.gate.signers import check_same_signer
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_suspect_hashes
+from lockwarden.core.review.repair_rules import find_suspect_hashes, may_be_unmirrored
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
-from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.remedies import REPLACEMENT_HINT
+from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.remedies import REPLACEMENT_HINT, REVIEW_HINT
 
+_ADD_BY_HAND: Final = REVIEW_HINT + " and add the hashes one by one"
 _MAX_NAMED_PLATFORMS: Final = 3
 
 
@@ -27,18 +32,24 @@ def find_withheld_hashes(proposal: Addition | Merge | Repair) -> dict[Hash, Refu
     if isinstance(proposal, Merge):
         return dict(_check_merged_hashes(proposal))
     if isinstance(proposal, Repair):
-        return dict(_check_new_hashes(proposal, proposal.draft, has_consent=False))
-    return dict(_check_new_hashes(proposal, proposal.current, has_consent=proposal.accepts_unmatched_mirror))
+        replacements = find_possible_replacements(proposal.draft, proposal.rules, proposal.tampering.replaced_in)
+        return dict(_check_new_hashes(proposal.entry.hash_set, proposal.draft, replacements))
+
+    current, hashes = proposal.current, proposal.entry.hash_set
+    replacements = find_possible_replacements(current, proposal.rules, proposal.replaced_in)
+    # The user has vouched for the mirror's packages. That overrides neither the policy nor the origin registry.
+    if proposal.accepts_unmatched_mirror:
+        hashes -= {row.hash for row in current.rows if row.needs_consent}
+        if may_be_unmirrored(current):
+            replacements = {}
+    return dict(_check_new_hashes(hashes, current, replacements))
 
 
 def _check_new_hashes(
-    proposal: Addition | Repair, old: ProviderReview, *, has_consent: bool
+    hashes: AbstractSet[Hash], old: ProviderReview, replacements: Mapping[Hash, Refusal]
 ) -> Iterator[tuple[Hash, Refusal]]:
-    added = proposal.entry.hash_set - old.entry.hash_set
-    replacements = find_possible_replacements(old, proposal.rules)
     for row in old.rows:
-        # The user has vouched for the mirror's packages. That overrides neither the policy nor the origin registry.
-        if row.hash not in added or (has_consent and row.needs_consent):
+        if row.locked or row.hash not in hashes:
             continue
         if refusal := _explain_restriction(row) or replacements.get(row.hash):
             yield row.hash, refusal
@@ -57,7 +68,8 @@ def _check_merged_hashes(merge: Merge) -> Iterator[tuple[Hash, Refusal]]:
     approved = {row.hash for side in same_release for row in side.rows if row.approval is not None}
 
     for side in same_release:
-        replacements = find_possible_replacements(side, merge.rules, explained=find_explained_hashes(merge))
+        doubts = _check_leftover_hashes(side, merge.rules, find_explained_hashes(merge))
+        replacements = _withhold_unmatched_packages(side, merge.rules, doubts)
         for row in side.rows:
             is_approved_on_other_side = row.hash in approved and not row.locked
             if row.hash not in added or is_approved_on_other_side:
@@ -72,14 +84,21 @@ def _explain_restriction(row: HashRow) -> Refusal | None:
     return Refusal(row.restriction.reason, row.restriction.hint)
 
 
-def find_possible_replacements(
-    old: ProviderReview, rules: ReviewContext, explained: AbstractSet[Hash] = frozenset()
-) -> dict[Hash, Refusal]:
-    """Return the hashes that the entry lacks and whose package may have replaced a locked one.
+def find_possible_replacements(old: ProviderReview, rules: ReviewContext, replaced_in: str = "") -> dict[Hash, Refusal]:
+    """Return the hashes that the entry lacks and whose package may have replaced the one that was first published."""
+    doubts = chain(
+        _check_leftover_hashes(old, rules),
+        check_other_lock_file(old.entry, replaced_in),
+        # Whoever signed the release again may have added the package.
+        check_same_signer(old, rules),
+    )
+    return _withhold_unmatched_packages(old, rules, doubts)
 
-    `explained` has the locked hashes that are known not to be those of a replaced package.
-    """
-    doubt = _find_doubt(old, rules, explained)
+
+def _withhold_unmatched_packages(
+    old: ProviderReview, rules: ReviewContext, doubts: Iterator[Refusal]
+) -> dict[Hash, Refusal]:
+    doubt = next(doubts, None)
     if doubt is None or old.audit is None:
         return {}
 
@@ -98,25 +117,39 @@ def find_possible_replacements(
     return replacements
 
 
-def _find_doubt(old: ProviderReview, rules: ReviewContext, explained: AbstractSet[Hash]) -> Refusal | None:
-    """Return why a package that no locked hash matches may be more than a new platform."""
+def _check_leftover_hashes(
+    old: ProviderReview, rules: ReviewContext, explained: AbstractSet[Hash] = frozenset()
+) -> Iterator[Refusal]:
+    """Yield why a locked hash that is not `explained` may belong to a replaced package."""
     version = old.entry.version
 
     # 1. A bad hash names no platform, so any other package may be its replacement.
-    if find_suspect_hashes(old) - explained:
+    if (find_suspect_hashes(old) | _find_withdrawn_hashes(old, rules)) - explained:
+        hint: str = REPLACEMENT_HINT
+        if may_be_unmirrored(old):
+            hint = join_alternatives(*suggest_origin("check the hash at", old), _ADD_BY_HAND)
         message = f"a locked hash matches no published package, so version {version} may have been replaced"
-        return Refusal(message, REPLACEMENT_HINT, RefusalKind.REPLACED)
+        yield Refusal(message, hint, RefusalKind.REPLACED)
 
     # 2. An unchecked hash may be a bad one, so an outage must not lift rule 1. A mirror that merely lacks some
     #    platforms also leaves hashes unchecked. `addition_rules.py` restricts its packages.
-    unchecked = {row.hash for row in old.rows if row.verdict is Verdict.UNCHECKED and not row.is_accepted}
-    is_unchecked = any(hash_.usable for hash_ in unchecked - explained)
-    if is_unchecked and (is_at_origin(old) or has_missing_response(old)):
+    if find_unchecked_hashes(old) - explained and (is_at_origin(old) or has_missing_response(old)):
         message = f"a locked hash could not be checked, so another package of version {version} may have replaced it"
-        return Refusal(message, "try again when every locked hash can be checked", RefusalKind.INCOMPLETE)
+        hint = "try again when every locked hash can be checked, or " + _ADD_BY_HAND
+        yield Refusal(message, hint, RefusalKind.INCOMPLETE)
 
-    # 3. Whoever signed the release again may have added the package.
-    return next(check_same_signer(old, rules), None)
+
+def _find_withdrawn_hashes(old: ProviderReview, rules: ReviewContext) -> set[Hash]:
+    """Return the locked hashes that the origin used to publish. An approval or a trusted mirror may still pass them."""
+    if old.audit is None or not is_at_origin(old):
+        return set()
+    published = collect_origin_hashes(old.audit)
+    withdrawn: set[Hash] = set()
+    for state in rules.list_earlier_states(old.entry):
+        # An `h1` is also missing if its package was not downloaded, so only a `zh` shows that the release changed.
+        if any(hash_.scheme == ZH for hash_ in state.hashes - published):
+            withdrawn |= state.hashes - published
+    return withdrawn & old.entry.hash_set
 
 
 def report_withheld_hashes(ruling: Ruling, provider: ProviderReview) -> Iterator[Problem]:

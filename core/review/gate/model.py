@@ -57,6 +57,8 @@ class Addition(Proposal, frozen=True, kw_only=True):
 
     current: ProviderReview
     accepts_unmatched_mirror: bool = False
+    replaced_in: str = ""
+    """Another lock file whose hashes show that the release may have been replaced."""
 
 
 class Merge(Proposal, frozen=True, kw_only=True):
@@ -67,6 +69,8 @@ class Merge(Proposal, frozen=True, kw_only=True):
     selected: ProviderReview
     """The side whose version and rules the entry has."""
     keeps_our_version: bool
+    is_version_open: bool
+    """Whether neither the user nor the configuration has decided between the sides' versions."""
 
 
 class Tampering(Struct, frozen=True, kw_only=True):

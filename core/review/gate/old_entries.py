@@ -6,7 +6,7 @@ from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.hints import join_alternatives, suggest_origin
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair, Tampering
-from lockwarden.core.review.gate.responses import describe_missing_response
+from lockwarden.core.review.gate.responses import check_responses, describe_missing_response, find_unchecked_hashes
 from lockwarden.core.review.gate.signers import check_same_signer
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import (
@@ -94,6 +94,9 @@ def check_sides(merge: Merge) -> Iterator[Refusal]:
                 "ask the publisher whether the release was replaced, then resolve the conflict in an editor",
                 RefusalKind.REPLACED,
             )
+        # A hash must not be lost to an outage, because the conflict cannot be resolved a second time.
+        if find_unchecked_hashes(side) - explained:
+            yield from check_responses(side)
         # Without the side's leftover hash, a later `lock` would take the mirror's package for a new platform.
         if own - accepted and (restriction := find_unmatched_package(side)):
             message = f"the mirror may have swapped version {side.entry.version} ({restriction.reason})"

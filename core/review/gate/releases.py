@@ -4,8 +4,9 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.signer_rules import list_signers
-from lockwarden.core.review.gate.hints import OTHER_SIDE_HINT, suggest_key_review
+from lockwarden.core.review.gate.hints import OTHER_SIDE_HINT, TAKE_SIDE_HINT, suggest_key_review
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair
 from lockwarden.core.review.gate.responses import check_responses, check_signer_is_known, is_at_origin
 from lockwarden.core.review.provider_review import ProviderReview
@@ -35,15 +36,20 @@ def check_release_errors(repair: Repair) -> Iterator[Refusal]:
 def check_relocked_release(repair: Repair) -> Iterator[Refusal]:
     yield from check_responses(repair.draft)
     yield from check_signer_is_known(repair.draft)
-    if path := repair.tampering.replaced_in:
-        yield Refusal(
-            f"version {repair.entry.version} may have been republished: it does not match the hashes in {path}",
-            f"review this provider's findings in {path} before you lock this version",
-            RefusalKind.REPLACED,
-        )
+    yield from check_other_lock_file(repair.entry, repair.tampering.replaced_in)
     # A mirror that has swapped one package needs the origin registry's confirmation of any other.
     if repair.tampering.swapped is not None and not is_at_origin(repair.draft):
         yield repair.tampering.swapped
+
+
+def check_other_lock_file(entry: LockedProvider, path: str) -> Iterator[Refusal]:
+    """`path` names a lock file that contradicts the release, if there is one."""
+    if path:
+        yield Refusal(
+            f"version {entry.version} may have been republished: it does not match the hashes in {path}",
+            f"review this provider's findings in {path} before you lock this version",
+            RefusalKind.REPLACED,
+        )
 
 
 def check_new_problems(repair: Repair) -> Iterator[Refusal]:
@@ -74,17 +80,20 @@ def check_merged_release(merge: Merge, withheld: Mapping[Hash, Refusal]) -> Iter
     has_hash = any(hash_.usable and hash_ not in withheld for hash_ in merge.entry.hash_set)
 
     # Keeping our own version makes nothing worse. Its errors matter only as the reason why no hash is left.
-    if not merge.keeps_our_version or not has_hash:
-        for problem in merge.selected.problems:
-            if problem.severity is Severity.ERROR and problem.code not in FIXED_BY_HASHES:
-                yield Refusal(f"version {version} needs a manual review ({problem.message})", OTHER_SIDE_HINT)
-        # Like `fix`, do not move to a release that may be too young.
-        for problem in merge.selected.problems:
-            if problem.code is ProblemCode.RELEASE_AGE_UNKNOWN:
-                message = f"version {version} cannot be locked ({problem.message})"
-                yield Refusal(message, problem.hint, RefusalKind.INCOMPLETE)
+    error = find_unfixable_error(merge.selected, FIXED_BY_HASHES)
+    if error is not None and not (merge.keeps_our_version and has_hash):
+        yield Refusal(f"version {version} needs a manual review ({error.message})", OTHER_SIDE_HINT)
 
-    # A hash must not be lost to an outage, because the conflict cannot be resolved a second time.
+    # Only the user or the configuration may choose a young release, as when a branch is rebased while it waits.
+    if merge.is_version_open and not merge.keeps_our_version:
+        for problem in merge.selected.problems:
+            message = f"version {version} cannot be locked ({problem.message})"
+            if problem.code in FIXED_BY_WAITING:
+                yield Refusal(message, TAKE_SIDE_HINT)
+            if problem.code is ProblemCode.RELEASE_AGE_UNKNOWN:
+                yield Refusal(message, TAKE_SIDE_HINT, RefusalKind.INCOMPLETE)
+
+    # A hash that is withheld only for lack of a check must not be dropped.
     yield from (refusal for refusal in withheld.values() if refusal.kind is RefusalKind.INCOMPLETE)
 
     # An entry without hashes would accept any package.

@@ -6,12 +6,19 @@ from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.gate.model import Refusal, RefusalKind
 from lockwarden.core.review.incomplete_sources import iter_open_requests
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.values import ProblemCode
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Hash, ProblemCode
 
 
 def is_at_origin(provider: ProviderReview) -> bool:
     audit = provider.audit
     return audit is not None and audit.origin is not None and audit.origin.outcome is Outcome.ANSWERED
+
+
+def find_unchecked_hashes(provider: ProviderReview) -> set[Hash]:
+    """Return the locked hashes that could match a package, and are neither accepted nor known to be bad."""
+    unchecked = (row for row in provider.rows if row.verdict is Verdict.UNCHECKED and not row.is_accepted)
+    return {row.hash for row in unchecked if row.hash.usable}
 
 
 def has_missing_response(provider: ProviderReview) -> bool:

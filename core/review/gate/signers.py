@@ -90,13 +90,15 @@ def _needs_no_warning(earlier: Audit, later: Audit) -> bool:
 
 def compare_sides(merge: Merge) -> Iterator[Refusal | Problem]:
     """Compare the selected release with each one that the merge discards, as `check --base` would."""
+    # A pin that arrives with the merge must not hide the signer that it brings.
+    our_rules = merge.rules.with_rules(merge.rules.rules.before_merge or merge.rules.rules)
     for side in merge.sides:
         if side.entry.version == merge.entry.version:
             continue
         facts = ChangeContext(
             side=BaseSide(name="", commit="", lock_file=None, audits=(_get_audit(side),)),
             evidence=build_evidence(merge.rules.apply_policy_to(_get_audit(merge.selected)), frozenset()),
-            pinned=merge.rules.list_pins(merge.entry.address),
+            pinned=our_rules.list_pins(merge.entry.address),
         )
         for change in check_signers(side.entry, facts):
             # Our own release is not in doubt merely because the discarded one has no signature to compare.

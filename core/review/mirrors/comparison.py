@@ -158,8 +158,7 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
             # This comparison does not search the origin's packages for a locked hash, but `lock` does.
             if refusals[0].kind is RefusalKind.INCOMPLETE:
                 status = MirrorStatus.UNCHECKED
-                command = quote_command("lock", platforms=[package.platform])
-                hint = Hint("run " + command, Action.LOCK_PLATFORMS)
+                hint = Hint("run " + quote_command("lock", platforms=[package.platform]), Action.LOCK_PLATFORMS)
         if status.needs_reason and (obstacle := next(_find_obstacles(required, evidence, context), None)):
             reason, hint = obstacle
             status, detail = MirrorStatus.REJECTED, f"{detail}; {reason}"

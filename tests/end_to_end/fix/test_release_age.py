@@ -43,13 +43,17 @@ def serve_dates(project: Project, response: Response) -> None:
 
 
 def publish(project: Project, **ages: float | str | None) -> None:
-    """Serve each release with its age in days, in the shape of the Terraform Registry's v2 API."""
+    serve_dates(project, build_dates_response(**ages))
+
+
+def build_dates_response(**ages: float | str | None) -> Response:
+    """Give each release its age in days, in the shape of the Terraform Registry's v2 API."""
     included = [
         {"type": "provider-versions", "attributes": {"version": VERSIONS[name], "published-at": format_date(age)}}
         for name, age in ages.items()
     ]
     other = [{"type": "categories", "attributes": {"name": "cloud"}}, {"type": "provider-versions"}]
-    serve_dates(project, Response.from_json({"data": {"attributes": {}}, "included": [*included, *other]}))
+    return Response.from_json({"data": {"attributes": {}}, "included": [*included, *other]})
 
 
 def check(project: Project, *arguments: str, expected: int) -> tuple[list[str], str | None]:

@@ -1,11 +1,23 @@
 """What `lock` and the TUI add beside a doubtful hash, and what the report advises."""
 
+import re
 from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry
+from end_to_end.fix.test_gate import MIRROR, TRUSTED_MIRROR
 from end_to_end.fix.test_write_gate import read_accepted_hashes
-from end_to_end.fix_project import ADDRESS, PLANTED_H1, PLANTED_ZH, Project, drop_zh, list_codes, list_commands
+from end_to_end.fix_project import (
+    ADDRESS,
+    PLANTED_H1,
+    PLANTED_ZH,
+    Project,
+    drop_zh,
+    list_codes,
+    list_commands,
+    require_widget,
+)
+from end_to_end.incidents import POLICY
 from fakes.driver import Driver, drive
 from servers.https import make_world_handler
 
@@ -89,6 +101,7 @@ def test_person_accepts_a_replaced_package_hash_by_hash(project: Project) -> Non
     old, new = (project.releases[name].packages[LINUX] for name in ("old", "linux replaced"))
 
     async def scenario(driver: Driver) -> None:
+        await driver.until_shown("replaced")
         await driver.press("a", "A")
         assert not driver.review.changes
         for text in (*old.hashes, *new.hashes):
@@ -97,5 +110,42 @@ def test_person_accepts_a_replaced_package_hash_by_hash(project: Project) -> Non
         await driver.press("w", "y")
         await driver.until(lambda: project.lock_file.read_text() == project.render("linux replaced"))
 
-    drive(LockwardenApp(project.build_setup(project.publish("linux replaced"))), scenario)
+    app = LockwardenApp(project.build_setup(project.publish("linux replaced")))
+    app.reaction_seconds = 0
+    drive(app, scenario)
     project.check()
+
+
+@pytest.mark.parametrize(("published", "expected"), [("old", 0), ("linux replaced", 1)])
+def test_emptied_entry_is_compared_with_the_committed_one(project: Project, published: str, expected: int) -> None:
+    project.commit()
+    project.lock_file.write_text(re.sub(r"  hashes = \[.*\]\n", "", project.render("old"), flags=re.DOTALL))
+    project.publish(published)
+    project.run("lock", expected=expected)
+    assert ("zh:" in project.lock_file.read_text()) == (expected == 0)
+
+
+@pytest.mark.parametrize("command", ["lock", "fix"])
+def test_replacement_that_one_root_shows_is_added_to_no_other(project: Project, command: str) -> None:
+    only_darwin = drop_zh(project.render("old", platforms=[DARWIN]))
+    project.write({f"a/{LOCK_FILE}": only_darwin, "a/main.tf": require_widget()})
+    project.publish("linux replaced")
+    project.run(command, "a", ".", expected=1)
+    assert not any(text in project.read_lock("a") for text in project.releases["linux replaced"].packages[LINUX].hashes)
+
+
+def test_trusted_copy_of_the_original_does_not_let_the_replacement_in(project: Project) -> None:
+    project.lock_file.write_text(drop_zh(project.render("old")))
+    project.check()
+    project.write({POLICY: TRUSTED_MIRROR})
+    project.publish("linux replaced", mirrored=["old"])
+    added = list_added(project, "lock", "--with-origin", expected=1)
+    assert added.isdisjoint(project.releases["linux replaced"].packages[LINUX].hashes)
+
+
+def test_user_can_vouch_for_a_trusted_mirror_that_lacks_a_locked_platform(project: Project) -> None:
+    project.write({POLICY: TRUSTED_MIRROR, LOCK_FILE: drop_zh(project.render("new", platforms=[DARWIN]))})
+    project.publish(mirrored=["linux only"])
+    assert list_added(project, "lock", MIRROR, expected=1) == set()
+    added = list_added(project, "lock", MIRROR, "--accept-unmatched-mirror", expected=1)
+    assert added == {project.releases["new"].packages[LINUX].h1}

@@ -7,8 +7,10 @@ from types import SimpleNamespace
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry
 from end_to_end.fix.test_approved_builds import OWN, render_approval
+from end_to_end.fix.test_release_age import publish, write_policy
+from end_to_end.fix.test_replaced_packages import publish_without_windows_package
 from end_to_end.fix.test_write_gate import read_accepted_hashes
-from end_to_end.fix_project import LOCKED, Project, list_codes
+from end_to_end.fix_project import LOCKED, Project, drop_zh, list_codes
 from end_to_end.incidents import POLICY, deny_versions, pin
 from end_to_end.rule_changes import APPROVALS
 from fakes.git_commands import git
@@ -117,3 +119,52 @@ def test_our_entry_keeps_our_rules_beside_a_merged_one(project: Project) -> None
     )
     assert resolve(project) == set()
     assert project.lock_file.read_text() == project.render(ROTATED) + new
+
+
+@pytest.mark.parametrize("revoker", ["ours", "theirs"])
+def test_revoked_approval_is_not_kept(project: Project, revoker: str) -> None:
+    own = project.releases[OWN].packages[LINUX].h1
+    sides = {name: {LOCK_FILE: project.render("old", own)} for name in ("ours", "theirs")}
+    sides[revoker] = {LOCK_FILE: project.render("old"), APPROVALS: ""}
+    approval = render_approval(SimpleNamespace(project=project))
+    start_merge(project, base={LOCK_FILE: project.render("new"), APPROVALS: approval}, **sides)
+    resolve(project)
+    assert project.lock_file.read_text() == project.render("old")
+
+
+@pytest.mark.parametrize("rule", ["pin", "ignore"])
+def test_merged_rule_does_not_hide_its_signer(project: Project, rule: str) -> None:
+    project.publish("new", ROTATED)
+    rules = {
+        "pin": pin(project.releases[ROTATED]),
+        "ignore": 'ignore {\ncodes = ["change-new-signer"]\nreason = "x"\n}\n',
+    }
+    theirs = {LOCK_FILE: project.render(ROTATED), POLICY: rules[rule]}
+    start_merge(project, base={}, ours={LOCK_FILE: project.render("new")}, theirs=theirs)
+    assert resolve(project) == {"change-new-signer"}
+
+
+def test_young_release_is_taken_only_on_request(project: Project) -> None:
+    publish(project, new=30, newest=1)
+    write_policy(project)
+    start_merge(project, base={}, ours={LOCK_FILE: project.render("new")}, theirs={LOCK_FILE: project.render("newest")})
+    assert resolve(project, expected=1) == {"fix-refused"}
+    assert resolve(project, "--take=theirs", expected=1) == {"release-too-new"}
+    assert project.lock_file.read_text() == project.render("newest")
+
+
+def test_failed_download_costs_no_hash(project: Project) -> None:
+    publish_without_windows_package(project, "newest")
+    theirs = drop_zh(project.render("newest", platforms=[LINUX, WINDOWS]))
+    start_merge(project, base={}, ours={LOCK_FILE: project.render("new")}, theirs={LOCK_FILE: theirs})
+    assert resolve(project, expected=3) == {"fix-incomplete"}
+    assert not read_accepted_hashes(project)
+
+
+def test_release_that_was_signed_again_keeps_its_hashes(project: Project) -> None:
+    project.check()
+    project.publish("old, other key")
+    ours, theirs = project.render("old", platforms=[LINUX]), drop_zh(project.render("old", platforms=[DARWIN]))
+    start_merge(project, base={LOCK_FILE: project.render("new")}, ours={LOCK_FILE: ours}, theirs={LOCK_FILE: theirs})
+    assert resolve(project) == set()
+    assert project.lock_file.read_text() == project.render("old")

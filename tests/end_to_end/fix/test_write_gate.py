@@ -13,6 +13,7 @@ import pytest
 from builders.conflicts import conflict_markers
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, list_hashes, render_entry, render_header
 from end_to_end.fix.test_approved_builds import render_approval
+from end_to_end.fix.test_release_age import V2_PATH, build_dates_response
 from end_to_end.fix_project import LOCKED, MIRROR_URL, Project, render_rule
 from end_to_end.incidents import POLICY, deny_versions, pin
 from end_to_end.rule_changes import APPROVALS
@@ -87,7 +88,8 @@ def prepare(project: Project, hazard: str) -> Case:
         case "young release" | "release of unknown age":
             policy = render_rule("require", "min_age_days = 30")
 
-    world = project.publish(*published, mirrored=mirrored)
+    dates = {V2_PATH: build_dates_response(old=60, new=2)} if hazard == "young release" else {}
+    world = project.publish(*published, mirrored=mirrored, sites=[("registry.terraform.io", dates)])
     case = Case(project, releases[offered], list_hashes(releases[offered], LOCKED), world, sources)
     project.write({POLICY: policy, LOCK_FILE: project.render("old", platforms=[DARWIN])})
     if hazard == "approved build":

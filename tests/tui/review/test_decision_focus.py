@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from fakes.driver import Driver, app_of, drive
-from fakes.lock_files import EDGE, PLANTED, TIME, every_verdict
+from fakes.lock_files import EDGE, NULL, PLANTED, TIME, every_verdict
 
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.tui.review.detail_screen import DetailScreen
@@ -95,7 +95,7 @@ def test_accept_all_skips_filtered_hashes() -> None:
         assert not d.review.decisions.current
         assert "hidden hashes" in d.lines[-1]
         await d.press("escape", "A")
-        assert str(EDGE.address) in {key.address for key in d.review.decisions.current}
+        assert str(NULL.address) in {key.address for key in d.review.decisions.current}
 
     drive(app_of(every_verdict()), scenario, size=(120, 40))
 

@@ -72,7 +72,7 @@ def test_verbose_diagnostic_has_the_location_reason_and_evidence() -> None:
     ]
     assert "registry.example.test publishes" in lines[3]
     assert "SHA256SUMS sha256 5555" in lines[4]
-    assert any(line.startswith("   = help: remove this hash") for line in lines)
+    assert any(line.startswith("   = help: the release may have been replaced") for line in lines)
 
 
 def test_problem_has_hint_and_does_not_repeat_source() -> None:

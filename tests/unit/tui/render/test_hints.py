@@ -87,7 +87,7 @@ CLI_ONLY_TERMS: Final = {
     "core/fix/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
     "core/fix/model.py": "--level, --edit-constraints",  # interpolated into a `Hint`
     "core/review/planner.py": "--upgrade",  # replaces a command inside a `Hint`
-    "core/fix/gate.py": "--drop-platform",  # interpolated into a `Hint`
+    "core/review/gate/platforms.py": "--drop-platform",  # interpolated into a `Hint`
     "core/review/own_builds.py": "--source, --accept-unmatched-mirror",  # interpolated into a `Hint`
     "core/review/changes/protection_rules.py": "--platform",  # interpolated into a `Hint`
 }

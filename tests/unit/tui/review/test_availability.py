@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from builders.reading import parse
 from fakes.audit_runner import app_of
-from fakes.lock_files import EDGE, HEADER, HOST, PLANTED, RELAY, TIME, block, every_verdict
+from fakes.lock_files import EDGE, HEADER, HOST, NULL, PLANTED, RELAY, TIME, block, every_verdict
 from fakes.releases import audit, origin, release
 from fakes.repositories import build_view, select_provider, wrap_session
 from fakes.sessions import (
@@ -86,9 +86,14 @@ def test_rerun_is_disabled_during_audit() -> None:
     assert explain_disabled("ask_again", running, view(running)) == "the audit is still running; press ⟨back⟩ to cancel"
 
 
-@pytest.mark.parametrize("action", ["decide", "accept", "accept_all", "mark", "copy", "finding", "about", "diff"])
+@pytest.mark.parametrize("action", ["decide", "accept_all", "mark", "copy", "finding", "about", "diff"])
 def test_actions_are_enabled_on_finding(action: str) -> None:
     assert not explain_disabled(action, audited(), select(audited(), EDGE.address))
+
+
+def test_accept_is_disabled_for_packages_that_may_replace_a_locked_one() -> None:
+    assert "one by one" in explain_disabled("accept", audited(), select(audited(), EDGE.address))
+    assert not explain_disabled("accept", audited(), select(audited(), NULL.address))
 
 
 def test_pending_provider_cannot_be_decided() -> None:
