@@ -73,7 +73,7 @@ def test_status_line_names_decided_hash_and_provider() -> None:
             line = next(text for text in d.lines[-2:] if text.startswith(expected))
             assert "of corp/edge" in f"{line.rstrip()} {d.lines[-1].strip()}"
         await d.press("A")
-        assert "added 7 hashes for 2 providers" in d.prose
+        assert "added 5 hashes for 1 provider" in d.prose
         await d.press("z")
         assert any(text.startswith(" undone: add ") for text in d.lines[-2:])
 
