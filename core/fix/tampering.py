@@ -15,7 +15,6 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.review.changes.other_versions import collect_origin_hashes
 from lockwarden.core.review.gate.model import Refusal, RefusalKind, Tampering
-from lockwarden.core.review.locked_platforms import format_platforms
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import (
     find_ever_replaced_platforms,
@@ -27,6 +26,7 @@ from lockwarden.core.review.repair_rules import (
 )
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Version
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.remedies import REPLACEMENT_HINT, REVIEW_HINT
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -74,9 +74,7 @@ async def inspect_entry(
         if owner := await _find_owner(provider, target, releases, known):
             return Tampering(owner=owner)
 
-    names = format_platforms(replaced)
-    if len(replaced) > _MAX_NAMED_PLATFORMS:
-        names = f"up to {len(replaced)} platforms"
+    names = summarize_names(sorted(map(str, replaced)), _MAX_NAMED_PLATFORMS)
     return _report_replacement(
         f"version {entry.version} may have been republished with a different package for {names}"
     )

@@ -117,6 +117,13 @@ class TestOneVersion:
         only_amd = audit(origin_with(LINUX, listed_too=[DARWIN]))
         resolution = make_resolution(conflict(entry_text(*AMD), entry_text(*ARM)), only_amd)
         assert resolution.unresolved == resolution.providers
+        assert resolution.providers[0].has_withheld_hashes
+        assert resolution.compute_exit_code(None) is ExitCode.INCOMPLETE
+
+    def test_entry_with_only_unchecked_hashes_is_incomplete(self) -> None:
+        only_amd = audit(origin_with(LINUX, listed_too=[DARWIN]))
+        resolution = make_resolution(conflict(entry_text(ARM[1]), entry_text(ARM[1], BOGUS)), only_amd)
+        assert resolution.unresolved == resolution.providers
         assert resolution.compute_exit_code(None) is ExitCode.INCOMPLETE
 
     def test_conflicting_constraints_default_to_ours(self) -> None:
