@@ -65,6 +65,10 @@ class RecordedFiles:
         listing = self._files.list_directory(path.parent)
         return listing is not None and path.name in listing.names
 
+    def search_directory(self, path: Path) -> DirectoryListing | None:
+        """List a directory without making it an input. Raises UnreadableProblem."""
+        return self._files.list_directory(path)
+
     def list_directory(self, path: Path) -> DirectoryListing | None:
         self._listed.add(str(path))
         return self._files.list_directory(path)

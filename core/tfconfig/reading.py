@@ -7,7 +7,7 @@ silently omitted.
 import os
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping
-from functools import cached_property
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias
 
@@ -44,6 +44,7 @@ from lockwarden.core.tfconfig.terragrunt_unit import TerragruntSource
 from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.tfconfig.unknown_paths import iter_call_patterns
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
+from lockwarden.core.tfconfig.variable_files import iter_nearby_variable_files
 from lockwarden.core.tfconfig.walker import Destination, Refusal, Visit, walk_modules
 from lockwarden.core.values import Client
 
@@ -156,7 +157,8 @@ class _RequirementCollector:
         if module.remote_backend is not None:
             self._backend_host = module.remote_backend.get_host(self._environ)
 
-        inputs = RootInputs(self._root, self._reader.files, self._environ, root_reader.describe_unit_input)
+        find_files = partial(iter_nearby_variable_files, self._root, self._reader.files)
+        inputs = RootInputs(self._root, self._reader.files, self._environ, root_reader.describe_unit_input, find_files)
         instance = ModuleInstance(directory, module, self._reader, inputs)
         package = find_package(directory.path) or _ANYWHERE
         # Terragrunt runs `init` in a copy of the unit's source.

@@ -1,16 +1,15 @@
 """Determine which variables of a root module keep their default value."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
+from functools import cached_property
 from pathlib import Path
-from typing import Final
 
 from lockwarden.core.tfconfig.constants import Constant
 from lockwarden.core.tfconfig.files import ConfigurationFiles
 from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
-
-VARIABLE_FILE_SUFFIXES: Final = (".tfvars", ".tfvars.json")
+from lockwarden.core.tfconfig.variable_files import VARIABLE_FILE_SUFFIXES
 
 
 class RootInputs:
@@ -22,8 +21,13 @@ class RootInputs:
         files: ConfigurationFiles,
         environ: Mapping[str, str],
         describe_unit_input: Callable[[str], str] = lambda _: "",
+        find_other_files: Callable[[], Iterable[Path]] = tuple,
     ) -> None:
-        """`describe_unit_input` is like `describe`, for the values that Terragrunt passes."""
+        """`describe_unit_input` is like `describe`, for the values that Terragrunt passes.
+
+        `find_other_files` returns the variable files outside the root's directory.
+        """
+        self._find_other_files = find_other_files
         self._root = root
         self._files = files
         self._environ = environ
@@ -42,15 +46,22 @@ class RootInputs:
     def describe(self, name: str) -> str:
         if name not in self._descriptions:
             in_files = describe_variable_files(self._root, name, self._files)
+            for path in self._other_files:
+                with suppress(UnreadableProblem):
+                    in_files += describe_assignments(path, name, self._files)
             self._descriptions[name] = in_files + self._describe_unit_input(name)
         return self._descriptions[name]
+
+    @cached_property
+    def _other_files(self) -> list[Path]:
+        return list(self._find_other_files())
 
     def _may_be_set_by_file(self, name: str) -> bool:
         try:
             listing = self._files.list_directory(self._root)
             if listing is None or UNIT_FILE in listing.names:
                 return True
-            paths = _list_variable_files(self._root, self._files)
+            paths = _list_variable_files(self._root, self._files) + self._other_files
             bodies = [self._files.parse_file(path) or Body() for path in paths]
         except UnreadableProblem:
             return True

@@ -16,10 +16,11 @@ from lockwarden.core.tfconfig.module_files import Entries, ModuleDirectory, Modu
 from lockwarden.core.tfconfig.names import STACK_FILE, STACK_SUFFIXES, UNIT_FILE, is_configuration
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Module
-from lockwarden.core.tfconfig.root_inputs import VARIABLE_FILE_SUFFIXES, describe_variable_files
+from lockwarden.core.tfconfig.root_inputs import describe_variable_files
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_unit import GeneratedFile, TerragruntSource, TerragruntUnit, identify_client
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
+from lockwarden.core.tfconfig.variable_files import VARIABLE_FILE_SUFFIXES
 from lockwarden.core.values import Client
 from lockwarden.core.values.source_redaction import redact_committed_source
 

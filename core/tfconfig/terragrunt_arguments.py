@@ -13,10 +13,11 @@ from lockwarden.core.tfconfig.expressions import (
     to_partial_string,
     to_string,
 )
-from lockwarden.core.tfconfig.root_inputs import VARIABLE_FILE_SUFFIXES, describe_assignments
+from lockwarden.core.tfconfig.root_inputs import describe_assignments
 from lockwarden.core.tfconfig.syntax import Attribute, Block, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
 from lockwarden.core.tfconfig.terragrunt_unit import UpgradeArgument
+from lockwarden.core.tfconfig.variable_files import VARIABLE_FILE_SUFFIXES
 
 _UPGRADE: Final = re.compile(r"(?<!\S)--?upgrade(?:=(?!(?:false|False|FALSE|f|F|0)\b)\S+)?(?!\S)")
 _INIT_VARIABLE: Final = re.compile(r"\bTF_CLI_ARGS(?:_init)?\b")
