@@ -55,9 +55,9 @@ class RecordedFiles:
     def note_listing(self, directory: Path) -> None:
         self._listed.add(str(directory))
 
-    def note_unknown(self, pattern: PathPattern, path: Path | str, line: int) -> None:
+    def note_unknown(self, pattern: PathPattern, path: Path | str, line: int, *, is_for_inputs: bool = False) -> None:
         """Record a path that the expression at `path` and `line` computes at run time."""
-        self._unknown.add(UnknownPath(pattern=pattern, path=str(path), line=line))
+        self._unknown.add(UnknownPath(pattern=pattern, path=str(path), line=line, is_for_inputs=is_for_inputs))
 
     def exists(self, path: Path) -> bool:
         """Look for one path. The other files in its directory are no inputs. Raises UnreadableProblem."""

@@ -2,11 +2,13 @@
 
 from collections.abc import Callable, Sequence
 from functools import cached_property
+from pathlib import Path
 
 from msgspec.structs import replace
 
 from lockwarden.core.tfconfig.calls import ChildModule, evaluate_call, extract_calls
 from lockwarden.core.tfconfig.constants import Constant, ConstantScope, Inputs
+from lockwarden.core.tfconfig.downloads import find_package
 from lockwarden.core.tfconfig.module_files import ModuleDirectory, ModuleReader, add_gaps
 from lockwarden.core.tfconfig.requirements import Module, build_module
 from lockwarden.core.tfconfig.syntax import SourceFile
@@ -37,6 +39,14 @@ class ModuleInstance:
             return self.module
         module = build_module(self._files, self._reader.client, self._inputs)
         return replace(add_gaps(module, self.directory.gaps), unread_parts=self.module.unread_parts)
+
+    def locate_variable(self, name: str) -> tuple[str, int] | None:
+        """Return the file and line that declare a variable, unless they are in a download."""
+        for file in self._files:
+            for block in file.body.get_blocks("variable"):
+                if block.labels == (name,) and find_package(Path(file.path)) is None:
+                    return file.path, file.line_offset + block.line
+        return None
 
     def bind_arguments(self, child: ChildModule) -> Inputs:
         """Return the inputs of a module that this one calls."""

@@ -81,10 +81,12 @@ def read_requirements(
     downloads: DownloadedModules | None = None,
     environ: Mapping[str, str] | None = None,
     placement: Placement | None = None,
+    variables: Collection[str] = (),
 ) -> ConfigurationRequirements:
     """Return a root module's provider requirements under a client's rules. Never raises.
 
     `directory` must be an absolute path without symlinks. `placement` says where a Terragrunt stack runs it.
+    The assignments of `variables` become unread parts even if no module that was read needs them.
     """
     downloads = downloads or DownloadedModules()
     if cache is None:
@@ -95,7 +97,8 @@ def read_requirements(
 
         # A fresh checkout has no generated files, and those in another checkout may be outdated.
         directory = find_unit_source(placement, reader.files) or directory
-    required = _RequirementCollector(directory, reader, downloads, load_installed, environ or {}).collect(placement)
+    collector = _RequirementCollector(directory, reader, downloads, load_installed, environ or {})
+    required = collector.collect(placement, variables)
     return replace(required, inputs=reader.files.inputs)
 
 
@@ -148,7 +151,7 @@ class _RequirementCollector:
         self._floating_copies: list[RemoteCall] = []
         self._visits: list[_Visit] = []
 
-    def collect(self, placement: Placement | None) -> ConfigurationRequirements:
+    def collect(self, placement: Placement | None, variables: Collection[str]) -> ConfigurationRequirements:
         root_reader = RootReader(self._root, self._reader, placement, self._find_unit_source, self._environ)
         directory = root_reader.read()
         module = directory.module
@@ -167,6 +170,8 @@ class _RequirementCollector:
         if exceeded := walk_modules(root, self._reader, self):
             self._gaps.append(exceeded)
             self._unread_parts.append(UnreadPart(reason=exceeded, origin=exceeded))
+        for name in sorted({*inputs.needed_variables, *variables}):
+            self._unread_parts.append(self._describe_variable(name, instance, inputs))
 
         module_files = (entry for visit in self._visits[1:] for entry in visit.instance.directory.entries.values())
         if part := root_reader.find_excluded_module_file(module_files):
@@ -196,6 +201,19 @@ class _RequirementCollector:
             unassigned_constraints=tuple(self._unassigned_constraints),
             mismatched_providers=tuple(dict.fromkeys(self._iter_mismatched_providers(requirements))),
             floating_copies=tuple(dict.fromkeys(self._floating_copies)),
+        )
+
+    def _describe_variable(self, name: str, root: ModuleInstance, inputs: RootInputs) -> UnreadPart:
+        fallback = "", 0
+        if self._source_caller is not None:
+            fallback = self._source_caller.path, self._source_caller.line
+        path, line = root.locate_variable(name) or fallback
+        return UnreadPart(
+            reason=f"the value of `var.{name}` may select other modules or provider versions",
+            path=path,
+            line=line,
+            origin=f"var.{name}\n{inputs.describe_assignment(name)}",
+            variable=name,
         )
 
     def _iter_mismatched_providers(self, requirements: Collection[ProviderRequirement]) -> Iterator[PassedProvider]:

@@ -23,7 +23,7 @@ class RootInputs:
         describe_unit_input: Callable[[str], str] = lambda _: "",
         find_other_files: Callable[[], Iterable[Path]] = tuple,
     ) -> None:
-        """`describe_unit_input` is like `describe`, for the values that Terragrunt passes.
+        """`describe_unit_input` is like `describe_assignment`, for the values that Terragrunt passes.
 
         `find_other_files` returns the variable files outside the root's directory.
         """
@@ -32,7 +32,8 @@ class RootInputs:
         self._files = files
         self._environ = environ
         self._describe_unit_input = describe_unit_input
-        self._descriptions: dict[str, str] = {}
+        self.needed_variables: set[str] = set()
+        """The variables that an unknown `source` or `version` depends on."""
 
     def read(self, name: str, default: Constant | None) -> Constant | None:
         """Return a variable's default, or None if the environment, a variable file or Terragrunt may override it.
@@ -44,13 +45,17 @@ class RootInputs:
         return default._replace(variables=frozenset({name}))
 
     def describe(self, name: str) -> str:
-        if name not in self._descriptions:
-            in_files = describe_variable_files(self._root, name, self._files)
-            for path in self._other_files:
-                with suppress(UnreadableProblem):
-                    in_files += describe_assignments(path, name, self._files)
-            self._descriptions[name] = in_files + self._describe_unit_input(name)
-        return self._descriptions[name]
+        """Only take note of the variable, because an edit to its assignment has a milder finding of its own."""
+        self.needed_variables.add(name)
+        return ""
+
+    def describe_assignment(self, name: str) -> str:
+        """Return text that changes when a variable's assignment is edited. May contain secrets."""
+        description = describe_variable_files(self._root, name, self._files)
+        for path in self._other_files:
+            with suppress(UnreadableProblem):
+                description += describe_assignments(path, name, self._files)
+        return description + self._describe_unit_input(name)
 
     @cached_property
     def _other_files(self) -> list[Path]:

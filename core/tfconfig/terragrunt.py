@@ -28,7 +28,12 @@ from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.stacks import Copy, place_unit
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Table, Text, UnreadableProblem
-from lockwarden.core.tfconfig.terragrunt_arguments import find_input, iter_argument_assignments, iter_upgrade_arguments
+from lockwarden.core.tfconfig.terragrunt_arguments import (
+    find_input,
+    isolate_input,
+    iter_argument_assignments,
+    iter_upgrade_arguments,
+)
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
 from lockwarden.core.tfconfig.terragrunt_settings import UnknownSetting, iter_unknown_settings
 from lockwarden.core.tfconfig.terragrunt_unit import GeneratedFile, TerragruntSource, TerragruntUnit
@@ -108,10 +113,10 @@ class UnitReader:
             scopes = self._load_scopes(evaluation)
             for scope in scopes.merged:
                 value = find_input(scope, name)
-                # Most changes edit some input, so all of them are compared only if this one is unknown.
                 if value is None:
-                    inputs = tuple(attribute for attribute in scope.body.attributes if attribute.name == "inputs")
-                    value = self._trace_arguments(scope, Body(inputs), inputs[0].line)
+                    assignment = isolate_input(scope, name)
+                    evaluate = partial(_evaluate_arguments, scope, Body((assignment,)))
+                    value = self._trace(evaluate, scope.path, assignment.line, is_for_inputs=True)
                 texts.append(value)
             texts += iter_argument_assignments(scopes.merged, name, scopes.directory, evaluation)
         return "\n".join(filter(None, texts))
@@ -176,7 +181,9 @@ class UnitReader:
             evaluation.copies.clear()  # In this revision, the stack does not have the unit.
         return Copy(self._directory, self._directory)
 
-    def _trace(self, evaluate: Callable[[_Scopes, Evaluation], object], path: Path, line: int) -> str:
+    def _trace(
+        self, evaluate: Callable[[_Scopes, Evaluation], object], path: Path, line: int, *, is_for_inputs: bool = False
+    ) -> str:
         """Return what the unknown value at `path` and `line` depends on, so that a change to it can still be noticed.
 
         The files whose paths are unknown too are recorded as unknown inputs.
@@ -185,7 +192,7 @@ class UnitReader:
         definitions = "\n".join(evaluation.trace or ())
         for file in evaluation.unknown_files:
             pattern = build_pattern(file.text, file.directory, definitions, locate=evaluation.locate)
-            self._files.note_unknown(pattern, path, line)
+            self._files.note_unknown(pattern, path, line, is_for_inputs=is_for_inputs)
         return definitions
 
     def _evaluate_with_trace(self, evaluate: Callable[[_Scopes, Evaluation], object]) -> Evaluation:

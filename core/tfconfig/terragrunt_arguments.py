@@ -1,5 +1,6 @@
 """Read what a Terragrunt unit passes to the client: options of `init`, and values for variables."""
 
+import dataclasses
 import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
@@ -13,6 +14,7 @@ from lockwarden.core.tfconfig.expressions import (
     to_partial_string,
     to_string,
 )
+from lockwarden.core.tfconfig.members import find_member
 from lockwarden.core.tfconfig.root_inputs import describe_assignments
 from lockwarden.core.tfconfig.syntax import Attribute, Block, UnreadableProblem
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
@@ -75,6 +77,12 @@ def find_input(scope: Scope, name: str) -> str | None:
     if inputs.names is not None and name not in inputs.names:
         return ""
     return to_string(get_attribute(inputs, name))
+
+
+def isolate_input(scope: Scope, name: str) -> Attribute:
+    """Return a file's `inputs`, reduced to one value if possible. Most changes edit some other input."""
+    inputs = next(attribute for attribute in scope.body.attributes if attribute.name == "inputs")
+    return dataclasses.replace(inputs, expression=find_member(inputs, name) or inputs.expression)
 
 
 def iter_argument_assignments(

@@ -63,6 +63,8 @@ class UnknownPath(Struct, frozen=True, kw_only=True):
     path: str
     """The file whose expression computes the path."""
     line: int
+    is_for_inputs: bool = False
+    """Whether only a unit's `inputs` depend on the path."""
 
 
 def may_be_local(source: str) -> bool:

@@ -27,6 +27,12 @@ class UnreadPart(Struct, frozen=True, kw_only=True):
     has_syntax_error: bool = False
     is_computed_version: bool = False
     """Whether the part is only the `version` of one known provider."""
+    variable: str = ""
+    """The name of the root's variable, if the part is the value that is assigned to it."""
+
+    @property
+    def is_only_a_value(self) -> bool:
+        return self.is_computed_version or bool(self.variable)
 
 
 def describe_unread_path(path: Path, reason: str, *, cause: str = "", line: int = 0) -> UnreadPart:

@@ -213,13 +213,16 @@ class ConfigurationChecker:
         required = self.model.read(root, client)
         if not required.unread_calls and not required.unread_parts:
             return UnreadChanges()
-        at_base = [self._committed.read(root, client, repository, commit) for commit in commits]
+        variables = frozenset(part.variable for part in required.unread_parts if part.variable)
+        at_base = [self._committed.read(root, client, repository, commit, variables) for commit in commits]
         paths, unknown_inputs = self._open_comparison(repository, commits)
         calls = select_changed_calls(required.unread_calls, at_base)
         parts = select_changed_parts(required.unread_parts, at_base, paths.touches)
 
         # If the computation itself has changed, its finding already says that the root was not checked.
-        if parts or any(unread.cause is UnreadCause.COMPUTED for unread in calls):
+        # A mere warning must not hide a finding that makes the result incomplete.
+        has_changed_part = any(not part.is_only_a_value for part in parts)
+        if has_changed_part or any(unread.cause is UnreadCause.COMPUTED for unread in calls):
             return UnreadChanges(calls, parts)
         return UnreadChanges(calls, parts, unknown_inputs.find_changed(root, required))
 

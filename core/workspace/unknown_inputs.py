@@ -57,7 +57,7 @@ class UnknownInputs:
 
     def find_changed(self, root: Path, required: ConfigurationRequirements) -> PossibleInput | None:
         """Return the first changed path that a root may read, other than those that we read for it."""
-        for unknown in sorted(required.inputs.unknown, key=_locate):
+        for unknown in sorted(required.inputs.unknown, key=_rank):
             if unknown.pattern not in self._matches:
                 self._matches[unknown.pattern] = sorted(set(self._iter_matches(unknown.pattern)))
             for path in self._matches[unknown.pattern]:
@@ -152,8 +152,9 @@ class UnknownInputs:
         return changed
 
 
-def _locate(unknown: UnknownPath) -> tuple[str, int, str, str]:
-    return unknown.path, unknown.line, unknown.pattern.start, unknown.pattern.end
+def _rank(unknown: UnknownPath) -> tuple[bool, str, int, str, str]:
+    """A path for `inputs` has the mildest finding, so it comes last."""
+    return unknown.is_for_inputs, unknown.path, unknown.line, unknown.pattern.start, unknown.pattern.end
 
 
 def _may_be_read(path: str) -> bool:

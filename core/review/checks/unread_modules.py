@@ -123,8 +123,11 @@ def _select_code(fetching: Fetching) -> ProblemCode:
 
 def report_possible_input(changed_path: str, unknown: UnknownPath, path: str, fetching: Fetching) -> Problem:
     """Report a changed file that a computed path may lead to. `path` is that of `unknown`, formatted for display."""
+    code = _select_code(fetching)
+    if unknown.is_for_inputs:
+        code = ProblemCode.MODULE_CHANGE_UNCHECKED
     return Problem(
-        code=_select_code(fetching),
+        code=code,
         severity=Severity.WARNING,
         message=f"the change to {changed_path} was not checked. The root may read it through a path that Lockwarden "
         "cannot evaluate",
@@ -140,8 +143,8 @@ def report_changed_part(part: UnreadPart, path: str, fetching: Fetching) -> Prob
     if part.is_missing:
         hint = _MISSING_MODULE_HINT
     code = _select_code(fetching)
-    # Users edit a computed constraint and then name the version to lock, which must succeed.
-    if part.is_computed_version and fetching is Fetching.BY_DEFAULT:
+    # Users edit a computed constraint or an input, and then name the version to lock. That change must be able to pass.
+    if part.is_only_a_value:
         code = ProblemCode.MODULE_CHANGE_UNCHECKED
     return Problem(
         code=code,

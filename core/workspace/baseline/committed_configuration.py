@@ -31,6 +31,7 @@ def read_committed_requirements(
     cache: ModuleCache | None = None,
     environ: Mapping[str, str] | None = None,
     placement: Placement | None = None,
+    variables: frozenset[str] = frozenset(),
 ) -> ConfigurationRequirements:
     """Return the providers that a root module requires. Paths in the result start with `COMMIT_ROOT`. Never raises."""
     limits = ConfigurationLimits()
@@ -43,6 +44,7 @@ def read_committed_requirements(
         cache=cache,
         environ=environ,
         placement=placement,
+        variables=variables,
     )
 
 

@@ -20,11 +20,16 @@ class CommittedRoots:
         self._model = model
         self._environ = environ
         self._modules: dict[str, ModuleCache] = {}
-        self._roots: dict[tuple[Path, Client, str], ConfigurationRequirements] = {}
+        self._roots: dict[tuple[Path, Client, str, frozenset[str]], ConfigurationRequirements] = {}
 
-    def read(self, root: Path, client: Client, repository: Repository, commit: str) -> ConfigurationRequirements:
-        """Paths in the result start with `COMMIT_ROOT`. See `find_on_disk`."""
-        key = root, client, commit
+    def read(
+        self, root: Path, client: Client, repository: Repository, commit: str, variables: frozenset[str] = frozenset()
+    ) -> ConfigurationRequirements:
+        """Paths in the result start with `COMMIT_ROOT`. See `find_on_disk`.
+
+        A commit is read without remote modules, so the caller names the `variables` that those depend on.
+        """
+        key = root, client, commit, variables
         if key in self._roots:
             return self._roots[key]
         directory = _to_git_path(root, repository)
@@ -33,7 +38,9 @@ class CommittedRoots:
         for placement in self._model.list_placements(root):
             committed = _place_in_commit(placement, repository)
             copies.append(
-                read_committed_requirements(repository.git, commit, directory, client, cache, self._environ, committed)
+                read_committed_requirements(
+                    repository.git, commit, directory, client, cache, self._environ, committed, variables
+                )
             )
         self._roots[key] = merge_placements(copies)
         return self._roots[key]

@@ -1,6 +1,8 @@
 """An edit to the value of a constraint that Lockwarden cannot evaluate."""
 
-from end_to_end.fix_project import Project, list_codes
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.fix_project import Project, list_codes, require_widget
 
 CHANGE = ("-r", "--affected-only", "--base", "HEAD")
 
@@ -16,6 +18,37 @@ def test_edit_is_reported_but_does_not_block_a_named_version(project: Project) -
 
     project.write({"terraform.tfvars": 'widget = "1.1.0"\n'})
     assert list_codes(project.check(*CHANGE).out) == ["module-change-unchecked"]
-    assert list_codes(project.check(*CHANGE, "--fetch-modules", expected=3).out) == ["module-not-read"]
+    assert list_codes(project.check(*CHANGE, "--fetch-modules").out) == ["module-change-unchecked"]
     project.run("upgrade", "widget=1.1.0")
     assert project.lock_file.read_text() == project.render("new")
+
+
+@pytest.mark.parametrize(
+    ("inputs", "is_isolated"),
+    [
+        ('{\n  m = get_env("M", "EDITED")\n  size = "UNRELATED"\n}', True),
+        ('{ m = { a = "EDITED", b = 1 }, size = "UNRELATED" }', True),
+        ('merge(read_terragrunt_config("../env/a.hcl").locals, { a = 1 })', True),
+        ('read_terragrunt_config("../env/${get_env("E")}.hcl").locals', False),
+        ('{ m = "a", (f()) = "EDITED", size = "UNRELATED" }', False),
+    ],
+)
+def test_edited_input_only_warns(project: Project, inputs: str, *, is_isolated: bool) -> None:
+    project.publish("old")
+    files = {
+        "env/a.hcl": 'locals {\n  m = "EDITED"\n  size = "UNRELATED"\n}\n',
+        "app/terragrunt.hcl": f"inputs = {inputs}\n",
+        "app/main.tf": 'variable "m" {\n  const = true\n}\nmodule "m" {\n  source = "./${var.m}"\n}\n',
+        "app/v1/main.tf": require_widget(),
+        f"app/{LOCK_FILE}": project.render("old"),
+    }
+    project.write(files)
+    project.commit()
+
+    def fix_after_editing(word: str, expected: int = 0) -> list[str]:
+        project.write({name: text.replace(word, f"{word}x") for name, text in files.items()})
+        return list_codes(project.run("fix", "-r", expected=expected).out)
+
+    assert (not fix_after_editing("UNRELATED")) == is_isolated
+    assert fix_after_editing("EDITED") == ["module-change-unchecked"]
+    assert fix_after_editing("${var.m}", expected=3) == ["module-not-read"]
