@@ -371,7 +371,7 @@ class Scope:
         if len(self._readers) >= _MAX_READ_DEPTH:
             return None
         path = Path(os.path.normpath(self._unit / name))
-        if self._files.list_directory(self._evaluation.locate(path)) is not None:
+        if self._files.search_directory(self._evaluation.locate(path)) is not None:
             path /= UNIT_FILE
         self._reject_ignored(path)
         scope = Scope(path, path.parent, self._evaluation, (*self._readers, self._unit))
