@@ -92,13 +92,22 @@ def read_requirements(
     if cache is None:
         cache = {}
     reader = ModuleReader(FilesWithDownloads(files, downloads, limits), client, limits, cache)
+
+    def collect(root: Path, place: Placement | None) -> ConfigurationRequirements:
+        reader.is_certain = True
+        return _RequirementCollector(root, reader, downloads, load_installed, environ or {}).collect(place, variables)
+
     if placement is not None and placement.is_generated_root:
-        from lockwarden.core.tfconfig.stacks import find_unit_source  # Only for Terragrunt.
+        # Only for Terragrunt.
+        from lockwarden.core.tfconfig.generated_copies import complete_from_generated, has_computed_part
+        from lockwarden.core.tfconfig.stacks import find_unit_source
 
         # A fresh checkout has no generated files, and those in another checkout may be outdated.
-        directory = find_unit_source(placement, reader.files) or directory
-    collector = _RequirementCollector(directory, reader, downloads, load_installed, environ or {})
-    required = collector.collect(placement, variables)
+        required = collect(find_unit_source(placement, reader.files) or directory, placement)
+        if has_computed_part(required) and (generated := collect(directory, None)).requirements:
+            required = complete_from_generated(required, generated)
+    else:
+        required = collect(directory, placement)
     return replace(required, inputs=reader.files.inputs)
 
 
