@@ -1,6 +1,7 @@
 """List and parse the files of one module."""
 
 import dataclasses
+import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Final, TypeAlias
@@ -148,7 +149,7 @@ class ModuleReader:
         invalid_files = []
         for name, problem in problems.items():
             entry = entries[name]
-            gaps.append(_describe_unread_file(name, entry, problem))
+            gaps.append(_describe_unread_file(name, entry, problem, is_parsed=name in files))
             self.is_certain &= not is_override(name)
             if problem.line and isinstance(entry, Path) and find_package(entry) is None:
                 invalid_files.append(InvalidFile(path=str(entry), line=problem.line, message=problem.message))
@@ -240,13 +241,19 @@ def add_gaps(module: Module, gaps: Sequence[UnreadPart]) -> Module:
     return replace(module, requirements=requirements, own_gaps=(*module.own_gaps, *(gap.reason for gap in gaps)))
 
 
-def _describe_unread_file(name: str, entry: Path | GeneratedFile, problem: UnreadableProblem) -> UnreadPart:
+def _describe_unread_file(
+    name: str, entry: Path | GeneratedFile, problem: UnreadableProblem, *, is_parsed: bool
+) -> UnreadPart:
     reason = f"cannot read {name}: {problem}"
     if isinstance(entry, GeneratedFile):
         # A syntax error in such a file usually comes from our own placeholder, so it must not be blamed on the user.
         if entry.is_partly_unknown:
             reason = f"Lockwarden cannot evaluate the `generate` block for {name}"
-            return replace(entry.describe_unread(reason), is_template=True)
+            part = entry.describe_unread(reason)
+            writes_constraints = {"required_providers", "version"} <= set(re.findall(r"\w+", part.origin))
+            # The text before a loop is still read if it is complete.
+            were_read = is_parsed and "required_providers" in (entry.contents or "")
+            return replace(part, is_template=True, hides_requirements=writes_constraints and not were_read)
         return replace(entry.describe_unread(reason), has_syntax_error=bool(problem.line))
     cause = f"cannot read this configuration file: {problem.message}"
     part = describe_unread_path(entry, reason, cause=cause, line=problem.line)

@@ -251,6 +251,11 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
                 rejection = Rejection(part.cause or part.reason, SYNTAX_HINT)
                 yield describe_unknown_constraint(rejection, part.path, part.line)
 
+        # A template is for the providers that it or its data names, and for those that nothing else explains.
+        for part in self.unread_parts:
+            if part.hides_requirements and (address.type in part.origin or not self.requires(address)):
+                yield describe_unknown_constraint(None, part.path, part.line)
+
         # An entry with an unknown `source` is for the provider of its name, or for one that nothing else explains.
         for name, constraint in self.unassigned_constraints:
             if name == address.type or not self.requires(address):

@@ -24,11 +24,17 @@ class UnreadPart(Struct, frozen=True, kw_only=True):
     """Whether that path is a module's directory without files, as in a submodule that is not checked out."""
     is_template: bool = False
     """Whether the part is a `generate` block that we cannot evaluate. Many units often share one."""
+    hides_requirements: bool = False
+    """Whether that block writes `required_providers` with a `version`, in a part that was not read."""
     has_syntax_error: bool = False
     is_computed_version: bool = False
     """Whether the part is only the `version` of one known provider."""
     variable: str = ""
     """The name of the root's variable, if the part is the value that is assigned to it."""
+
+    @property
+    def may_hide_constraints(self) -> bool:
+        return self.has_syntax_error or self.hides_requirements
 
     @property
     def is_only_a_value(self) -> bool:

@@ -113,7 +113,7 @@ class ConfigurationChecker:
         # The TUI compares contexts after a reload. A new file without requirements must not make them differ.
         required = ConfigurationRequirements(
             requirements=required.requirements,
-            unread_parts=tuple(part for part in required.unread_parts if part.has_syntax_error),
+            unread_parts=tuple(part for part in required.unread_parts if part.may_hide_constraints),
             unassigned_constraints=required.unassigned_constraints,
         )
         return RootConstraints(required=required, client=client, directory=path.parent, real_directory=real_directory)
