@@ -3,7 +3,7 @@
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from functools import lru_cache
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -27,6 +27,9 @@ from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InvalidAddressError, InvalidVersionError
 from lockwarden.core.values.source_redaction import redact_committed_source
+
+if TYPE_CHECKING:
+    from lockwarden.core.tfconfig.invalid_stacks import InvalidStack
 
 _BUILTIN_NAME: Final = "terraform"
 """The built-in provider's local name, unless the configuration redeclares it."""
@@ -199,6 +202,7 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     """The local directories that are or may be a unit's source module."""
     stack_units: tuple[PlacedUnit, ...] | None = None
     """The local directories that a Terragrunt stack copies. None if this is not such a stack."""
+    stack_errors: "tuple[InvalidStack, ...]" = ()
     client: Client | None = None
     """The client that the configuration itself selects."""
 
@@ -341,6 +345,21 @@ def merge_placements(copies: Sequence[ConfigurationRequirements]) -> Configurati
         source=next((copy.source for copy in copies if copy.source), None),
         possible_sources=frozenset(path for copy in copies for path in copy.possible_sources),
         client=client,
+    )
+
+
+def add_stack_errors(required: ConfigurationRequirements, errors: Sequence[UnreadPart]) -> ConfigurationRequirements:
+    """A stack that cannot be read may replace any requirement of its unit."""
+    if not errors:
+        return required
+    stack_files = InputPaths(opened=frozenset(error.path for error in errors))
+    return replace(
+        required,
+        has_configuration=True,
+        requirements=frozenset(replace(item, is_certain=False) for item in required.requirements),
+        gaps=(*(error.reason for error in errors), *required.gaps),
+        unread_parts=(*errors, *required.unread_parts),
+        inputs=merge_input_paths([required.inputs, stack_files]),
     )
 
 

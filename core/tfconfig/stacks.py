@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
+from lockwarden.core.tfconfig.invalid_stacks import InvalidStack, describe_invalid_stack
 from lockwarden.core.tfconfig.names import GENERATED_STACK_DIRECTORY, STACK_FILE, UNIT_FILE
 from lockwarden.core.tfconfig.placements import PlacedUnit, Placement
 from lockwarden.core.tfconfig.syntax import Block, UnreadableProblem
@@ -60,10 +61,17 @@ class _Component(NamedTuple):
     block: Block
 
 
-def list_placed_units(stack: Path, files: RecordedFiles) -> tuple[tuple[PlacedUnit, ...], tuple[str, ...]]:
+class StackContents(NamedTuple):
+    units: tuple[PlacedUnit, ...]
+    gaps: tuple[str, ...]
+    errors: tuple[InvalidStack, ...]
+
+
+def list_placed_units(stack: Path, files: RecordedFiles) -> StackContents:
     """Return the local units and nested stacks of a stack, and the reasons why any are missing."""
     units: list[PlacedUnit] = []
     gaps: list[str] = []
+    errors: list[InvalidStack] = []
     pending = [(Placement(stack, ()), Copy(stack, stack), Evaluation(files=files))]
     while pending:
         outer, stack_copy, evaluation = pending.pop()
@@ -89,7 +97,10 @@ def list_placed_units(stack: Path, files: RecordedFiles) -> tuple[tuple[PlacedUn
                 units.append(PlacedUnit(copy.source, placement, directory))
         except UnreadableProblem as problem:
             gaps.append(f"cannot read {STACK_FILE}: {problem}")
-    return tuple(units), tuple(dict.fromkeys(gaps))
+        for path, error in evaluation.syntax_errors.items():
+            invalid = describe_invalid_stack(stack_copy.source, path, error, files)
+            errors += (invalid, invalid._replace(directory=stack_copy.directory))
+    return StackContents(tuple(units), tuple(dict.fromkeys(gaps)), tuple(dict.fromkeys(errors)))
 
 
 def place_unit(placement: Placement, evaluation: Evaluation) -> Copy | None:

@@ -84,6 +84,16 @@ class Evaluation:
     """The directories that a stack generates, each with the one that it copies. Outermost first."""
     features: list[tuple[Scope, Block]] = field(default_factory=list)
     """The `feature` blocks of all files that were opened. One file can use a flag that another declares."""
+    syntax_errors: dict[Path, UnreadableProblem] = field(default_factory=dict)
+
+    def parse_file(self, path: Path) -> Body | None:
+        """Raises UnreadableProblem."""
+        try:
+            return self.files.parse_file(path)
+        except UnreadableProblem as problem:
+            if problem.line:
+                self.syntax_errors[path] = problem
+            raise
 
     def memoize(self, look_up: Callable[[str], Evaluated], names: tuple[str, ...] | None = None) -> LazyObject:
         """Evaluate each definition once, and once more for a trace, which would otherwise lack it."""
@@ -138,7 +148,7 @@ class Scope:
     ) -> None:
         """`readers` are the directories whose `read_terragrunt_config` calls led here. Raises UnreadableProblem."""
         self.path = evaluation.locate(path)
-        if path.suffix == ".json" or (body := evaluation.files.parse_file(self.path)) is None:
+        if path.suffix == ".json" or (body := evaluation.parse_file(self.path)) is None:
             raise UnreadableProblem("not an HCL file")
         self.body = body
         self.includes: dict[str, Scope] = {}

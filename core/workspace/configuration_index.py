@@ -19,6 +19,7 @@ from lockwarden.core.tfconfig.names import (
 )
 from lockwarden.core.tfconfig.placements import PlacedUnit, Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.workspace.file_trees import FileTree
 
 
@@ -108,9 +109,12 @@ class ConfigurationIndex:
         return _group((file, unit) for unit in self._unit_paths for file in self._read(unit).includes)
 
     @cached_property
+    def _stacks(self) -> list[ConfigurationRequirements]:
+        return [self._read(path) for path, directory in self.directories.items() if directory.file.name == STACK_FILE]
+
+    @cached_property
     def _placed_units(self) -> list[PlacedUnit]:
-        stacks = [path for path, directory in self.directories.items() if directory.file.name == STACK_FILE]
-        placed = [unit for stack in stacks for unit in self._read(stack).stack_units or ()]
+        placed = [unit for stack in self._stacks for unit in stack.stack_units or ()]
         # A stack that another one copies does not run where it is defined.
         nested_stacks = {unit.source for unit in placed}
         return [unit for unit in placed if unit.placement.stack not in nested_stacks]
@@ -138,6 +142,15 @@ class ConfigurationIndex:
         if may_be_generated and directory in self.generated_units:
             return (self.generated_units[directory]._replace(is_generated_root=True),)
         return [unit.placement for unit in self.placed_units.get(directory, ())] or (None,)
+
+    def list_stack_errors(self, directory: Path) -> list[UnreadPart]:
+        """Return the syntax errors of the stacks that may run a unit, directly or through a nested stack."""
+        indexed = self.directories.get(directory)
+        if indexed is not None and indexed.file.name != UNIT_FILE:
+            return []
+        sources = [directory, *(unit.placement.stack for unit in self.placed_units.get(directory, ()))]
+        invalid_stacks = (invalid for stack in self._stacks for invalid in stack.stack_errors)
+        return list(dict.fromkeys(stack.error for stack in invalid_stacks if any(map(stack.may_run, sources))))
 
     def list_callers(self, directory: Path) -> Iterator[Path]:
         """Yield the configurations that read another directory, directly or through their modules."""

@@ -33,6 +33,7 @@ from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import (
     ConfigurationRequirements,
     ProviderRequirement,
+    add_stack_errors,
     merge_placements,
     merge_requirements,
 )
@@ -97,15 +98,25 @@ class RepositoryModel:
         if required is None:
             placements = self.list_placements(directory)
             copies = [self.files.read_requirements(directory, client, self._modules, place) for place in placements]
-            required = self._requirements[directory, client] = merge_placements(copies)
+            required = self._requirements[directory, client] = self.merge_copies(directory, copies)
         return required
+
+    def merge_copies(self, directory: Path, copies: Sequence[ConfigurationRequirements]) -> ConfigurationRequirements:
+        """Combine the readings for `list_placements`. A stack with a syntax error may have more placements."""
+        required = merge_placements(copies)
+        if not self._may_be_in_stack(directory):
+            return required
+        return add_stack_errors(required, self.get_index(directory).list_stack_errors(directory))
 
     def list_placements(self, directory: Path) -> Sequence[Placement | None]:
         """Return where Terragrunt stacks run a unit. None stands for a configuration's own directory."""
-        # In a fresh checkout, a directory that a stack generates has only its lock file.
-        if not self.files.exists(directory / UNIT_FILE) and not self.files.exists(directory / LOCK_FILE_NAME):
+        if not self._may_be_in_stack(directory):
             return (None,)
         return self.get_index(directory).list_placements(directory)
+
+    def _may_be_in_stack(self, directory: Path) -> bool:
+        # In a fresh checkout, a directory that a stack generates has only its lock file.
+        return self.files.exists(directory / UNIT_FILE) or self.files.exists(directory / LOCK_FILE_NAME)
 
     def inspect(self, directory: Path) -> ConfigurationRequirements:
         """Return a directory's configuration for questions about its role, which do not depend on the client."""

@@ -7,7 +7,7 @@ from pathlib import Path
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.tfconfig.module_files import ModuleCache
 from lockwarden.core.tfconfig.placements import Placement
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, merge_placements
+from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT, read_committed_requirements
 from lockwarden.core.workspace.roots import RepositoryModel
@@ -42,7 +42,7 @@ class CommittedRoots:
                     repository.git, commit, directory, client, cache, self._environ, committed, variables
                 )
             )
-        self._roots[key] = merge_placements(copies)
+        self._roots[key] = self._model.merge_copies(root, copies)
         return self._roots[key]
 
 

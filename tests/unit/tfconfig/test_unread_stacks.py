@@ -3,10 +3,11 @@
 from pathlib import Path
 
 import pytest
+from unit.tfconfig.test_declarations import CLOUD
 from unit.tfconfig.test_evaluation import unit
-from unit.tfconfig.test_root_requirements import declare, summarize
+from unit.tfconfig.test_root_requirements import INCLUDE, declare, summarize
 from unit.tfconfig.test_stacks_and_data import place
-from unit.tfconfig.test_unit_settings import SOURCE, STACK, autoinclude, inspect
+from unit.tfconfig.test_unit_settings import NESTED, SOURCE, STACK, autoinclude, inspect
 
 COPY = "live/.terragrunt-stack/a"
 FILES = {"catalog/unit/terragrunt.hcl": "", f"{COPY}/.terraform.lock.hcl": ""}
@@ -27,3 +28,24 @@ def test_generated_files_fill_in_what_is_computed(tmp_path: Path, files: dict[st
 def test_generated_files_of_a_readable_stack_are_ignored(tmp_path: Path) -> None:
     root = inspect(tmp_path, FILES | GENERATED | {STACK: place(SOURCE), "catalog/unit/main.tf": ""}, COPY)
     assert (summarize(root), root.is_complete) == ([], True)
+
+
+@pytest.mark.parametrize(
+    ("invalid", "files"),
+    [
+        (STACK, {STACK: place(SOURCE)}),
+        ("root.hcl", {STACK: INCLUDE, "root.hcl": place(SOURCE)}),
+        (STACK, {STACK: place("../catalog/stack", kind="stack"), NESTED: place("../unit")}),
+        (NESTED, {STACK: place("../catalog/stack", kind="stack"), NESTED: place("../unit")}),
+    ],
+)
+def test_syntax_error_stops_only_the_units_of_its_stack(tmp_path: Path, invalid: str, files: dict[str, str]) -> None:
+    copy = f"{COPY}/.terragrunt-stack/a"
+    others = {"other/unit/terragrunt.hcl": "", "other/unit/main.tf": "", f"{copy}/.terraform.lock.hcl": ""}
+    files = FILES | PINNED | others | files | {invalid: files[invalid] + 'unit "b" {\n'}
+    for directory in ("catalog/unit", copy):
+        root = inspect(tmp_path, files, directory)
+        unknown = root.find_unknown_constraint(CLOUD)
+        assert (unknown.path, unknown.is_computed) == (str(tmp_path / invalid), False)
+        assert (summarize(root), root.is_complete) == ([], False)
+    assert inspect(tmp_path, files, "other/unit").is_complete
