@@ -128,9 +128,9 @@ class ConfigurationIndex:
         return by_source
 
     @cached_property
-    def generated_units(self) -> dict[Path, Placement]:
+    def generated_units(self) -> dict[Path, PlacedUnit]:
         """The directories that Terragrunt stacks generate for their local units, whether they exist or not."""
-        return {unit.directory: unit.placement for unit in self._placed_units if unit.directory is not None}
+        return {unit.directory: unit for unit in self._placed_units if unit.directory is not None}
 
     def list_placements(self, directory: Path) -> Sequence[Placement | None]:
         """Return where Terragrunt stacks run a unit. None stands for a configuration's own directory."""
@@ -140,7 +140,7 @@ class ConfigurationIndex:
         # With `no_dot_terragrunt_stack`, a directory that has its own files may also be run without the stack.
         may_be_generated = indexed is None or GENERATED_STACK_DIRECTORY in directory.parts
         if may_be_generated and directory in self.generated_units:
-            return (self.generated_units[directory]._replace(is_generated_root=True),)
+            return (self.generated_units[directory].placement._replace(is_generated_root=True),)
         return [unit.placement for unit in self.placed_units.get(directory, ())] or (None,)
 
     def list_stack_errors(self, directory: Path) -> list[UnreadPart]:

@@ -116,7 +116,19 @@ class RepositoryModel:
 
     def _may_be_in_stack(self, directory: Path) -> bool:
         # In a fresh checkout, a directory that a stack generates has only its lock file.
-        return self.files.exists(directory / UNIT_FILE) or self.files.exists(directory / LOCK_FILE_NAME)
+        if self.files.exists(directory / UNIT_FILE) or self.files.exists(directory / LOCK_FILE_NAME):
+            return True
+
+        # A change may have deleted that lock file. The copy still needs it, unless the unit now brings its own.
+        if not any(self.files.exists(parent / STACK_FILE) for parent in directory.parents):
+            return False
+        index = self.get_index(directory)
+        if directory in index.directories:
+            return False
+        unit = index.generated_units.get(directory)
+        if unit is None:
+            return True  # A stack with a syntax error may generate it.
+        return not self.files.exists(unit.source / LOCK_FILE_NAME) and not self.find_inherited_lock_file(unit.source)
 
     def inspect(self, directory: Path) -> ConfigurationRequirements:
         """Return a directory's configuration for questions about its role, which do not depend on the client."""

@@ -1,5 +1,8 @@
 """Lock files that a Terragrunt stack generates, and those that `init -upgrade` ignores."""
 
+import shutil
+
+import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.fix_project import Project, list_codes, require_widget
 
@@ -52,3 +55,20 @@ def test_upgrade_argument_is_reported_once(project: Project) -> None:
     output = project.check(*CHANGE).out
     assert list_codes(output) == ["lock-file-bypassed"]
     assert "live/root.hcl:4" in output
+
+
+@pytest.mark.parametrize(("copy", "setting"), [(GENERATED, ""), ("live/app", "no_dot_terragrunt_stack = true\n")])
+def test_deleted_lock_file_of_a_generated_unit(project: Project, copy: str, setting: str) -> None:
+    project.publish("old")
+    stack = {"live/terragrunt.stack.hcl": STACK.replace("}", setting + "}")}
+    unit = {"units/app/terragrunt.hcl": "", "units/app/main.tf": require_widget()}
+    project.write(stack | unit | {f"{copy}/{LOCK_FILE}": project.render("old")})
+    project.commit()
+    shutil.rmtree(project.directory / copy)
+    assert "entry-removed" in list_codes(project.check(*CHANGE, expected=1).out)
+
+    # The lock file may be removed together with the copy, or move to the unit.
+    project.write({"live/terragrunt.stack.hcl": ""})
+    project.check(*CHANGE)
+    project.write(stack | {f"units/app/{LOCK_FILE}": project.render("old")})
+    project.check(*CHANGE)
