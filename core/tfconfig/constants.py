@@ -165,6 +165,19 @@ class ConstantScope:
                     expressions.append("" if self._inputs is None else self._inputs.describe(name))
         return "\n".join(expressions)
 
+    def uses_variable(self, attribute: Attribute) -> bool:
+        """Return whether an attribute refers to a variable, directly or through locals."""
+        pending = list_references(attribute.expression)
+        seen = set()
+        while pending:
+            kind, name, *_ = pending.pop().split(".")
+            if kind == "var":
+                return True
+            if name in self._locals and name not in seen:
+                seen.add(name)
+                pending += list_references(self._locals[name].expression)
+        return False
+
     def _look_up(self, reference: str) -> Constant | None:
         kind, _, name = reference.partition(".")
         if kind == "local":

@@ -31,6 +31,7 @@ class Declaration(Struct, frozen=True, kw_only=True):
     entry: Attribute
     arguments: tuple[tuple[str | None, Value], ...]
     """With the value of each expression that could be evaluated. A name that is not known is None."""
+    uses_variable: bool = False
 
     @property
     def name(self) -> str:
@@ -158,7 +159,10 @@ def read_declarations(files: Iterable[SourceFile], scope: ConstantScope) -> list
     by_name: dict[str, list[Declaration]] = {}
     for file in files:
         for entry in _iter_entries(file):
-            declaration = Declaration(file=file, entry=entry, arguments=tuple(_evaluate_arguments(entry, scope)))
+            arguments = tuple(_evaluate_arguments(entry, scope))
+            declaration = Declaration(
+                file=file, entry=entry, arguments=arguments, uses_variable=scope.uses_variable(entry)
+            )
             if file.override:
                 by_name.pop(declaration.name, None)
             by_name.setdefault(declaration.name, []).append(declaration)

@@ -441,6 +441,8 @@ def _locate_invalid(invalid: InvalidRequirement, caller: _Caller | None) -> Inva
     if caller is None or find_package(Path(invalid.path)) is None:
         return invalid
     message, hint = f"{invalid.message} in {caller.call}", "call another version of the module"
+    if invalid.uses_variable:
+        hint = f"the value comes from an input of the module. In that input, {invalid.hint}"
     return replace(invalid, path=caller.path, line=caller.line, message=message, hint=hint)
 
 

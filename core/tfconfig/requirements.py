@@ -67,6 +67,8 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
     """Whether a Terragrunt `generate` block writes the requirement."""
     is_remote: bool = False
     """Whether the requirement is in a downloaded or installed module, which the user cannot edit."""
+    uses_variable: bool = False
+    """Whether the module's caller can set the constraint."""
 
     @property
     def version_line(self) -> int:
@@ -151,6 +153,7 @@ class InvalidRequirement(Struct, frozen=True, kw_only=True):
     hint: str
     gap: str = ""
     """How `gaps` mentions an invalid `source`."""
+    uses_variable: bool = False
 
 
 class PassedProvider(Struct, frozen=True, kw_only=True):
@@ -244,7 +247,8 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
 
     def _iter_unknown_constraints(self, address: ProviderAddress) -> Iterator[UnknownConstraint]:
         for requirement in self.requirements:
-            if address in requirement.addresses and not requirement.is_remote:
+            is_set_by_root = not requirement.is_remote or requirement.uses_variable
+            if address in requirement.addresses and is_set_by_root:
                 constraints = requirement.read_constraints()
                 if isinstance(constraints, UnknownConstraint):
                     yield constraints
@@ -411,6 +415,7 @@ class _Use(NamedTuple):
     version_offset: int = 0
     is_evaluated: bool = False
     syntax_error: Rejection | None = None
+    uses_variable: bool = False
 
     def iter_rejections(self) -> Iterator[Rejection]:
         if self.syntax_error is not None:
@@ -507,18 +512,20 @@ def _convert_declaration(declaration: Declaration) -> _Use:
         version_offset=declaration.version_offset,
         is_evaluated=declaration.has_evaluated_version,
         syntax_error=declaration.check_syntax(),
+        uses_variable=declaration.uses_variable,
     )
 
 
 def _check_sources(declaration: Declaration, client: Client) -> Iterator[InvalidRequirement]:
     for source, rejection in declaration.iter_invalid_sources(client):
         invalid = _locate(rejection, declaration.file, declaration.entry.line + declaration.find_offset("source"))
-        yield replace(invalid, gap=_describe_invalid_source(source))
+        yield replace(invalid, gap=_describe_invalid_source(source), uses_variable=declaration.uses_variable)
 
 
 def _check_constraints(use: _Use) -> Iterator[InvalidRequirement]:
     for rejection in use.iter_rejections():
-        yield _locate(rejection, use.file, use.line + use.version_offset)
+        invalid = _locate(rejection, use.file, use.line + use.version_offset)
+        yield replace(invalid, uses_variable=use.uses_variable)
 
 
 def _locate(rejection: Rejection, file: SourceFile, line: int) -> InvalidRequirement:
@@ -624,5 +631,6 @@ def _build_requirement(source: str, use: _Use, gaps: list[str], *, is_implied: b
         version_offset=use.version_offset,
         rejection=next(use.iter_rejections(), None),
         is_evaluated=use.is_evaluated,
+        uses_variable=use.uses_variable,
         is_generated=use.file.is_generated,
     )

@@ -1,5 +1,7 @@
 """An edit to the value of a constraint that Lockwarden cannot evaluate."""
 
+import json
+
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.fix_project import Project, list_codes, require_widget
@@ -52,3 +54,24 @@ def test_edited_input_only_warns(project: Project, inputs: str, *, is_isolated: 
     assert (not fix_after_editing("UNRELATED")) == is_isolated
     assert fix_after_editing("EDITED") == ["module-change-unchecked"]
     assert fix_after_editing("${var.m}", expected=3) == ["module-not-read"]
+
+
+def test_input_of_a_remote_module_is_compared_with_the_base(project: Project) -> None:
+    project.publish("old")
+    source, variable = "git::https://example.test/m.git", 'variable "v" {\n  const = true\n}\n'
+    installed = {"Modules": [{"Key": "m", "Source": source, "Dir": ".terraform/modules/m"}]}
+    project.write(
+        {
+            ".gitignore": ".terraform/\n",
+            ".terraform/modules/modules.json": json.dumps(installed),
+            ".terraform/modules/m/main.tf": variable + require_widget("${var.v}"),
+            "main.tf": variable + f'module "m" {{\n  source = "{source}"\n  v = var.v\n}}\n',
+            "terraform.tfvars": 'v = "1.0.0"\n',
+            LOCK_FILE: project.render("old"),
+        }
+    )
+    project.commit()
+    project.write({"terraform.tfvars": 'v = "1.0.0"\nsize = 2\n'})
+    assert list_codes(project.check(*CHANGE).out) == []
+    project.write({"terraform.tfvars": 'v = "1.1.0"\n'})
+    assert list_codes(project.check(*CHANGE).out) == ["module-change-unchecked"]

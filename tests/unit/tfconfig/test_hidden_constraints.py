@@ -3,11 +3,12 @@
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_declarations import CLOUD, COMPUTED, OTHER, cloud, local
-from unit.tfconfig.test_evaluation import MAIN, read
+from unit.tfconfig.test_declarations import CLOUD, COMPUTED, OTHER, UNREADABLE, cloud, local
+from unit.tfconfig.test_evaluation import MAIN, call, read, unit, variable
 from unit.tfconfig.test_requirements import required
 from unit.tfconfig.test_root_requirements import UNIT, declare, generate
 
+from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.tfconfig.unknown_constraints import UnknownCause
 
 
@@ -32,3 +33,27 @@ def loop(body: str) -> str:
 def test_template_with_a_loop(tmp_path: Path, template: str, cause: UnknownCause | None) -> None:
     assert find_cause(tmp_path, {MAIN: cloud(""), UNIT: local('{ cloud = "1" }') + generate(template)}) is cause
     assert read(tmp_path, {}).find_unknown_constraint(OTHER) is None
+
+
+@pytest.mark.parametrize(
+    ("path", "text", "cause", "variables"),
+    [
+        (MAIN, call("a/b/c", 'v = ">= 1.1 < 2.0"'), UNREADABLE, []),
+        (MAIN, call("a/b/c", "v = var.v") + variable(""), COMPUTED, ["v"]),
+        (UNIT, unit('"tfr:///a/b/c"') + 'inputs = { v = "1" }\n', COMPUTED, ["v"]),
+        (MAIN, call("a/b/c", 'v = "1"'), None, []),
+    ],
+)
+def test_input_of_a_remote_module(
+    tmp_path: Path, path: str, text: str, cause: UnknownCause | None, variables: list[str]
+) -> None:
+    (unread,) = read(tmp_path, {path: text}).unread_calls
+    module = cloud("version = local.v") + local("var.v") + variable("")
+    downloads = DownloadedModules()
+    downloads.directories[unread.call] = downloads.add_package({"main.tf": module.encode()})
+    root = read(tmp_path, {}, downloads)
+    unknown = root.find_unknown_constraint(CLOUD)
+    assert (unknown and unknown.cause, root.find_unknown_constraint(OTHER)) == (cause, None)
+    assert [(part.variable, Path(part.path)) for part in root.unread_parts] == [
+        (name, tmp_path / path) for name in variables
+    ]
