@@ -14,6 +14,7 @@ from lockwarden.core.tfconfig.expressions import TRUNCATED, UNKNOWN_TEXT
 from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits, parse_configuration
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.names import (
+    DEFAULT_DATA_DIRECTORY,
     STACK_SUFFIXES,
     TESTS,
     is_configuration,
@@ -93,6 +94,18 @@ class ModuleReader:
             )
             gaps.append(describe_unread_path(directory, reason))
         return listing.path, {name: listing.path / name for name in listing.names}
+
+    def is_absent(self, directory: Path) -> bool:
+        """Return whether a directory does not exist, and would not after `init` or `git submodule update`."""
+        if DEFAULT_DATA_DIRECTORY in directory.parts:
+            return False
+        try:
+            listings = map(self.files.search_directory, (directory, *directory.parents))
+            nearest = next(filter(None, listings), None)
+        except UnreadableProblem:
+            return False
+        # A submodule that is not checked out is an empty directory.
+        return nearest is not None and nearest.path != directory and bool(nearest.names)
 
     def read_root(
         self, directory: Path, entries: Entries, gaps: list[UnreadPart], *, extra_names: Iterable[str] = ()

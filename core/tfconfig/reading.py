@@ -301,7 +301,7 @@ class _RequirementCollector:
             self._gaps.append(reason)
             self._record_partly_read(caller, f"its child module “{call.name}” is missing or in a Git submodule")
             if caller is None:
-                part = describe_unread_path(path, reason)
+                part = replace(describe_unread_path(path, reason), is_absent=self._reader.is_absent(path))
                 self._unread_parts.append(replace(part, path=call.path, line=call.line, is_missing=True))
 
     def finish(self, visit: _Visit, located: set[ChildModule]) -> None:

@@ -89,7 +89,12 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
 
     def read_constraints(self) -> VersionConstraints | UnknownConstraint:
         """Return the constraints, which have no terms if there are none, or else why they are unknown."""
-        if self.constraints is not None and (parsed := _parse_constraints(self.constraints)) is not None:
+        # A lock file may have an empty constraint or a trailing comma, so those would parse.
+        if (
+            self.rejection is None
+            and self.constraints is not None
+            and (parsed := _parse_constraints(self.constraints)) is not None
+        ):
             return parsed
         return describe_unknown_constraint(self.rejection, self.path, self.version_line)
 
@@ -259,6 +264,11 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
                 rejection = Rejection(part.cause or part.reason, SYNTAX_HINT)
                 yield describe_unknown_constraint(rejection, part.path, part.line)
 
+        # So may a local module that does not exist. Another tool may create it, so the user can still name a version.
+        for part in self.unread_parts:
+            if part.is_absent:
+                yield replace(describe_unknown_constraint(None, part.path, part.line), reason=part.reason)
+
         # A template is for the providers that it or its data names, and for those that nothing else explains.
         for part in self.unread_parts:
             if part.hides_requirements and (address.type in part.origin or not self.requires(address)):
@@ -274,16 +284,14 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
 
         Returns None if the provider is not required, a constraint is computed or invalid, or there are `gaps`.
         """
-        constraint_sets = [
-            requirement.constraints for requirement in self.requirements if address in requirement.addresses
-        ]
-        if not constraint_sets or not self.has_configuration or self.gaps:
+        requirements = [requirement for requirement in self.requirements if address in requirement.addresses]
+        if not requirements or not self.has_configuration or self.gaps:
             return None
         texts: set[str] = set()
-        for constraints in constraint_sets:
-            if constraints is None:
+        for requirement in requirements:
+            if requirement.constraints is None or requirement.rejection is not None:
                 return None
-            texts |= constraints
+            texts |= requirement.constraints
         try:
             return str(VersionConstraints.parse(", ".join(sorted(texts))))
         except InvalidVersionError:

@@ -232,7 +232,9 @@ class RootReader:
         if local is None:
             return UnreadPart(reason=message.format(redact_committed_source(source.value)))
         part = describe_unread_path(local, message.format(os.path.relpath(local, find_base(self._root, self._reader))))
-        return replace(part, path=str(source.path), line=source.line, is_missing=True)
+        return replace(
+            part, path=str(source.path), line=source.line, is_missing=True, is_absent=self._reader.is_absent(local)
+        )
 
     def _has_subdirectories(self, entries: Entries) -> bool:
         paths = (path for name, path in entries.items() if isinstance(path, Path) and not name.startswith("."))

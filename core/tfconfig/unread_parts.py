@@ -22,6 +22,8 @@ class UnreadPart(Struct, frozen=True, kw_only=True):
     """The error of reading that path, without its name."""
     is_missing: bool = False
     """Whether that path is a module's directory without files, as in a submodule that is not checked out."""
+    is_absent: bool = False
+    """Whether no submodule or download explains the missing directory, so that the `source` is probably mistyped."""
     is_template: bool = False
     """Whether the part is a `generate` block that we cannot evaluate. Many units often share one."""
     hides_requirements: bool = False
@@ -34,7 +36,7 @@ class UnreadPart(Struct, frozen=True, kw_only=True):
 
     @property
     def may_hide_constraints(self) -> bool:
-        return self.has_syntax_error or self.hides_requirements
+        return self.has_syntax_error or self.hides_requirements or self.is_absent
 
     @property
     def is_only_a_value(self) -> bool:

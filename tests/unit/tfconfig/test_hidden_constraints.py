@@ -57,3 +57,26 @@ def test_input_of_a_remote_module(
     assert [(part.variable, Path(part.path)) for part in root.unread_parts] == [
         (name, tmp_path / path) for name in variables
     ]
+
+
+@pytest.mark.parametrize("version", ["", " ", "< 2.0,"])
+def test_constraint_that_only_a_lock_file_may_have(tmp_path: Path, version: str) -> None:
+    assert find_cause(tmp_path, {MAIN: declare(version)}) is UNREADABLE
+    assert read(tmp_path, {}).get_constraints(CLOUD) is None
+    assert read(tmp_path, {MAIN: cloud("")}).get_constraints(CLOUD) == ""
+
+
+@pytest.mark.parametrize(
+    ("source", "cause"),
+    [
+        ("./typo", COMPUTED),
+        ("../typo/child", COMPUTED),
+        ("../../submodule/child", None),
+        ("../../../outside", None),
+        ("./.terraform/modules/other", None),
+    ],
+)
+def test_missing_local_module(tmp_path: Path, source: str, cause: UnknownCause | None) -> None:
+    (tmp_path / "submodule").mkdir()
+    assert find_cause(tmp_path, {MAIN: call(source)}) is cause
+    assert find_cause(tmp_path, {MAIN: "", UNIT: unit(f'"{source}"')}) is cause
