@@ -8,8 +8,9 @@ from typing import Final, TypeGuard
 from msgspec import Struct
 
 from lockwarden.core.tfconfig.constants import ConstantScope
-from lockwarden.core.tfconfig.expressions import UNKNOWN_TEXT
+from lockwarden.core.tfconfig.expressions import UNKNOWN_TEXT, list_references
 from lockwarden.core.tfconfig.invalid_values import Rejection, check_constraint, check_source, reject_number
+from lockwarden.core.tfconfig.members import find_member
 from lockwarden.core.tfconfig.syntax import COMPUTED, Attribute, Block, SourceFile, Table, Text, Value
 from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint, describe_unknown_constraint
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
@@ -19,7 +20,7 @@ from lockwarden.core.values.late_patterns import LazyPattern
 _JSON_COMMENT: Final = "//"
 _EVALUATED_ARGUMENTS: Final = ("source", "version")
 _KNOWN_ARGUMENTS: Final = frozenset({*_EVALUATED_ARGUMENTS, "configuration_aliases", _JSON_COMMENT})
-_NUMERIC_VERSION: Final = LazyPattern(r"\bversion\s*=\s*([0-9][0-9.]{0,30})\s*[,}\n#]")
+_NUMBER: Final = LazyPattern(r"[0-9][0-9.]{0,30}")
 _COMPUTATION: Final = LazyPattern(rf"\b(?:local|var)\b|[(?]|[$%]\{{|<<|{UNKNOWN_TEXT}")
 """An entry without any of these computes nothing, so a value that is not a string is a mistake."""
 
@@ -71,6 +72,11 @@ class Declaration(Struct, frozen=True, kw_only=True):
     def version_offset(self) -> int:
         return self.find_offset(self._find_misspelled_version() or "version")
 
+    def list_arguments_with_references(self) -> list[str]:
+        if not list_references(self.entry.expression):
+            return []  # Saves scanning the entry.
+        return [name for name in _EVALUATED_ARGUMENTS if list_references(find_member(self.entry, name))]
+
     def find_offset(self, name: str) -> int:
         """Count the lines from the entry to one of its arguments, for which the parser keeps no line."""
         for offset, line in enumerate(self.entry.expression.split("\n")):
@@ -95,8 +101,8 @@ class Declaration(Struct, frozen=True, kw_only=True):
         expression = self.entry.expression
         if not self.is_computed or not isinstance(self.entry.value, Table) or not expression:
             return None
-        if self.has_evaluated_version and (number := _NUMERIC_VERSION.search(expression)):
-            return reject_number(number[1])
+        if self.has_evaluated_version and (number := _NUMBER.fullmatch(find_member(self.entry, "version"))):
+            return reject_number(number[0])
         if _COMPUTATION.search(expression):
             return None
         return Rejection(
@@ -202,7 +208,7 @@ def _evaluate_arguments(entry: Attribute, scope: ConstantScope) -> Iterator[tupl
     for key, value in _list_arguments(entry):
         constant = None
         # `init` converts no number here, although the evaluator would.
-        is_expression = not isinstance(value, Text) and not _NUMERIC_VERSION.search(entry.expression)
+        is_expression = not isinstance(value, Text) and not _NUMBER.fullmatch(find_member(entry, "version"))
         if key in _EVALUATED_ARGUMENTS and is_expression:
             # The parser keeps only the text of the whole entry.
             constant = scope.evaluate(dataclasses.replace(entry, expression=f"({entry.expression}\n).{key}"))

@@ -450,6 +450,8 @@ def build_module(files: Iterable[SourceFile], client: Client = Client.OPENTOFU, 
         if constraint := declaration.find_unassigned_constraint(client):
             unassigned.append((declaration.name, constraint))
     uses = list(map(_convert_declaration, declarations))
+    if client is Client.TERRAFORM:
+        invalid += _check_references(declarations, ordered)
     blocks = _merge_blocks(ordered)
     names = set(declared)
     for use in _iter_uses(blocks, client):
@@ -528,6 +530,20 @@ def _check_sources(declaration: Declaration, client: Client) -> Iterator[Invalid
     for source, rejection in declaration.iter_invalid_sources(client):
         invalid = _locate(rejection, declaration.file, declaration.entry.line + declaration.find_offset("source"))
         yield replace(invalid, gap=_describe_invalid_source(source), uses_variable=declaration.uses_variable)
+
+
+def _check_references(declarations: Iterable[Declaration], files: Sequence[SourceFile]) -> Iterator[InvalidRequirement]:
+    for declaration in declarations:
+        for name in declaration.list_arguments_with_references():
+            from lockwarden.core.tfconfig.client_versions import requires_client_before  # Rarely needed.
+
+            if requires_client_before("1.17.0", files):
+                rejection = Rejection(
+                    f"`init` rejects the `{name}` of provider {declaration.name}. Variables and locals need "
+                    "Terraform 1.17, which `required_version` excludes",
+                    "write a literal string, or require Terraform 1.17 or later",
+                )
+                yield _locate(rejection, declaration.file, declaration.entry.line + declaration.find_offset(name))
 
 
 def _check_constraints(use: _Use) -> Iterator[InvalidRequirement]:

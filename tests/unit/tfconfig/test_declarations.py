@@ -31,6 +31,7 @@ def local(value: str) -> str:
     ("version", "definitions"),
     [
         ("local.v # A comment.", local('"~> 2.0"')),
+        ("local.v # version = 1.0", local('"~> 2.0"')),
         ('"~> ${local.v}.0"', local("2")),
         ('local.v["cloud"].version', local('{ cloud = { version = "~> 2.0" }, other = f() }')),
         ("local.v.cloud", local("{ cloud = var.v }") + variable('default = "~> 2.0"')),

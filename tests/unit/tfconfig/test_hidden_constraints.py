@@ -80,3 +80,15 @@ def test_missing_local_module(tmp_path: Path, source: str, cause: UnknownCause |
     (tmp_path / "submodule").mkdir()
     assert find_cause(tmp_path, {MAIN: call(source)}) is cause
     assert find_cause(tmp_path, {MAIN: "", UNIT: unit(f'"{source}"')}) is cause
+
+
+@pytest.mark.parametrize(
+    ("client", "lines"),
+    [("~> 1.15.0", [5]), ("1.5.7", [5]), ("< 1.17", [5]), ("~> 1.15", []), ("~> 1", []), ("1.17.0-rc1", []), ("?", [])],
+)
+def test_local_needs_a_recent_terraform(tmp_path: Path, client: str, lines: list[int]) -> None:
+    settings = 'terraform {\n  required_version = "%s"\n}\n'
+    assert not read(tmp_path, {MAIN: cloud('version = "1" # local.v') + settings % client}).invalid_requirements
+    root = read(tmp_path, {MAIN: cloud("version = local.v") + local('"1"') + settings % client})
+    assert [invalid.line for invalid in root.invalid_requirements] == lines
+    assert not read(tmp_path, {"live/app/override.tf": settings % ">= 1.17"}).invalid_requirements
