@@ -35,6 +35,10 @@ class UnknownSetting(NamedTuple):
     """Holds only this attribute or block."""
 
     @property
+    def may_disable_unit(self) -> bool:
+        return self.name == "enabled" and self.scope.evaluate(self.body, self.name) is not True
+
+    @property
     def reason(self) -> str:
         return f"Lockwarden does not know `{self.name}` in a Terragrunt `{self.parent_type}` block"
 
