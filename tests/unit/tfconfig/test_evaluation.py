@@ -152,12 +152,13 @@ def test_secret_file_cannot_become_part_of_a_source(tmp_path: Path, text: str) -
     ],
 )
 def test_computed_call_changes_with_its_inputs(tmp_path: Path, files: dict[str, str], edited: str) -> None:
-    def identify(checkout: str, value: str) -> str:
+    def identify(checkout: str, value: str) -> set[str]:
         text = f'v = "{value}"\nlocals {{\n  v = "{value}"\n}}\n'
-        (unread,) = read(tmp_path / checkout, {**files, edited: text}).unread_calls
+        root = read(tmp_path / checkout, {**files, edited: text})
+        (unread,) = root.unread_calls
         assert unread.cause is UnreadCause.COMPUTED
         assert str(unread.call)
-        return unread.origin
+        return {unread.origin, *(part.origin for part in root.unread_parts)}
 
     assert identify("base", "1") == identify("same", "1") != identify("bumped", "2")
 
