@@ -92,3 +92,8 @@ def test_local_needs_a_recent_terraform(tmp_path: Path, client: str, lines: list
     root = read(tmp_path, {MAIN: cloud("version = local.v") + local('"1"') + settings % client})
     assert [invalid.line for invalid in root.invalid_requirements] == lines
     assert not read(tmp_path, {"live/app/override.tf": settings % ">= 1.17"}).invalid_requirements
+
+
+def test_constraint_that_terragrunt_completes_is_not_recorded(tmp_path: Path) -> None:
+    root = read(tmp_path, {MAIN: "", UNIT: generate(declare('~> ${get_env("V")}'))})
+    assert (root.requires(CLOUD), root.get_constraints(CLOUD)) == (True, None)
