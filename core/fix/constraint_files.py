@@ -66,7 +66,7 @@ class ConstraintFiles:
             return "not tracked by Git"
 
         # 2. The generator would undo the edit, and the lock file would no longer match.
-        data = self._read(site.path)
+        data = self.read(site.path)
         if is_generated(site.path.name, data):
             return "in a generated file"
 
@@ -89,13 +89,17 @@ class ConstraintFiles:
             edited[path] = data
         return edited
 
-    def _read(self, path: Path) -> bytes:
+    def read(self, path: Path) -> bytes:
         """A file that has just been removed has no constraint to edit."""
         if path not in self.contents:
             self.contents[path] = b""
             with suppress(OSError):
                 self.contents[path] = read_regular_file(path, follow=False, max_bytes=_MAX_FILE_BYTES) or b""
         return self.contents[path]
+
+    def is_tracked(self, path: Path) -> bool:
+        top = self._tree.find_repository(path.parent)
+        return top is not None and self._is_tracked(top, path)
 
     def _is_submodule(self, top: Path) -> bool:
         if top not in self._submodules:

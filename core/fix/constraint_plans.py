@@ -6,8 +6,7 @@ If it refuses one, `withdraw_refused` takes back the moves and edits that depend
 """
 
 import os
-from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache, partial
 from pathlib import Path
 from typing import Final
@@ -16,7 +15,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.fix.candidates import DeniedVersions
 from lockwarden.core.fix.constraint_files import ConstraintFiles, ConstraintSite
-from lockwarden.core.fix.constraint_users import OtherUser, find_other_users, has_upper_bound
+from lockwarden.core.fix.constraint_users import OtherUsers, Reason, describe_roots, find_other_users, has_upper_bound
 from lockwarden.core.fix.groups import find_connected
 from lockwarden.core.fix.jobs import FixJob
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Level, Upgrade
@@ -26,7 +25,6 @@ from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.constraint_conflicts import find_edit_obstacle
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.constraint_edits import edit_constraint, is_below
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -45,6 +43,8 @@ class _Move:
         self.editable: dict[ProviderRequirement, ConstraintSite] = {}
         self.companions: set[tuple[str, Version]] = set()
         """Shared constraints, each with another root's version that it must allow after the edit."""
+        self.limits: set[tuple[str, VersionConstraints]] = set()
+        """Shared constraints, each with an example's own constraints, which an edit must not leave."""
 
     @property
     def version(self) -> Version | None:
@@ -84,6 +84,8 @@ class _Move:
         for text, other in self.companions:
             if version > other and not _text_allows(edit_constraint(text, version), other):
                 return False
+        if any(not _text_allows(text, version) and not limit.covers(version) for text, limit in self.limits):
+            return False
         if not may_lower and any(is_below(site.literal.value, version) for site in self.editable.values()):
             return False
         # An edited pin would allow any pre-release.
@@ -113,11 +115,13 @@ class ConstraintPlan:
     """Call `select_versions`, then the gate, then `withdraw_refused` and `apply`."""
 
     def __init__(self, finder: ContextFinder) -> None:
+        self._finder = finder
         self._model = finder.get_model()
         self._files = ConstraintFiles(finder)
         self._moves: list[_Move] = []
         self._readers: dict[ConstraintSite, list[_Move]] = {}
         """The constraints that may still be edited."""
+        self._others: dict[ConstraintSite, OtherUsers] = {}
         self._edits: dict[ConstraintSite, str] = {}
 
     async def select_versions(self, jobs: Sequence[FixJob], upgrades: Mapping[ProviderAddress, Upgrade]) -> None:
@@ -137,7 +141,18 @@ class ConstraintPlan:
             selection = move.job.selections[move.address]
             if isinstance(selection, Selection) and move.editable:
                 constraints = str(move.combine_constraints(self._edits))
-                move.job.selections[move.address] = selection._replace(constraints=constraints)
+                warnings = (*selection.warnings, *dict.fromkeys(self._warn_about_module_lock_files(move)))
+                move.job.selections[move.address] = selection._replace(constraints=constraints, warnings=warnings)
+
+    def _warn_about_module_lock_files(self, move: _Move) -> Iterator[str]:
+        for site in (site for site in move.editable.values() if site in self._edits):
+            for path, lock_file in sorted(self._others.get(site, OtherUsers()).module_lock_files.items()):
+                entry = lock_file.entry(move.address)
+                if entry is not None and not _text_allows(self._edits[site], entry.version):
+                    yield (
+                        f"{move.job.target.format_path(path)} still locks {entry.version}, which the edited constraint "
+                        "excludes. If you run `init` in that module, run `fix` there first"
+                    )
 
     def _collect_moves(self, jobs: Sequence[FixJob], upgrades: Mapping[ProviderAddress, Upgrade]) -> None:
         for job in jobs:
@@ -166,8 +181,10 @@ class ConstraintPlan:
             site: {root for move in readers for root in move.job.target.roots}
             for site, readers in self._readers.items()
         }
-        for site, users in find_other_users(roots, self._files, self._model).items():
-            self._rule_out(site, _describe_other_users(users, self._readers[site][0].job))
+        self._others = find_other_users(roots, self._files, self._finder)
+        for site, users in self._others.items():
+            if users.roots:
+                self._rule_out(site, describe_roots(users.roots, self._readers[site][0].job.target.format_path))
 
     def _rule_out(self, site: ConstraintSite, reason: str) -> list[_Move]:
         """Treat the constraint as fixed, and return the moves that read it."""
@@ -189,13 +206,17 @@ class ConstraintPlan:
         if refused := [move for move in readers if move not in versions]:
             return self._rule_out(site, _blame("refused", refused, readers))
 
-        # 2. Usually one edit suits them all.
+        # 2. An example must still find a version within its own constraints.
+        if limited := self._limit_to_examples(site, max(excluded)):
+            return limited
+
+        # 3. Usually one edit suits them all.
         edited = edit_constraint(text, max(excluded))
         if all(_text_allows(edited, version) for version in versions.values()):
             self._edits[site] = edited
             return []
 
-        # 3. Otherwise the roots that are ahead must come closer to the lowest version.
+        # 4. Otherwise the roots that are ahead must come closer to the lowest version.
         lowest = min(versions.values())
         behind = [move for move, version in versions.items() if version == lowest]
         reason = _blame(f"limited to {lowest}", behind, readers)
@@ -206,6 +227,21 @@ class ConstraintPlan:
             move.companions.add((text, lowest))
             move.note_obstacle(site, reason)
         return ahead or self._rule_out(site, reason)
+
+    def _limit_to_examples(self, site: ConstraintSite, version: Version) -> list[_Move]:
+        """Return the moves that must select again, because an example excludes the version."""
+        examples = self._others.get(site, OtherUsers()).examples
+        limits = {path: limit for path, limit in examples.items() if not limit.covers(version)}
+        if not limits:
+            return []
+        readers = self._readers[site]
+        reason = describe_roots(dict.fromkeys(limits, Reason.NO_LOCK_FILE), readers[0].job.target.format_path)
+        added = {(site.literal.value, limit) for limit in limits.values()}
+        limited = [move for move in readers if not added <= move.limits]
+        for move in limited:
+            move.limits |= added
+            move.note_obstacle(site, reason)
+        return limited or self._rule_out(site, reason)
 
     def withdraw_refused(self) -> None:
         """Take back the edits of each root that was refused, and the moves of the roots that share one of them."""
@@ -271,14 +307,6 @@ def _blame(reason: str, culprits: Sequence[_Move], readers: Sequence[_Move]) -> 
     if len(culprits) == len(readers):
         return f"in a root that is {reason}"
     return f"shared with a root that is {reason}: {_name_roots(culprits)}"
-
-
-def _describe_other_users(users: Iterable[OtherUser], job: FixJob) -> str:
-    by_reason: defaultdict[str, list[str]] = defaultdict(list)
-    for user in sorted(users):
-        by_reason[user.reason].append(job.target.format_path(user.root))
-    groups = (f"a root that is {reason}: {summarize_names(roots, _MAX_ROOTS)}" for reason, roots in by_reason.items())
-    return f"shared with {', and with '.join(groups)}"
 
 
 def _build_group_error(refusals: Mapping[_Move, FixRefusedError]) -> FixRefusedError:

@@ -1,63 +1,185 @@
 """Find the roots that read a constraint but are not being upgraded. An edit would break their `init`."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
+from enum import StrEnum
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final
+
+from msgspec import Struct
 
 from lockwarden.core.fix.constraint_files import ConstraintFiles, ConstraintSite
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.fix.hidden_readers import HiddenReaders
+from lockwarden.core.fix.versions import collect_terms
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.constraint_edits import has_editable_term
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.workspace.roots import RepositoryModel
+from lockwarden.core.values.errors import LockFileError
+from lockwarden.core.workspace.configuration_index import ConfigurationIndex
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.client_lock_files import read_for_client
+
+_MAX_ROOTS: Final = 3
 
 
-class OtherUser(NamedTuple):
-    root: Path
-    reason: str
-    """Why the root cannot move. It completes "a root that is …"."""
+class Reason(StrEnum):
+    """Why a root does not move. It completes "a root that is …"."""
+
+    NOT_SELECTED = "not selected"
+    NOT_CHECKED_OUT = "not checked out"
+    PARTLY_READ = "partly read"
+    NO_LOCK_FILE = "without a lock file"
+    INVALID_LOCK_FILE = "without a readable lock file"
+
+
+class OtherUsers(Struct):
+    """The configurations that read one constraint, besides the upgraded roots."""
+
+    roots: dict[Path, Reason] = {}
+    """Any edit could break these."""
+    examples: dict[Path, VersionConstraints] = {}
+    """Configurations with no lock file and no state. They accept any version within their own constraints."""
+    module_lock_files: dict[Path, LockFile] = {}
+    """The tracked lock files of called modules, which no root uses."""
+
+
+def describe_roots(roots: Mapping[Path, Reason], format_path: Callable[[Path], str]) -> str:
+    by_reason: defaultdict[str, list[str]] = defaultdict(list)
+    for root, reason in sorted(roots.items()):
+        by_reason[reason].append(format_path(root))
+    groups = (f"a root that is {reason}: {summarize_names(names, _MAX_ROOTS)}" for reason, names in by_reason.items())
+    return f"shared with {', and with '.join(groups)}"
 
 
 def find_other_users(
-    upgraded: Mapping[ConstraintSite, Collection[Path]], files: ConstraintFiles, model: RepositoryModel
-) -> dict[ConstraintSite, list[OtherUser]]:
-    """Search the whole repository. `upgraded` has the roots that are known to move with each constraint."""
-    users: defaultdict[ConstraintSite, list[OtherUser]] = defaultdict(list)
-    for directory in _find_possible_readers(upgraded, model):
-        required = model.inspect(directory)
-        read = {files.locate(requirement) for requirement in required.requirements if requirement.constraints}
-        candidates = read.union(_iter_possible_sites(required, upgraded))
-        shared = [site for site in candidates if site in upgraded and directory not in upgraded[site]]
-        # A called module has no `init` of its own. Its callers are found too.
-        if not shared or model.find_caller(directory) is not None:
-            continue
+    upgraded: Mapping[ConstraintSite, Collection[Path]], files: ConstraintFiles, finder: ContextFinder
+) -> dict[ConstraintSite, OtherUsers]:
+    """Search the whole repository. `upgraded` has the roots that are known to move with each tracked constraint."""
+    search, model = _Search(upgraded, files, finder), finder.get_model()
+    repositories = {model.get_index(site.path.parent): site.path.parent for site in upgraded}
+    for index, directory in repositories.items():
+        search.visit_repository(index, HiddenReaders(directory, files, finder))
+    return search.users
 
-        has_lock_file = model.files.exists(directory / LOCK_FILE_NAME) or model.find_inherited_lock_file(directory)
+
+class _Search:
+    def __init__(
+        self, upgraded: Mapping[ConstraintSite, Collection[Path]], files: ConstraintFiles, finder: ContextFinder
+    ) -> None:
+        self._upgraded = upgraded
+        self._files = files
+        self._finder = finder
+        self._model = finder.get_model()
+        self.users: defaultdict[ConstraintSite, OtherUsers] = defaultdict(OtherUsers)
+
+    def visit_repository(self, index: ConfigurationIndex, hidden: HiddenReaders) -> None:
+        absent = hidden.list_absent_files()
+        # A module that is not checked out may lead to a constraint.
+        paths = {str(site.path) for site in self._upgraded}.union(map(str, absent))
+        for directory in self._find_possible_readers(index, paths):
+            self._visit(directory, hidden)
+        for directory in {path.parent for path in absent}:
+            self._visit_absent(directory, hidden)
+
+    def _find_possible_readers(self, index: ConfigurationIndex, paths: Collection[str]) -> set[Path]:
+        readers = index.list_possible_readers(paths)
+        for source, units in index.placed_units.items():
+            copies = {unit.directory for unit in units if unit.directory is not None}
+            locked = {path for path in copies if self._model.files.exists(path / LOCK_FILE_NAME)}
+            # Terragrunt regenerates an untracked copy from the unit, together with its lock file.
+            if self._find_lock_file(source) is not None:
+                locked = {path for path in locked if self._files.is_tracked(path / LOCK_FILE_NAME)}
+                readers -= copies
+            # A stack may commit the lock files in its copies of a unit. Those are then the roots.
+            is_template = all(unit.directory in locked for unit in units)
+            if is_template and not self._model.files.exists(source / LOCK_FILE_NAME):
+                readers.discard(source)
+            readers |= locked
+        return readers
+
+    def _visit(self, directory: Path, hidden: HiddenReaders) -> None:
+        required = self._model.inspect(directory)
+        read = {self._files.locate(requirement) for requirement in required.requirements if requirement.constraints}
+        candidates = read.union(_iter_possible_sites(required, self._upgraded))
+        if hidden_paths := hidden.list_hidden_paths(directory):
+            candidates.update(site for site in self._upgraded if site.path in hidden_paths)
+        shared = [site for site in candidates if site in self._upgraded and directory not in self._upgraded[site]]
+        if not shared:
+            return
+
+        # A called module needs no `init` of its own. Its callers are found too.
+        if self._model.find_caller(directory) is not None:
+            self._visit_module(directory, shared)
+            return
+
+        reason = self._classify(directory, required)
         for site in shared:
             if site not in read:
-                users[site].append(OtherUser(directory, "partly read"))
-            elif has_lock_file:
-                users[site].append(OtherUser(directory, "not selected"))
-            # An example or an unused module has nothing to move. It breaks only if it repeats the pin.
-            elif required.has_state or _has_own_bound(required, site, upgraded, files):
-                users[site].append(OtherUser(directory, "without a lock file"))
-    return users
+                self.users[site].roots[directory] = Reason.PARTLY_READ
+            elif reason is not None:
+                self.users[site].roots[directory] = reason
+            else:
+                self.users[site].examples[directory] = self._collect_own_constraints(required, site)
+
+    def _visit_module(self, directory: Path, sites: Collection[ConstraintSite]) -> None:
+        path = directory / LOCK_FILE_NAME
+        is_leftover = self._files.is_tracked(path) and not self._model.find_use(path).roots
+        if is_leftover and (lock_file := self._read_lock_file(path)):
+            for site in sites:
+                self.users[site].module_lock_files[path] = lock_file
+
+    def _visit_absent(self, directory: Path, hidden: HiddenReaders) -> None:
+        required = hidden.read_committed(directory)
+        if not required.has_state and not self._files.is_tracked(directory / LOCK_FILE_NAME):
+            return
+        paths = hidden.list_committed_paths(directory)
+        # A partial clone may lack the content of the files. The root may then call any module.
+        is_unreadable = any(part.input_path and not part.is_missing for part in required.unread_parts)
+        for site, roots in self._upgraded.items():
+            may_read = site.path in paths or (is_unreadable and site.path.parent not in roots)
+            if may_read and directory not in roots:
+                self.users[site].roots[directory] = Reason.NOT_CHECKED_OUT
+
+    def _classify(self, directory: Path, required: ConfigurationRequirements) -> Reason | None:
+        """Return None for an example or an unused module, which has nothing to move."""
+        lock_file = self._find_lock_file(directory)
+        if lock_file is None and not required.has_state:
+            return None
+        if lock_file is None:
+            return Reason.NO_LOCK_FILE
+        if self._read_lock_file(lock_file) is None:
+            return Reason.INVALID_LOCK_FILE
+        if stays_partly_read(required):
+            return Reason.PARTLY_READ
+        return Reason.NOT_SELECTED
+
+    def _find_lock_file(self, directory: Path) -> Path | None:
+        if self._model.files.exists(directory / LOCK_FILE_NAME):
+            return directory / LOCK_FILE_NAME
+        return self._model.find_inherited_lock_file(directory)
+
+    def _read_lock_file(self, path: Path) -> LockFile | None:
+        try:
+            return read_for_client(path, self._finder.second_reader)
+        except LockFileError:
+            return None
+
+    def _collect_own_constraints(
+        self, required: ConfigurationRequirements, shared: ConstraintSite
+    ) -> VersionConstraints:
+        """Return the constraints on the same provider in the places that no upgraded root reads."""
+        sites = {item: self._files.locate(item) for item in required.requirements}
+        addresses = {address for item, site in sites.items() if site == shared for address in item.addresses}
+        own = (item for item, site in sites.items() if site not in self._upgraded and item.addresses & addresses)
+        return VersionConstraints.from_terms(collect_terms(own))
 
 
-def _find_possible_readers(upgraded: Mapping[ConstraintSite, Collection[Path]], model: RepositoryModel) -> set[Path]:
-    paths = {str(site.path) for site in upgraded}
-    readers: set[Path] = set()
-    for index in {model.get_index(root) for roots in upgraded.values() for root in roots}:
-        # A Terragrunt stack may commit the lock files in its copies of a unit. Those are then the roots.
-        copies = {path for path in index.generated_units if model.files.exists(path / LOCK_FILE_NAME)}
-        templates = {
-            source
-            for source, units in index.placed_units.items()
-            if all(unit.directory in copies for unit in units) and not model.files.exists(source / LOCK_FILE_NAME)
-        }
-        readers |= copies | (index.list_possible_readers(paths) - templates)
-    return readers
+def stays_partly_read(required: ConfigurationRequirements) -> bool:
+    """Return whether a part of the root is unread for another reason than a download that was not tried."""
+    has_unread_part = any(not part.is_computed_version for part in required.unread_parts)
+    return has_unread_part or any(call.failure for call in required.unread_calls)
 
 
 def _iter_possible_sites(
@@ -68,23 +190,6 @@ def _iter_possible_sites(
         pattern = unknown.pattern
         if pattern.is_module and (pattern.start or pattern.end):
             yield from (site for site in sites if pattern.matches(str(site.path.parent)))
-
-
-def _has_own_bound(
-    required: ConfigurationRequirements,
-    shared: ConstraintSite,
-    upgraded: Collection[ConstraintSite],
-    files: ConstraintFiles,
-) -> bool:
-    """Return whether the configuration limits the same provider in a place that no upgraded root reads."""
-    addresses = {
-        address for item in required.requirements if files.locate(item) == shared for address in item.addresses
-    }
-    for requirement in required.requirements:
-        is_own = files.locate(requirement) not in upgraded
-        if is_own and requirement.addresses & addresses and has_upper_bound(requirement):
-            return True
-    return False
 
 
 def has_upper_bound(requirement: ProviderRequirement) -> bool:

@@ -123,7 +123,7 @@ class _Selector:
         self._denied = denied
         self._target = target
         self._upgrade = upgrade
-        self._readable = VersionConstraints.from_terms(_collect_terms(target.list_requirements(address)))
+        self._readable = VersionConstraints.from_terms(collect_terms(target.list_requirements(address)))
         self._knows_all_constraints = target.knows_all_constraints(address)
         self._unknown = target.requirements.find_unknown_constraint(address)
         self._allows = allows or self._readable.allows
@@ -245,7 +245,7 @@ class _Selector:
         recorded = VersionConstraints.parse(previous.constraints).terms
         # These include the requirements that an unread file may replace.
         requirements = self._target.requirements.requirements
-        declared = _collect_terms(item for item in requirements if self._address in item.addresses)
+        declared = collect_terms(item for item in requirements if self._address in item.addresses)
         return [term for term in (*recorded, *declared) if term.allows(previous.version)]
 
     def _check_requested(self, version: Version, available: Sequence[Version]) -> None:
@@ -299,7 +299,7 @@ def find_equivalent_entry(address: ProviderAddress, target: FixTarget) -> Locked
     return None
 
 
-def _collect_terms(requirements: Iterable[ProviderRequirement]) -> list[Term]:
+def collect_terms(requirements: Iterable[ProviderRequirement]) -> list[Term]:
     parsed = (requirement.read_constraints() for requirement in requirements)
     return [term for constraints in parsed if isinstance(constraints, VersionConstraints) for term in constraints.terms]
 

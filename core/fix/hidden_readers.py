@@ -1,0 +1,82 @@
+"""Find the files that a configuration may read behind a syntax error, or outside a sparse checkout."""
+
+import os
+import re
+from collections.abc import Iterator
+from functools import cached_property
+from pathlib import Path
+from typing import Final
+
+from lockwarden.core.fix.constraint_files import ConstraintFiles
+from lockwarden.core.git.listing import list_tracked_files
+from lockwarden.core.git.revisions import is_head_unborn
+from lockwarden.core.git.trees import find_tree_file
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.tfconfig.names import may_define_root
+from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
+from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT
+from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
+from lockwarden.core.workspace.context_finder import ContextFinder
+
+_LOCAL_SOURCE: Final = re.compile(rb'\bsource"?\s*+[=:]\s*+"(\.\.?/[^"\r\n\0]*+)')
+
+
+class HiddenReaders:
+    """Covers the repository that contains `directory`. Methods block, and raise GitError or ToolError."""
+
+    def __init__(self, directory: Path, files: ConstraintFiles, finder: ContextFinder) -> None:
+        self._files = files
+        self._model = finder.get_model()
+        self._repository = finder.require_repository(directory / LOCK_FILE_NAME)
+        self._committed = CommittedRoots(self._model, finder.environ)
+
+    @cached_property
+    def _head(self) -> str:
+        if is_head_unborn(self._repository.git):
+            return ""
+        return self._repository.resolve_commit("HEAD").id
+
+    def list_absent_files(self) -> set[Path]:
+        """Return the configuration files and lock files that a sparse checkout leaves out."""
+        listed = list_tracked_files(self._repository.git, _is_root_file)
+        skipped = (self._repository.root / os.fsdecode(file.path) for file in listed if not file.checked_out)
+        return {path for path in skipped if not self._model.files.exists(path)}
+
+    def read_committed(self, directory: Path) -> ConfigurationRequirements:
+        if not self._head:
+            return NOTHING_REQUIRED
+        return self._committed.read(directory, self._model.guess_client(directory), self._repository, self._head)
+
+    def list_committed_paths(self, directory: Path) -> set[Path]:
+        """Return the real paths of the files that have the configuration's requirements at HEAD."""
+        names = {os.path.relpath(item.path, COMMIT_ROOT) for item in self.read_committed(directory).requirements}
+        found = (find_tree_file(self._repository.git, self._head, os.fsencode(name)) for name in names)
+        return {self._repository.root / os.fsdecode(file.path) for file in found if file is not None}
+
+    def list_hidden_paths(self, directory: Path) -> set[Path]:
+        """Return the files with requirements that the configuration may read once all its files are readable."""
+        if not any(part.has_syntax_error or part.is_missing for part in self._model.inspect(directory).unread_parts):
+            return set()
+        # HEAD shows computed sources too, but it may have the same error, or lack a call that a merge adds.
+        paths = self.list_committed_paths(directory)
+        visited, pending = {directory}, [directory]
+        while pending:
+            required = self._model.inspect(pending.pop())
+            paths.update(self._files.locate(item).path for item in required.requirements)
+            called = set(self._scan_broken_files(required)) - visited
+            visited |= called
+            pending += called
+        return paths
+
+    def _scan_broken_files(self, required: ConfigurationRequirements) -> Iterator[Path]:
+        """Yield the repository's directories that a file with a syntax error names as a `source`."""
+        resolve = self._model.files.resolve
+        for path in (Path(part.path) for part in required.unread_parts if part.has_syntax_error):
+            sources = _LOCAL_SOURCE.findall(self._files.read(resolve(path)))
+            called = (resolve(path.parent / os.fsdecode(source)) for source in sources)
+            yield from (directory for directory in called if directory.is_relative_to(self._repository.root))
+
+
+def _is_root_file(git_path: bytes) -> bool:
+    name = os.fsdecode(git_path.rpartition(b"/")[2])
+    return name == LOCK_FILE_NAME or may_define_root(name)
