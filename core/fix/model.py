@@ -18,6 +18,7 @@ from lockwarden.core.review.gate.model import PermittedContent, Ruling, Tamperin
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
+from lockwarden.core.values.constraints import Term
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hints import Action, join_sentences, suggests
 from lockwarden.core.workspace.roots import format_path_from
@@ -55,6 +56,8 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     """Whether the user turned off module downloads, and so answers for the constraints of those modules."""
     edit_obstacles: Mapping[ProviderRequirement, str] = {}
     """Why `--edit-constraints` cannot change these constraints, or cannot change them further."""
+    replaced_terms: Mapping[ProviderAddress, frozenset[Term]] = {}
+    """The recorded terms that a partly read root has since edited in its own files. They do not bind an upgrade."""
     only: frozenset[ProviderAddress] | None = None
     """For `upgrade`, the providers to change and verify. None means all."""
 

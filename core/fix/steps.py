@@ -35,6 +35,7 @@ from lockwarden.core.fix.model import (
     Upgrade,
 )
 from lockwarden.core.fix.releases import AuditRequest, Releases
+from lockwarden.core.fix.replaced_terms import find_replaced_terms
 from lockwarden.core.fix.signers import find_refusal_elsewhere, list_signer_refusals, warn_about_other_signer
 from lockwarden.core.fix.versions import Selection, select_version
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
@@ -58,6 +59,8 @@ async def fix_entries(
     """Finish each step for all files before the next, so that the result does not depend on their order."""
     # 1. Select each provider's version. If the policy denies a key, that depends on who signed the locked one.
     await _audit(jobs, _request_signers)
+    for job in jobs:
+        _prepare_upgrades(job, upgrades, finder)
     constraints = ConstraintPlan(finder)
     await constraints.select_versions(jobs, upgrades)
     for job in jobs:
@@ -109,6 +112,12 @@ async def fix_entries(
     await _add_alternatives(jobs)
     for job in jobs:
         job.problems += (_report_refusal(job, entry, error) for entry, error in job.refusals)
+
+
+def _prepare_upgrades(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade], finder: ContextFinder) -> None:
+    entries = (entry for entry in job.target.entries if entry.address in upgrades)
+    replaced = {entry.address: find_replaced_terms(entry, job.target, finder) for entry in entries}
+    job.target = replace(job.target, replaced_terms=replaced)
 
 
 async def _compare_signers_across_roots(jobs: Sequence[FixJob], finder: ContextFinder) -> None:

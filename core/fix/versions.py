@@ -199,8 +199,15 @@ class _Selector:
         is_bound = self._upgrade is not None and not self._knows_all_constraints and not self._target.skips_modules
         if not is_bound or version == previous.version:
             return
-        if not _allow(VersionConstraints.parse(previous.constraints).terms, version):
+        if not _allow(self._list_recorded_bounds(previous), version):
             raise build_recorded_bound_error(self._target, previous, version)
+
+    def _list_recorded_bounds(self, previous: LockedProvider) -> set[Term]:
+        recorded = set(VersionConstraints.parse(previous.constraints).terms)
+        # The unread part may repeat an edited term. That risk is taken only if the locked version cannot stay.
+        if self.may_allow(previous.version) and not self._is_denied(previous):
+            return recorded
+        return recorded.difference(self._target.replaced_terms.get(self._address, ()))
 
     def list_denied_above(self, selected: Version, listed: Sequence[Version]) -> tuple[Version, ...]:
         """Return the newer versions that only a ban kept an upgrade from selecting."""
@@ -231,6 +238,8 @@ class _Selector:
             can_stay = previous.address == self._address and _allow(self._readable.terms, previous.version)
             if can_stay and not self._is_denied(previous):
                 return previous.version
+            bounds = self._list_recorded_bounds(previous)
+            preferred = [version for version in allowed if _allow(bounds, version)]
 
         # The smallest step is the least likely to violate a constraint that could not be read.
         candidates = preferred or allowed
@@ -258,7 +267,7 @@ class _Selector:
         if self.previous is None or not self._target.has_failed_download:
             return
         recorded = self.previous.constraints
-        if not _allow(VersionConstraints.parse(recorded).terms, version):
+        if not _allow(self._list_recorded_bounds(self.previous), version):
             reason = list_unread_parts(self._target.requirements, self._target.format_path)[0]
             raise FixIncompleteError(
                 f"version {version} violates the recorded constraints `{recorded}`, which may come from a module "
