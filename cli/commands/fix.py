@@ -18,7 +18,7 @@ from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.commands.fix import fix_lock_files
 from lockwarden.core.commands.fix_saving import save_fixes
 from lockwarden.core.commands.hooks import FixHook
-from lockwarden.core.fix.model import FixResult, Level, list_configuration_edits
+from lockwarden.core.fix.model import FixResult, list_configuration_edits
 from lockwarden.core.fix.summary import describe_next_steps, summarize_edits
 from lockwarden.core.reports.model.edits import Edits
 from lockwarden.core.reports.model.result import RunResult
@@ -27,6 +27,7 @@ from lockwarden.core.reports.text.report import join_escaped, render_text_report
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.levels import Level
 
 
 class Output(NamedTuple):

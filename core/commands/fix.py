@@ -31,7 +31,6 @@ from lockwarden.core.fix.model import (
     FixedFile,
     FixResult,
     FixTarget,
-    Level,
     OutdatedRoot,
 )
 from lockwarden.core.fix.releases import Releases
@@ -48,6 +47,7 @@ from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.argument_lists import split_lists
 from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.levels import Level
 from lockwarden.core.workspace.affected_roots import AffectedRoots
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory

@@ -18,7 +18,7 @@ from lockwarden.core.fix.constraint_files import ConstraintFiles, ConstraintSite
 from lockwarden.core.fix.constraint_users import OtherUsers, Reason, describe_roots, find_other_users, has_upper_bound
 from lockwarden.core.fix.groups import find_connected
 from lockwarden.core.fix.jobs import FixJob
-from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Level, Upgrade
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.versions import Selection, find_starting_version, select_version
 from lockwarden.core.reports.model.edits import ConstraintEdit, FileEdit
 from lockwarden.core.reports.model.release_groups import summarize_roots
@@ -27,6 +27,7 @@ from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.constraint_edits import edit_constraint, is_below
 from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.levels import Level
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 _MAX_ROOTS: Final = 3

@@ -2,13 +2,14 @@
 
 from lockwarden.core.fix.candidates import DeniedVersions
 from lockwarden.core.fix.missing_versions import select_blocking
-from lockwarden.core.fix.model import FixTarget, Level, Upgrade
+from lockwarden.core.fix.model import FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.edits import Hold
 from lockwarden.core.review.constraint_conflicts import LocatedConstraint, can_edit_all, locate_constraints
 from lockwarden.core.values import Version
 from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.levels import Level
 
 
 async def find_hold(

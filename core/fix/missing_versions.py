@@ -7,7 +7,7 @@ from typing import Final
 
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Problem, SourceKind
-from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Level, MirrorLag, Upgrade
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, MirrorLag, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
@@ -26,11 +26,13 @@ from lockwarden.core.review.constraint_conflicts import (
     select_allowed,
     suggest_editing_all,
 )
+from lockwarden.core.review.version_advice import suggest_upgrade, warn_about_downgrade
 from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.constraints import Operator, VersionConstraints
 from lockwarden.core.values.hints import join_sentences, quote_command
+from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import (
     ANY_VERSION,
     NO_RELEASE_HINT,
@@ -226,7 +228,9 @@ def build_all_denied_error(
         level = Level.MAJOR
         if nearby:
             level = Level.MINOR
-        advice = "To let Lockwarden do that, " + _suggest_edit_within(address, level)
+        advice = "To let Lockwarden do that, " + suggest_upgrade(address, level, edits_constraints=True)
+    if advice and entry is not None:
+        advice = join_sentences(advice, warn_about_downgrade(best[0], entry.version, others))
     error = ExcludedError(message, select_blocking(excluding, best, upgrade), advice)
 
     # No other source can have a second version that matches an exact constraint.
@@ -234,17 +238,6 @@ def build_all_denied_error(
     if is_exact:
         return error
     return NoMatchingVersionError(wanted, message, hint=error.hint)
-
-
-def _suggest_edit_within(address: ProviderAddress, level: Level) -> str:
-    name = f"{address.namespace}/{address.type}"
-    options = Upgrade(level=level, edits_constraints=True).options
-    return Hint(
-        "run " + quote_command("upgrade", name, *options, names_each_root=True),
-        Action.UPGRADE,
-        name=name,
-        version="another version",
-    )
 
 
 def build_unavailable_error(version: Version, available: Sequence[Version]) -> NoMatchingVersionError:

@@ -1,10 +1,11 @@
 """The inputs and results of a fix."""
 
 from collections.abc import Iterable, Mapping
-from enum import StrEnum
 from pathlib import Path
+from typing import Self
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.evidence.source_answers import Audit, Problem
@@ -20,7 +21,8 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Pro
 from lockwarden.core.values import Client, Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.constraints import Term
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.hints import Action, join_sentences, suggests
+from lockwarden.core.values.hints import Action, join_sentences, record_plan, suggests
+from lockwarden.core.values.levels import Level
 from lockwarden.core.workspace.roots import format_path_from
 
 
@@ -73,6 +75,11 @@ class FixTarget(Struct, frozen=True, kw_only=True):
         """Return the places that are certain to require the provider."""
         return self.requirements.group_by_provider(self.client).get(address, [])
 
+    def with_advice_facts(self, **facts: object) -> Self:
+        """Return a copy whose hints know more about the constraints. See `RootConstraints`."""
+        constraints = replace(self.context.hints.constraints, **facts)
+        return replace(self, context=self.context.with_hints(constraints=constraints))
+
     def locate_constraints(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
         return locate_constraints(self.list_requirements(address), self.format_path, self.edit_obstacles)
 
@@ -113,21 +120,6 @@ class FixTarget(Struct, frozen=True, kw_only=True):
         required = self.requirements.group_by_provider(self.client)
         needed = (address for address in required if address not in self.exempt)
         return tuple(filter(self.selects, dict.fromkeys((*locked, *needed))))
-
-
-class Level(StrEnum):
-    """The largest step that an upgrade may take."""
-
-    PATCH = "patch"
-    MINOR = "minor"
-    MAJOR = "major"
-
-    def allows(self, locked: Version | None, version: Version) -> bool:
-        if self is Level.MAJOR or locked is None:
-            return True
-        if self is Level.MINOR:
-            return version.major == locked.major
-        return (version.major, version.minor) == (locked.major, locked.minor)
 
 
 class Upgrade(Struct, frozen=True):
@@ -271,6 +263,9 @@ class FixRefusedError(LockwardenError):
         # The search has verified its version. An upgrade to the newest one would be refused again.
         if way_out and suggests(self.hint, Action.UPGRADE):
             hint = way_out
+        # Roots with the same refusal may need different versions, so reports must not merge their hints.
+        if way_out:
+            hint = record_plan(hint, offer=self.hint)
         return Problem(
             code=self.problem_code,
             severity=self.severity,

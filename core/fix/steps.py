@@ -30,7 +30,6 @@ from lockwarden.core.fix.missing_versions import (
 from lockwarden.core.fix.model import (
     FixRefusedError,
     FixTarget,
-    Level,
     SignerRefusedError,
     Upgrade,
 )
@@ -46,6 +45,7 @@ from lockwarden.core.review.other_releases import ReleaseSearch
 from lockwarden.core.review.outgoing_entries import has_only_origin, infer_h1_platforms
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values.levels import Level
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 
@@ -117,7 +117,8 @@ async def fix_entries(
 def _prepare_upgrades(job: FixJob, upgrades: Mapping[ProviderAddress, Upgrade], finder: ContextFinder) -> None:
     entries = (entry for entry in job.target.entries if entry.address in upgrades)
     replaced = {entry.address: find_replaced_terms(entry, job.target, finder) for entry in entries}
-    job.target = replace(job.target, replaced_terms=replaced)
+    levels = tuple((address, upgrades[address].level) for address in replaced)
+    job.target = replace(job.target, replaced_terms=replaced).with_advice_facts(levels=levels)
 
 
 async def _compare_signers_across_roots(jobs: Sequence[FixJob], finder: ContextFinder) -> None:

@@ -6,13 +6,14 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.model import FixTarget, Level, Upgrade
+from lockwarden.core.fix.model import FixTarget, Upgrade
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.argument_lists import split_lists, split_release
 from lockwarden.core.values.errors import InputError, InvalidVersionError
+from lockwarden.core.values.levels import Level
 from lockwarden.core.workspace.named_releases import match_providers
 
 _ALL: Final = "all"

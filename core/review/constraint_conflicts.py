@@ -15,7 +15,8 @@ from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.constraint_edits import can_be_edited_for
 from lockwarden.core.values.constraints import Operator, VersionConstraints
-from lockwarden.core.values.remedies import LockVersion
+from lockwarden.core.values.levels import Level
+from lockwarden.core.values.remedies import ANY_VERSION, LeaveRelease, LockVersion
 
 _MAX_COMPARED: Final = 100
 """The number of distinct constraints that are searched for a conflict."""
@@ -51,6 +52,8 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
     has_lock_file: bool = True
     locked_versions: tuple[tuple[ProviderAddress, Version], ...] = ()
     """For `fix`, the versions before the run."""
+    levels: tuple[tuple[ProviderAddress, Level], ...] = ()
+    """For an upgrade, the largest steps that the user accepts."""
 
     def locate(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
         return locate_constraints(self.required.group_by_provider(self.client).get(address, ()), self._format_path)
@@ -58,6 +61,10 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
     def list_locations(self, address: ProviderAddress) -> str:
         """Name the files and lines that require a provider."""
         return list_locations(self.required.group_by_provider(self.client).get(address, ()), self._format_path)
+
+    def exceeds_level(self, address: ProviderAddress, version: Version) -> bool:
+        level = dict(self.levels).get(address, Level.MAJOR)
+        return not level.allows(dict(self.locked_versions).get(address), version)
 
     def suggest_locking(self, address: ProviderAddress, version: Version) -> str:
         """Return a sentence on how to lock a version, which the constraints may exclude."""
@@ -75,6 +82,16 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
             edit = LockVersion(address, version, edits_constraints=True).offer()
             return "To edit the constraints and lock it, " + edit
         return f"To use it, {suggest_editing_all(excluding)}. Then " + lock
+
+    def suggest_despite_unknown(self, address: ProviderAddress) -> str:
+        """Return the next step if `fix` chooses no version because of an unknown constraint, or an empty string."""
+        unknown = self.required.find_unknown_constraint(address)
+        if unknown is None:
+            return ""
+        place = f"{self._format_path(unknown.path)}:{unknown.line}"
+        if not unknown.is_computed:
+            return f"correct {place}. Then " + LeaveRelease().offer()
+        return f"to lock a version that the constraint at {place} allows, " + LockVersion(address, ANY_VERSION).offer()
 
     def _format_path(self, path: str) -> str:
         return os.path.normpath(self.directory / os.path.relpath(path, self.real_directory))

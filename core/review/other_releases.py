@@ -16,9 +16,10 @@ from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.constraint_conflicts import can_edit_all, select_allowed
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.version_advice import prefer_locked_major
+from lockwarden.core.review.version_advice import prefer_locked_major, warn_about_downgrade
 from lockwarden.core.values import ProblemCode, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.hints import join_sentences
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
 from lockwarden.core.values.remedies import ANY_VERSION, NO_RELEASE_HINT, LockVersion, PinKey
 
@@ -44,7 +45,7 @@ class ReleaseSearch:
 
         versions = self._list_other_versions()
         allowed = prefer_locked_major(select_allowed(self._constraints, versions), entry.version)
-        self.allowed = self._order_by_recorded_constraints(allowed)
+        self.allowed = sorted(self._order_by_recorded_constraints(allowed), key=self._exceeds_level)
         """The versions that the configuration allows, best first."""
         self._excluded = [version for version in select_allowed((), versions) if version not in self.allowed]
 
@@ -76,6 +77,9 @@ class ReleaseSearch:
             return list(allowed)
         recorded = VersionConstraints.parse(self._entry.constraints)
         return sorted(allowed, key=lambda version: not recorded.allows(version))
+
+    def _exceeds_level(self, version: Version) -> bool:
+        return self._context.hints.constraints.exceeds_level(self._entry.address, version)
 
     def _list_candidates(self) -> list[Version]:
         # A root with tight constraints wants the smallest step: a patch release, or else the same major version.
@@ -176,7 +180,22 @@ class ReleaseSearch:
             finding = f"Version {version} has checksums, but no signature"
         if version in self.allowed and locked is not None and locked.version == version:
             return f"Until then, stay on version {version}"
-        return f"{finding}. " + self._context.hints.constraints.suggest_locking(self._entry.address, version)
+        advice = f"{finding}. " + self._context.hints.constraints.suggest_locking(self._entry.address, version)
+        return join_sentences(advice, self._warn_about_downgrade(version, locked))
+
+    def _warn_about_downgrade(self, version: Version, locked: LockedProvider | None) -> str:
+        if not self._context.hints.constraints.has_lock_file:
+            return ""
+        faulty = {other.version for other in self._audit.alternatives or () if not self._is_intact(other)}
+        others = (other for other in (*self.allowed, *self._excluded) if other not in faulty)
+        return warn_about_downgrade(version, (locked or self._entry).version, others)
+
+    def can_avoid_major_upgrade(self) -> bool:
+        """Return whether `fix` would change the major version, although a newer release of the locked one works."""
+        usable, locked = self.find_usable(), self._entry.version
+        if usable is None or usable.version not in self.allowed or self._needs_pin(usable):
+            return False
+        return usable.version > locked and usable.version.major == locked.major != max(self.allowed).major
 
     def _describe_failure(self) -> str:
         if not self._is_broken and not self.is_denied:

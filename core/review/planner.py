@@ -40,6 +40,7 @@ from lockwarden.core.values.hints import (
     suggest_fix,
     suggests,
 )
+from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import (
     REPLACEMENT_HINT,
     REVIEW_HINT,
@@ -282,7 +283,7 @@ class _EntryPlanner:
     def _plan_leaving(self, offer: str) -> str:
         """`fix` needs a version to move to. It also needs the ban, and it reads the working tree's policy."""
         context, provider = self._context, self._provider
-        hint = offer
+        hint = self._choose_leaving_command(offer)
         if context.has_base and not self._is_denied_on_disk():
             on_disk, is_behind = context.rules.editable_policy, context.hints.base_has_newer_policy
             is_moved = any(side.renamed_from or side.lock_file is None for side in context.sides)
@@ -304,6 +305,18 @@ class _EntryPlanner:
                 return join_sentences(hint, stop)  # `fix` searches further.
             return join_sentences("no version within the constraints can replace this one", self.way_out)
         return hint
+
+    def _choose_leaving_command(self, offer: str) -> str:
+        """`fix` takes the newest allowed version, and none under an unknown constraint."""
+        address, search = self._provider.address, self._search
+        if self._context.hints.fix_run is not None:
+            return offer  # The refusal has the next step.
+        if next_step := self._context.hints.constraints.suggest_despite_unknown(address):
+            return next_step
+        if search is not None and search.can_avoid_major_upgrade():
+            upgrade = version_advice.suggest_upgrade(address, Level.MINOR)
+            return upgrade + f" to move to a {self._provider.entry.version.major}.x version that is not denied"
+        return offer
 
     def _is_denied_on_disk(self) -> bool:
         provider, policy = self._provider, self._context.rules.editable_policy

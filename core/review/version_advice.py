@@ -1,6 +1,6 @@
 """Name the version to lock or the constraint to edit, once both the audit and the configuration are known."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import Final
 
 from lockwarden.core.evidence.platform_names import suggest_platform
@@ -15,8 +15,10 @@ from lockwarden.core.review.constraint_conflicts import (
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Platform, ProblemCode, Version
+from lockwarden.core.values import Action, Hint, Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, LockVersion, suggest_unhiding
 
 _MAX_NAMED: Final = 3
@@ -123,6 +125,30 @@ def prefer_locked_major(versions: Sequence[Version], locked: Version) -> list[Ve
     """Put the best upgrades within the locked major version first, because another one may break the configuration."""
     upgrades = [version for version in versions if version.major == locked.major and version > locked]
     return list(dict.fromkeys([*upgrades[:_MAX_PREFERRED], *versions]))
+
+
+def warn_about_downgrade(version: Version, locked: Version, undenied: Iterable[Version]) -> str:
+    """Return the sentences that must follow advice to lock an older version, or an empty string."""
+    if version >= locked:
+        return ""
+    warning = "That is a downgrade, and existing state may need the newer provider"
+    newer = [other for other in undenied if other > locked]
+    if not newer:
+        return warning
+    nearest_major = min(newer).major
+    upgrade = max(other for other in newer if other.major == nearest_major)
+    return f"{warning}. To upgrade instead, try version {upgrade}"
+
+
+def suggest_upgrade(address: ProviderAddress, level: Level, *, edits_constraints: bool = False) -> str:
+    options = []
+    if level is not Level.MAJOR:
+        options += ["--level", level.value]
+    if edits_constraints:
+        options.append("--edit-constraints")
+    name = f"{address.namespace}/{address.type}"
+    command = quote_command("upgrade", name, *options, names_each_root=True)
+    return Hint("run " + command, Action.UPGRADE, name=name, version="another version")
 
 
 def _prefer_recorded_constraints(allowed: Sequence[Version], entry: LockedProvider) -> Version:
