@@ -23,6 +23,7 @@ from lockwarden.core.commands.fix_targets import load_with_modules
 from lockwarden.core.commands.pin_advice import PinAdvisor
 from lockwarden.core.commands.unchanged_roots import UnchangedRoots
 from lockwarden.core.evidence.events import EventCallback, ignore_event
+from lockwarden.core.fix.edit_survey import review_edit_offers
 from lockwarden.core.fix.editing import write_entries
 from lockwarden.core.fix.groups import group_by_shared_files
 from lockwarden.core.fix.jobs import FixJob
@@ -155,6 +156,8 @@ async def fix_lock_files(
     advisor = PinAdvisor(finder)
     files = [replace(file, result=advisor.advise(file.result)) for file in _warn_about_ignored(files, finder)]
     files = [replace(file, result=add_committed_entries(file.result, finder)) for file in files]
+    results = review_edit_offers([file.result for file in files], finder)
+    files = [replace(file, result=result) for file, result in zip(files, results, strict=True)]
     run = build_run_result(groups, (file.result for file in files), options, runtime)
     if recursive and not only_upgrades:
         # `fix` creates no lock file that Git ignores, or for a possible module. The report names those roots.

@@ -22,7 +22,7 @@ from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTa
 from lockwarden.core.fix.versions import Selection, find_starting_version, select_version
 from lockwarden.core.reports.model.edits import ConstraintEdit, FileEdit
 from lockwarden.core.reports.model.release_groups import summarize_roots
-from lockwarden.core.review.constraint_conflicts import find_edit_obstacle
+from lockwarden.core.review.constraint_conflicts import EditFacts, find_edit_obstacle
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.constraint_edits import edit_constraint, is_below
@@ -106,10 +106,11 @@ class _Move:
                 texts += requirement.constraints or ()
         return _combine(frozenset(texts))
 
-    def note_obstacle(self, site: ConstraintSite, reason: str) -> None:
+    def note_obstacle(self, site: ConstraintSite, reason: str, facts: EditFacts | None = None) -> None:
         """Let the report say why the constraint holds this root back."""
-        noted = {requirement: reason for requirement, own in self.editable.items() if own == site}
-        self.job.target = replace(self.job.target, edit_obstacles={**self.job.target.edit_obstacles, **noted})
+        facts = replace(facts or EditFacts(), obstacle=reason)
+        noted = {requirement: facts for requirement, own in self.editable.items() if own == site}
+        self.job.target = self.job.target.with_edit_facts(noted)
 
 
 class ConstraintPlan:
@@ -185,13 +186,14 @@ class ConstraintPlan:
         self._others = find_other_users(roots, self._files, self._finder)
         for site, users in self._others.items():
             if users.roots:
-                self._rule_out(site, describe_roots(users.roots, self._readers[site][0].job.target.format_path))
+                format_path = self._readers[site][0].job.target.format_path
+                self._rule_out(site, describe_roots(users.roots, format_path), users.summarize(format_path))
 
-    def _rule_out(self, site: ConstraintSite, reason: str) -> list[_Move]:
+    def _rule_out(self, site: ConstraintSite, reason: str, facts: EditFacts | None = None) -> list[_Move]:
         """Treat the constraint as fixed, and return the moves that read it."""
         readers = self._readers.pop(site)
         for move in readers:
-            move.note_obstacle(site, reason)
+            move.note_obstacle(site, reason, facts)
             move.editable = {requirement: own for requirement, own in move.editable.items() if own != site}
         return readers
 

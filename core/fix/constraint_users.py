@@ -12,6 +12,7 @@ from lockwarden.core.fix.constraint_files import ConstraintFiles, ConstraintSite
 from lockwarden.core.fix.hidden_readers import HiddenReaders
 from lockwarden.core.fix.versions import collect_terms
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.review.constraint_conflicts import EditFacts
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.constraint_edits import has_editable_term
@@ -43,6 +44,12 @@ class OtherUsers(Struct):
     """Configurations with no lock file and no state. They accept any version within their own constraints."""
     module_lock_files: dict[Path, LockFile] = {}
     """The tracked lock files of called modules, which no root uses."""
+
+    def summarize(self, format_path: Callable[[Path], str]) -> EditFacts:
+        """A root that only needs to be selected is no obstacle for a suggested command."""
+        if blocking := {root: reason for root, reason in self.roots.items() if reason is not Reason.NOT_SELECTED}:
+            return EditFacts(obstacle=describe_roots(blocking, format_path))
+        return EditFacts(other_roots=tuple(sorted(map(format_path, self.roots))), limits=tuple(self.examples.values()))
 
 
 def describe_roots(roots: Mapping[Path, Reason], format_path: Callable[[Path], str]) -> str:

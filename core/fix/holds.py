@@ -1,12 +1,16 @@
 """Explain why an upgrade did not select the newest release."""
 
 from lockwarden.core.fix.candidates import DeniedVersions
-from lockwarden.core.fix.missing_versions import select_blocking
+from lockwarden.core.fix.missing_versions import may_offer_edit, select_blocking
 from lockwarden.core.fix.model import FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.edits import Hold
-from lockwarden.core.review.constraint_conflicts import LocatedConstraint, can_edit_all, locate_constraints
+from lockwarden.core.review.constraint_conflicts import (
+    LocatedConstraint,
+    list_other_roots,
+    locate_constraints,
+)
 from lockwarden.core.values import Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.levels import Level
@@ -25,9 +29,8 @@ async def find_hold(
         return None
 
     constraints = _list_excluding(entry, target, next_step) + _list_excluding(entry, target, newest)
-    can_edit = target.knows_all_constraints(entry.address) and can_edit_all(constraints, next_step)
     options = None
-    if can_edit and not upgrade.edits_constraints:
+    if may_offer_edit(entry.address, target, next_step, upgrade):
         # Advice stays within the locked major version if that has a newer release.
         level = upgrade.level
         if level is Level.MAJOR and next_step.major == entry.version.major != newest.major:
@@ -40,6 +43,7 @@ async def find_hold(
         newest=newest,
         constraints=tuple(select_blocking(list(dict.fromkeys(constraints)), [next_step, newest], upgrade)),
         edit_options=options,
+        other_roots=frozenset(list_other_roots(located for located in constraints if not located.allows(next_step))),
     )
 
 

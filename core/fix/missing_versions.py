@@ -20,18 +20,20 @@ from lockwarden.core.review.checks.requirement_hints import (
 from lockwarden.core.review.constraint_conflicts import (
     LocatedConstraint,
     can_edit_all,
+    can_offer_edit,
     explain_conflict,
     is_contradictory,
     list_locations,
+    list_other_roots,
     select_allowed,
     suggest_editing_all,
 )
-from lockwarden.core.review.version_advice import suggest_upgrade, warn_about_downgrade
+from lockwarden.core.review.version_advice import warn_about_downgrade
 from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.constraints import Operator, VersionConstraints
-from lockwarden.core.values.hints import join_sentences, quote_command
+from lockwarden.core.values.hints import add_roots, join_sentences, quote_command, record_plan
 from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import (
     ANY_VERSION,
@@ -61,7 +63,9 @@ class ExcludedError(FixRefusedError):
     """Constraints exclude the wanted version. The report has one block for all roots, which must name them all."""
 
     def __init__(self, message: str, constraints: Sequence[LocatedConstraint], advice: str) -> None:
-        super().__init__(message, hint=join_sentences(suggest_editing_all(constraints), advice))
+        hint = join_sentences(suggest_editing_all(constraints), add_roots(advice, list_other_roots(constraints)))
+        # Roots with other advice need their own block, or the command would name a root that it cannot move.
+        super().__init__(message, hint=record_plan(hint, offer=advice))
         self.constraints = constraints
         self.advice = advice
 
@@ -88,10 +92,14 @@ def select_blocking(
     return fixed or excluding
 
 
-def _may_offer_edit(address: ProviderAddress, target: FixTarget, version: Version, upgrade: Upgrade | None) -> bool:
-    if upgrade is None or upgrade.edits_constraints or target.original is None:
+def may_offer_edit(address: ProviderAddress, target: FixTarget, version: Version, upgrade: Upgrade | None) -> bool:
+    if upgrade is None or target.original is None or not target.knows_all_constraints(address):
         return False
-    return target.knows_all_constraints(address) and can_edit_all(target.locate_constraints(address), version)
+    excluding = [located for located in target.locate_constraints(address) if not located.allows(version)]
+    # A run that could not edit is worth repeating only with more roots.
+    if upgrade.edits_constraints and not list_other_roots(excluding):
+        return False
+    return can_offer_edit(excluding, version)
 
 
 def build_unknown_constraint_error(
@@ -189,7 +197,7 @@ def build_forbidden_error(
             f"version {version} is not allowed, because a pre-release needs an exact version constraint",
             hint=join_sentences(f'require `version = "{version}"` in `required_providers`', advice),
         )
-    if version in available and _may_offer_edit(address, target, version, upgrade):
+    if version in available and may_offer_edit(address, target, version, upgrade):
         edit = LockVersion(address, version, edits_constraints=True).offer()
         advice = join_sentences("To let Lockwarden do that, " + edit, advice)
     message = f"version {version} is not allowed, because the configuration requires `{excluding[0].constraints}`"
@@ -224,11 +232,11 @@ def build_all_denied_error(
         return NoMatchingVersionError(wanted, message, hint=NO_RELEASE_HINT)
 
     advice = ""
-    if _may_offer_edit(address, target, best[0], upgrade):
+    if may_offer_edit(address, target, best[0], upgrade):
         level = Level.MAJOR
         if nearby:
             level = Level.MINOR
-        advice = "To let Lockwarden do that, " + suggest_upgrade(address, level, edits_constraints=True)
+        advice = "To let Lockwarden do that, " + LockVersion(address, edits_constraints=True, level=level).offer()
     if advice and entry is not None:
         advice = join_sentences(advice, warn_about_downgrade(best[0], entry.version, others))
     error = ExcludedError(message, select_blocking(excluding, best, upgrade), advice)

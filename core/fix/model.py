@@ -13,7 +13,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.edits import ConstraintEdit, FileEdit, Hold
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
-from lockwarden.core.review.constraint_conflicts import LocatedConstraint, locate_constraints
+from lockwarden.core.review.constraint_conflicts import EditFacts, LocatedConstraint
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.model import PermittedContent, Ruling, Tampering
 from lockwarden.core.review.provider_review import ProviderReview
@@ -56,8 +56,6 @@ class FixTarget(Struct, frozen=True, kw_only=True):
     """Whether a module should have been read but was not, so that it may have any constraints."""
     skips_modules: bool = False
     """Whether the user turned off module downloads, and so answers for the constraints of those modules."""
-    edit_obstacles: Mapping[ProviderRequirement, str] = {}
-    """Why `--edit-constraints` cannot change these constraints, or cannot change them further."""
     replaced_terms: Mapping[ProviderAddress, frozenset[Term]] = {}
     """The recorded terms that a partly read root has since edited in its own files. They do not bind an upgrade."""
     only: frozenset[ProviderAddress] | None = None
@@ -80,8 +78,12 @@ class FixTarget(Struct, frozen=True, kw_only=True):
         constraints = replace(self.context.hints.constraints, **facts)
         return replace(self, context=self.context.with_hints(constraints=constraints))
 
+    def with_edit_facts(self, facts: Mapping[ProviderRequirement, EditFacts]) -> Self:
+        merged = {**dict(self.context.hints.constraints.edit_facts), **facts}
+        return self.with_advice_facts(edit_facts=tuple(merged.items()))
+
     def locate_constraints(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
-        return locate_constraints(self.list_requirements(address), self.format_path, self.edit_obstacles)
+        return self.context.hints.constraints.locate(address)
 
     def knows_all_constraints(self, address: ProviderAddress) -> bool:
         return self.requirements.get_constraints(address) is not None

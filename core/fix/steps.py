@@ -10,6 +10,7 @@ from lockwarden.core.audit.batch import build_review
 from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.constraint_plans import ConstraintPlan
+from lockwarden.core.fix.edit_survey import PinnedEntry, survey_edits
 from lockwarden.core.fix.entries import (
     complete_entry,
     cover_mirrored_platforms,
@@ -65,6 +66,7 @@ async def fix_entries(
     await constraints.select_versions(jobs, upgrades)
     for job in jobs:
         await _select_versions(job, upgrades)
+    await _survey_held_upgrades(jobs, upgrades, finder)
     _merge_exclusions(jobs)
 
     # 2. Audit what is locked now, and what was committed. This reveals tampering, and the platforms to keep.
@@ -181,12 +183,35 @@ async def _select_versions(job: FixJob, upgrades: Mapping[ProviderAddress, Upgra
         job.problems.append(build_incomplete_error(target).to_problem("the missing lock file"))
         return
     for address in target.addresses:
-        if address in job.selections:
-            continue
-        try:
-            job.selections[address] = await select_version(address, target, job.releases, upgrades.get(address))
-        except FixRefusedError as error:
-            job.selections[address] = error
+        if address not in job.selections:
+            await _select_version(job, address, upgrades.get(address))
+
+
+async def _select_version(job: FixJob, address: ProviderAddress, upgrade: Upgrade | None) -> None:
+    try:
+        job.selections[address] = await select_version(address, job.target, job.releases, upgrade)
+    except FixRefusedError as error:
+        job.selections[address] = error
+
+
+async def _survey_held_upgrades(
+    jobs: Sequence[FixJob], upgrades: Mapping[ProviderAddress, Upgrade], finder: ContextFinder
+) -> None:
+    """The report offers to edit the constraints of an upgrade that did not move, so find out whether that works."""
+    plain = {address for address, upgrade in upgrades.items() if not upgrade.edits_constraints}
+    held = [
+        (job, entry.address)
+        for job in jobs
+        for entry in job.target.entries
+        if entry.address in plain and not job.is_outgoing(entry)
+    ]
+    entries = (PinnedEntry(job.target.lock_file.path, job.target.client, address) for job, address in held)
+    facts = survey_edits(entries, finder)
+    for job, address in held:
+        job.target = job.target.with_edit_facts(facts.get(job.target.lock_file.path, {}))
+        # Selecting again gives the refusal a hint that knows these facts.
+        if isinstance(job.selections.get(address), FixRefusedError):
+            await _select_version(job, address, upgrades[address])
 
 
 def _merge_exclusions(jobs: Sequence[FixJob]) -> None:

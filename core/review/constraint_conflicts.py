@@ -15,6 +15,7 @@ from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.constraint_edits import can_be_edited_for
 from lockwarden.core.values.constraints import Operator, VersionConstraints
+from lockwarden.core.values.hints import add_roots
 from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import ANY_VERSION, LeaveRelease, LockVersion
 
@@ -24,14 +25,25 @@ _MAX_LISTED: Final = 10
 _MAX_LOCATIONS: Final = 5
 
 
+class EditFacts(Struct, frozen=True, kw_only=True):
+    """What Git and the other configurations show about editing one constraint."""
+
+    obstacle: str = ""
+    other_roots: tuple[str, ...] = ()
+    """The directories that a command must also select. Doing so lifts the obstacle."""
+    limits: tuple[VersionConstraints, ...] = ()
+    """The own constraints of the examples that read it."""
+
+
 class LocatedConstraint(Struct, frozen=True):
     constraints: VersionConstraints
     location: str
     """Such as `network/versions.tf:3 (module.network)`."""
     obstacle: str = ""
-    """Why `--edit-constraints` cannot change it. Only a run with that option knows every reason."""
+    """Why `--edit-constraints` cannot change it."""
     place: str = ""
     """The file and line alone, which roots share even if their module calls have different names."""
+    facts: EditFacts = EditFacts()
 
     def allows(self, version: Version) -> bool:
         """Ignore the pre-release rule, which applies to all of a provider's constraints together."""
@@ -54,9 +66,12 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
     """For `fix`, the versions before the run."""
     levels: tuple[tuple[ProviderAddress, Level], ...] = ()
     """For an upgrade, the largest steps that the user accepts."""
+    edit_facts: tuple[tuple[ProviderRequirement, EditFacts], ...] = ()
+    """They take Git commands, so they are collected only for an edit or for a hint that offers one."""
 
     def locate(self, address: ProviderAddress) -> tuple[LocatedConstraint, ...]:
-        return locate_constraints(self.required.group_by_provider(self.client).get(address, ()), self._format_path)
+        requirements = self.required.group_by_provider(self.client).get(address, ())
+        return locate_constraints(requirements, self._format_path, dict(self.edit_facts))
 
     def list_locations(self, address: ProviderAddress) -> str:
         """Name the files and lines that require a provider."""
@@ -78,9 +93,9 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
 
         # This sentence names no file, so that all pinned roots share one block of the report.
         can_move = self.has_lock_file and unknown is None and not self.required.gaps
-        if can_move and can_edit_all(excluding, version):
+        if can_move and can_offer_edit(excluding, version):
             edit = LockVersion(address, version, edits_constraints=True).offer()
-            return "To edit the constraints and lock it, " + edit
+            return "To edit the constraints and lock it, " + add_roots(edit, list_other_roots(excluding))
         return f"To use it, {suggest_editing_all(excluding)}. Then " + lock
 
     def suggest_despite_unknown(self, address: ProviderAddress) -> str:
@@ -100,7 +115,7 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
 def locate_constraints(
     requirements: Iterable[ProviderRequirement],
     format_path: Callable[[str], str],
-    obstacles: Mapping[ProviderRequirement, str] | None = None,
+    edit_facts: Mapping[ProviderRequirement, EditFacts] | None = None,
 ) -> tuple[LocatedConstraint, ...]:
     """Return the readable constraints. A module that is called several times is listed for its first call."""
     located: dict[object, LocatedConstraint] = {}
@@ -109,9 +124,10 @@ def locate_constraints(
         key = requirement.path, requirement.line, requirement.module, constraints
         if isinstance(constraints, VersionConstraints) and constraints.terms and key not in located:
             location = requirement.format_location(format_path, at_version=True)
-            obstacle = (obstacles or {}).get(requirement) or find_edit_obstacle(requirement)
+            facts = (edit_facts or {}).get(requirement, EditFacts())
+            obstacle = facts.obstacle or find_edit_obstacle(requirement)
             place = f"{requirement.path}:{requirement.version_line}"
-            located[key] = LocatedConstraint(constraints, location, obstacle, place)
+            located[key] = LocatedConstraint(constraints, location, obstacle, place, facts)
     return tuple(located.values())
 
 
@@ -131,6 +147,21 @@ def can_edit_all(constraints: Iterable[LocatedConstraint], version: Version) -> 
     """Return whether `--edit-constraints` is expected to make the constraints allow the version."""
     excluding = (located for located in constraints if not located.allows(version))
     return all(not located.obstacle and can_be_edited_for(located.constraints, version) for located in excluding)
+
+
+def can_offer_edit(constraints: Iterable[LocatedConstraint], version: Version) -> bool:
+    """Like `can_edit_all`, for a command that also selects the roots that share the constraints."""
+    for located in constraints:
+        is_blocked = bool(located.obstacle) and not located.facts.other_roots
+        suits_examples = all(limit.covers(version) for limit in located.facts.limits)
+        is_editable = not is_blocked and suits_examples and can_be_edited_for(located.constraints, version)
+        if not located.allows(version) and not is_editable:
+            return False
+    return True
+
+
+def list_other_roots(constraints: Iterable[LocatedConstraint]) -> set[str]:
+    return {root for located in constraints for root in located.facts.other_roots}
 
 
 def describe_constraints(constraints: Iterable[LocatedConstraint], limit: int | None) -> str:

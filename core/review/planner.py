@@ -46,6 +46,7 @@ from lockwarden.core.values.remedies import (
     REVIEW_HINT,
     DropLeftovers,
     LeaveRelease,
+    LockVersion,
     PinKey,
     SelectVersion,
     UpdateBranch,
@@ -314,7 +315,7 @@ class _EntryPlanner:
         if next_step := self._context.hints.constraints.suggest_despite_unknown(address):
             return next_step
         if search is not None and search.can_avoid_major_upgrade():
-            upgrade = version_advice.suggest_upgrade(address, Level.MINOR)
+            upgrade = LockVersion(address, level=Level.MINOR).offer()
             return upgrade + f" to move to a {self._provider.entry.version.major}.x version that is not denied"
         return offer
 

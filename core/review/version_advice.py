@@ -15,10 +15,8 @@ from lockwarden.core.review.constraint_conflicts import (
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Action, Hint, Platform, ProblemCode, ProviderAddress, Version
+from lockwarden.core.values import Platform, ProblemCode, Version
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.hints import quote_command
-from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, LockVersion, suggest_unhiding
 
 _MAX_NAMED: Final = 3
@@ -138,17 +136,6 @@ def warn_about_downgrade(version: Version, locked: Version, undenied: Iterable[V
     nearest_major = min(newer).major
     upgrade = max(other for other in newer if other.major == nearest_major)
     return f"{warning}. To upgrade instead, try version {upgrade}"
-
-
-def suggest_upgrade(address: ProviderAddress, level: Level, *, edits_constraints: bool = False) -> str:
-    options = []
-    if level is not Level.MAJOR:
-        options += ["--level", level.value]
-    if edits_constraints:
-        options.append("--edit-constraints")
-    name = f"{address.namespace}/{address.type}"
-    command = quote_command("upgrade", name, *options, names_each_root=True)
-    return Hint("run " + command, Action.UPGRADE, name=name, version="another version")
 
 
 def _prefer_recorded_constraints(allowed: Sequence[Version], entry: LockedProvider) -> Version:

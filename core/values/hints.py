@@ -9,6 +9,8 @@ from typing import Final, Self, TypeVar
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.values.shell_words import quote_word
+
 
 class Action(Enum):
     """The action that a hint suggests. The TUI has one template for each member."""
@@ -160,10 +162,13 @@ class Command(Remedy, frozen=True):
     names_each_root: bool = False
     from_run: tuple[str, ...] = ()
     """The run's own options and the roots. The report adds them."""
+    other_roots: tuple[str, ...] = ()
+    """Unquoted directories that lack the finding, but that the command must select too."""
 
     def describe(self) -> str:
         platforms = (f"--platform {platform}" for platform in self.platforms)
-        return f"`{' '.join(filter(None, ('lockwarden', self.name, *self.options, *platforms, *self.from_run)))}`"
+        words = ("lockwarden", self.name, *self.options, *platforms, *self.from_run, *map(quote_word, self.other_roots))
+        return f"`{' '.join(filter(None, words))}`"
 
 
 def quote_command(name: str, *options: str, platforms: Iterable[object] = (), names_each_root: bool = False) -> Hint:
@@ -180,6 +185,12 @@ def suggest_fix(purpose: str, arguments: str = "", *, platforms: Iterable[object
 def add_fix_arguments(hint: str, arguments: str) -> str:
     """Add shell-quoted arguments to each `fix` command that the hint recommends."""
     return map_commands(hint, lambda item: replace(item, from_run=(arguments,)) if item.name == "fix" else item)
+
+
+def add_roots(hint: str, roots: Iterable[str]) -> str:
+    """Make the hint's commands select these directories too."""
+    other_roots = tuple(sorted(roots))
+    return map_commands(hint, lambda command: replace(command, other_roots=other_roots))
 
 
 def map_commands(hint: str, change: Callable[[Command], Command]) -> str:

@@ -9,6 +9,7 @@ from typing import Final, Literal
 
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hints import Action, Hint, Remedy, quote_command, suggest_fix
+from lockwarden.core.values.levels import Level
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.values.versions import Version
 
@@ -48,15 +49,19 @@ class LockVersion(Remedy, frozen=True):
     address: ProviderAddress
     version: Version | Literal["VERSION"] | None = None
     edits_constraints: bool = False
+    level: Level = Level.MAJOR
 
     def describe(self) -> str:
         name = argument = f"{self.address.namespace}/{self.address.type}"
         if self.version is not None:
             argument += f"={self.version}"
         options = [argument]
+        if self.level is not Level.MAJOR:
+            options += ["--level", self.level.value]
         if self.edits_constraints:
             options.append("--edit-constraints")
-        command = quote_command("upgrade", *options, names_each_root=self.version is not None)
+        is_plain = self == LockVersion(self.address)
+        command = quote_command("upgrade", *options, names_each_root=not is_plain)
         return Hint("run " + command, Action.UPGRADE, name=name, version=self.version or "another version")
 
 

@@ -24,7 +24,7 @@ from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.values import Action, ProblemCode, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.hints import Command, find_remedy, suggests
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.tui.file_edits import add_written_files
 from lockwarden.tui.render.explanation import Situation
@@ -172,6 +172,10 @@ class Fixer:
         try:
             with self._showing("Looking for fixes. This may download packages"):
                 result = await fixes.preview(selection, view.session.sources, view.session.platforms, upgrade)
+                # Roots that share an edited constraint move together, whichever release they have.
+                while upgrade and (sharing := _list_sharing_lock_files(view, result, selection)):
+                    selection = replace(selection, paths=(*selection.paths, *sharing))
+                    result = await fixes.preview(selection, view.session.sources, view.session.platforms, upgrade)
                 plan = await asyncio.to_thread(self._build_plan, view, result)
         except LockwardenError as error:
             screen.app.push_screen(build_error_dialog("Cannot fix the lock file", error))
@@ -329,6 +333,14 @@ def _list_lock_files(view: View, locked: LockedProvider) -> tuple[str, ...]:
     release = (locked.address, locked.version)
     groups = (group for group in view.overview.groups if (group.key.address, group.key.version) == release)
     return tuple(entry.path for group in groups for entry in group.entries if entry.provider is not None)
+
+
+def _list_sharing_lock_files(view: View, result: FixResult, selection: Selection) -> list[str]:
+    """Return the open lock files that a refused upgrade must also select."""
+    findings = (finding for file in result.run.files for finding in iter_file_level_findings(file))
+    commands = filter(None, (find_remedy(finding.hint, Command) for finding in findings))
+    needed = {Path(root) for command in commands for root in command.other_roots}
+    return [str(path) for path in view.files.sessions if path.parent in needed and str(path) not in selection.paths]
 
 
 def _describe_writes(files: Sequence[FixedFile]) -> Iterator[WrittenFile]:

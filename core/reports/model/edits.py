@@ -149,6 +149,8 @@ class Hold(Struct, frozen=True, kw_only=True):
     constraints: tuple[LocatedConstraint, ...]
     edit_options: tuple[str, ...] | None = None
     """The options of an `upgrade` that would edit the constraints, if that may work."""
+    other_roots: frozenset[str] = frozenset()
+    """The directories that this `upgrade` must also select, because they share a constraint."""
 
 
 class Edits(Struct, frozen=True, kw_only=True):

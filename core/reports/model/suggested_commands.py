@@ -49,9 +49,10 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
             added += options.platforms
         if command.name in {"", "check"}:
             added += options.comparison
+        selected = [*files, *(Path(root, LOCK_FILE_NAME) for root in command.other_roots)]
         # A named version would also be locked in the other roots under a common directory, even as a downgrade.
-        paths = _select_paths(files, lists_all=options.names_every_path or command.names_each_root)
-        return replace(command, from_run=tuple(map(quote_word, [*added, *paths])))
+        paths = _select_paths(selected, lists_all=options.names_every_path or command.names_each_root)
+        return replace(command, from_run=tuple(map(quote_word, [*added, *paths])), other_roots=())
 
     return map_commands(hint, complete)
 

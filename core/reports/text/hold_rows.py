@@ -8,7 +8,7 @@ from lockwarden.core.reports.model.edits import ConstraintEdit, Edits, Hold
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
 from lockwarden.core.review.constraint_conflicts import describe_constraints
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.hints import add_roots, quote_command
 
 _MAX_NAMES: Final = 3
 
@@ -32,8 +32,11 @@ def offer_editing(edits: Edits, options: RepeatedOptions) -> Iterator[str]:
         providers = ["--all"]
     # If any root can move within a level, the command has that level.
     edit_options = max((hold.edit_options or () for hold in editable), key=len)
-    command = quote_command("upgrade", *providers, *edit_options, names_each_root=edits.has_several_paths)
-    hint = "To edit the constraints and upgrade, run " + command
+    other_roots = {root for hold in editable for root in hold.other_roots}
+    command = quote_command(
+        "upgrade", *providers, *edit_options, names_each_root=edits.has_several_paths or bool(other_roots)
+    )
+    hint = "To edit the constraints and upgrade, run " + add_roots(command, other_roots)
     yield str(complete_commands(hint, (hold.path for hold in editable), options))
 
 
