@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import suppress
 from enum import StrEnum
 from pathlib import Path
 from typing import Final
@@ -13,11 +14,12 @@ from lockwarden.core.fix.hidden_readers import HiddenReaders
 from lockwarden.core.fix.versions import collect_terms
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.review.constraint_conflicts import EditFacts
+from lockwarden.core.tfconfig.downloads import RemoteCall
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.constraint_edits import has_editable_term
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.errors import LockFileError
+from lockwarden.core.values.errors import LockFileError, ModuleSourceError
 from lockwarden.core.workspace.configuration_index import ConfigurationIndex
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
@@ -186,7 +188,20 @@ class _Search:
 def stays_partly_read(required: ConfigurationRequirements) -> bool:
     """Return whether a part of the root is unread for another reason than a download that was not tried."""
     has_unread_part = any(not part.is_computed_version for part in required.unread_parts)
-    return has_unread_part or any(call.failure for call in required.unread_calls)
+    return has_unread_part or any(unread.failure or not _may_download(unread.call) for unread in required.unread_calls)
+
+
+def _may_download(call: RemoteCall) -> bool:
+    """Return False for a source that Lockwarden never downloads, such as an S3 bucket."""
+    from lockwarden.core.modules.model.resolution import Unresolved, build_module_request
+    from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
+
+    with suppress(ModuleSourceError):
+        source = parse_module_source(call.source, versioned=bool(call.version))
+        if not isinstance(source, RemoteSource):
+            return True
+        return not isinstance(build_module_request(source, call.source), Unresolved)
+    return False
 
 
 def _iter_possible_sites(

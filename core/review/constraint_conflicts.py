@@ -17,7 +17,7 @@ from lockwarden.core.values.constraint_edits import can_be_edited_for
 from lockwarden.core.values.constraints import Operator, VersionConstraints
 from lockwarden.core.values.hints import add_roots
 from lockwarden.core.values.levels import Level
-from lockwarden.core.values.remedies import ANY_VERSION, LeaveRelease, LockVersion
+from lockwarden.core.values.remedies import ANY_VERSION, LockVersion
 
 _MAX_COMPARED: Final = 100
 """The number of distinct constraints that are searched for a conflict."""
@@ -98,14 +98,14 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
             return "To edit the constraints and lock it, " + add_roots(edit, list_other_roots(excluding))
         return f"To use it, {suggest_editing_all(excluding)}. Then " + lock
 
-    def suggest_despite_unknown(self, address: ProviderAddress) -> str:
+    def suggest_despite_unknown(self, address: ProviderAddress, fix_hint: str) -> str:
         """Return the next step if `fix` chooses no version because of an unknown constraint, or an empty string."""
         unknown = self.required.find_unknown_constraint(address)
         if unknown is None:
             return ""
         place = f"{self._format_path(unknown.path)}:{unknown.line}"
         if not unknown.is_computed:
-            return f"correct {place}. Then " + LeaveRelease().offer()
+            return f"correct {place}. Then " + fix_hint
         return f"to lock a version that the constraint at {place} allows, " + LockVersion(address, ANY_VERSION).offer()
 
     def _format_path(self, path: str) -> str:

@@ -112,7 +112,14 @@ def plan_file_problem(problem: Problem, providers: Sequence[ProviderReview], con
     # 4. `fix` could choose a version that only the base's newer policy denies.
     if (selection := find_remedy(offer, SelectVersion)) and _has_unseen_ban(selection.address, context):
         return _with_plan(problem, _update_for_new_ban(offer, context))
-    # 5. `upgrade` creates no lock file, because it would lack the other providers.
+    # 5. `fix` chooses no version under an unknown constraint.
+    if (
+        selection
+        and run is None
+        and (next_step := context.hints.constraints.suggest_despite_unknown(selection.address, offer))
+    ):
+        return _with_plan(problem, next_step)
+    # 6. `upgrade` creates no lock file, because it would lack the other providers.
     if run is not None and run.lacks_lock_file and suggests(offer, Action.UPGRADE):
         return _with_plan(problem, map_commands(offer, _upgrade_with_fix))
     return _with_plan(problem, _skip_repeated_fix(offer, problem.subject, context))
@@ -312,7 +319,7 @@ class _EntryPlanner:
         address, search = self._provider.address, self._search
         if self._context.hints.fix_run is not None:
             return offer  # The refusal has the next step.
-        if next_step := self._context.hints.constraints.suggest_despite_unknown(address):
+        if next_step := self._context.hints.constraints.suggest_despite_unknown(address, offer):
             return next_step
         if search is not None and search.can_avoid_major_upgrade():
             upgrade = LockVersion(address, level=Level.MINOR).offer()

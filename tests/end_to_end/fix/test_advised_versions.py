@@ -5,7 +5,7 @@ from end_to_end.fix.test_unknown_constraints_in_upgrades import COMPUTED
 from end_to_end.fix.test_upgrade_advice import follow
 from end_to_end.fix_project import Project, list_commands, list_hints, require_widget
 from end_to_end.incidents import deny_versions, find_named_versions, make_revoked_release
-from end_to_end.pinned_roots import EDIT, PinnedRoots
+from end_to_end.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
 from end_to_end.rule_changes import POLICY
 
 
@@ -52,9 +52,12 @@ def test_ban_under_a_loose_constraint_keeps_the_major_version_if_it_can(roots, b
     assert roots.list_versions("dev") == [version]
 
 
-def test_ban_under_a_computed_constraint_asks_for_a_version(roots: PinnedRoots) -> None:
+@pytest.mark.parametrize(
+    "files", [{POLICY: deny_versions("1.0.0")}, {"dev/call.tf": CALL, SHARED: require_widget(">= 1.1")}]
+)
+def test_hint_under_a_computed_constraint_asks_for_a_version(roots: PinnedRoots, files: dict[str, str]) -> None:
     roots.add("dev", "")
-    roots.merge({"dev/main.tf": COMPUTED, POLICY: deny_versions("1.0.0")})
+    roots.merge({"dev/main.tf": COMPUTED, **files})
     (command,) = list_commands(roots.run("check", expected=1).out)
     roots.run(*(word.replace("VERSION", "1.1.0") for word in command))
     assert roots.list_versions("dev") == ["1.1.0"]

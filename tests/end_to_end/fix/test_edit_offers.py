@@ -3,7 +3,7 @@
 import pytest
 from end_to_end.fix.test_unknown_constraints_in_upgrades import S3_MODULE
 from end_to_end.fix.test_upgrade_advice import follow
-from end_to_end.fix_project import REMOTE_MODULE, Project, list_commands, require_widget
+from end_to_end.fix_project import Project, list_commands, require_widget
 from end_to_end.incidents import deny_versions
 from end_to_end.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
 from end_to_end.rule_changes import POLICY
@@ -41,6 +41,7 @@ def test_command_names_the_roots_that_share_the_pin(roots: PinnedRoots, argument
     [
         pytest.param({SHARED: GENERATED}, id="generated"),
         pytest.param({"dev/s3.tf": S3_MODULE}, id="partly read"),
+        pytest.param({"prod/bad.tf": 'module "m" {\n  source = "no address"\n}\n'}, id="invalid module source"),
         pytest.param({"prod/s3.tf": S3_MODULE}, id="shared with a partly read root"),
         pytest.param({"example/main.tf": CALL + require_widget("1.0.0")}, id="example"),
     ],
@@ -57,8 +58,9 @@ def test_line_is_named_if_the_edit_would_be_refused(roots: PinnedRoots, files: d
     assert roots.list_versions("dev") == ["1.1.0"]
 
 
-def test_module_that_was_only_not_downloaded_keeps_the_offer(roots: PinnedRoots) -> None:
-    roots.add("dev", "1.0.0", REMOTE_MODULE)
+@pytest.mark.parametrize("source", ["acme/network/aws", "git::https://git.example.test/m.git"])
+def test_module_that_was_only_not_downloaded_keeps_the_offer(roots: PinnedRoots, source: str) -> None:
+    roots.add("dev", "1.0.0", f'module "m" {{\n  source = "{source}"\n}}\n')
     roots.merge({POLICY: deny_versions("1.0.0")})
     assert EDIT in roots.run("check", expected=1).out
 

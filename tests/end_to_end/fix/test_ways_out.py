@@ -314,6 +314,7 @@ def test_older_version_with_the_package_creates_the_lock_file(project: Project) 
 def test_no_allowed_version_has_the_package(without_linux: Project, published: list[str], expected: str) -> None:
     without_linux.publish("old, darwin only", "new, darwin only", *published)
     without_linux.require("~> 1.0")
+    without_linux.commit()
     output = without_linux.check(expected=1).out
     assert (bool(list_commands(output)), expected in list_hints(output)[0]) == (bool(published), True)
 

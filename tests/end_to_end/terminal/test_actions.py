@@ -8,8 +8,9 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE
-from end_to_end.fix_project import ADDRESS, Project, render_rule
+from end_to_end.fix_project import ADDRESS, Project, render_rule, require_widget
 from end_to_end.live_review import POLICY, LiveRepository, follow_disk
+from end_to_end.pinned_roots import CALL, SHARED
 from fakes.driver import Driver
 from fakes.git_commands import git
 
@@ -76,6 +77,27 @@ def test_version_is_chosen_for_every_root_of_the_release(repository: LiveReposit
         await open_preview(d, "z")
         await confirm(d)
         assert {root: project.read_lock(root) for root in before} == before
+
+    repository.open(scenario)
+
+
+def test_root_that_shares_the_constraint_moves_too_from_another_release(project: Project) -> None:
+    repository = LiveRepository.create(project, "old", "new", "newest")
+    repository.add_root("storage")
+    for root in ("network", "storage"):
+        repository.lock(root, "new")
+    project.write({SHARED: require_widget("~> 1.0"), "billing/call.tf": CALL, "network/call.tf": CALL})
+    project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.select(WIDGET, BILLING)
+        await d.press("u")
+        await d.reach(VersionPickerScreen)
+        await open_preview(d, "home", "enter")
+        await confirm(d)
+        upgraded = project.render("newest", constraints="~> 2.0")
+        assert project.read_lock("billing") == project.read_lock("network") == upgraded
+        assert project.read_lock("storage") == project.render("new")
 
     repository.open(scenario)
 
