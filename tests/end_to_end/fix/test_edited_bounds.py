@@ -46,7 +46,7 @@ def test_without_history_only_an_unambiguous_bump_is_followed(roots: PinnedRoots
     if has_repository:
         roots.merge({"README.md": ""})
     roots.add("pin", "2.0.0", S3_MODULE, recorded="1.0.0")
-    roots.add("range", "~> 2.0", S3_MODULE, recorded="~> 1.0.0")
+    roots.add("range", "~> 2.0, != 2.0.1", S3_MODULE, recorded="~> 1.0.0")
     roots.add("ambiguous", "~> 2.0", S3_MODULE, recorded="~> 1.0.0, ~> 1.0")
     roots.upgrade("widget", "-r", expected=1)
     assert roots.list_versions("pin", "range", "ambiguous") == ["2.0.0", "2.0.0", "1.0.0"]
