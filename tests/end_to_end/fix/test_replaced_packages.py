@@ -33,10 +33,10 @@ def list_added(project: Project, command: str, *arguments: str, expected: int) -
     return read_accepted_hashes(project) - before
 
 
-def publish_without_windows_package(project: Project, name: str) -> None:
+def publish_without_windows_package(project: Project, name: str, *others: str) -> None:
     release = project.releases[name]
     failure = {release.package_path(WINDOWS): Response.from_status(404)}
-    project.server.serve(make_world_handler(project.publish(name).with_responses(release.host, failure)))
+    project.server.serve(make_world_handler(project.publish(name, *others).with_responses(release.host, failure)))
 
 
 @pytest.mark.parametrize(("published", "is_added"), [("old", True), ("old, other key", False)])
@@ -149,3 +149,34 @@ def test_user_can_vouch_for_a_trusted_mirror_that_lacks_a_locked_platform(projec
     assert list_added(project, "lock", MIRROR, expected=1) == set()
     added = list_added(project, "lock", MIRROR, "--accept-unmatched-mirror", expected=1)
     assert added == {project.releases["new"].packages[LINUX].h1}
+
+
+def test_emptied_entry_of_another_version_is_locked(project: Project) -> None:
+    project.commit()
+    emptied = re.sub(r"  hashes = \[.*\]\n", "", project.render("new"), flags=re.DOTALL)
+    other = drop_zh(project.render("old", platforms=[DARWIN]))
+    project.write({LOCK_FILE: emptied, f"a/{LOCK_FILE}": other, "a/main.tf": require_widget()})
+    project.run("lock", "a", ".")
+    assert project.lock_file.read_text() == project.render("new", platforms=[LINUX])
+    assert project.read_lock("a") == project.render("old")
+
+
+def test_hash_that_a_change_adds_is_not_taken_for_a_replaced_package(project: Project) -> None:
+    project.lock_file.write_text(drop_zh(project.render("old")))
+    project.commit()
+    project.lock_file.write_text(drop_zh(project.render("old", PLANTED_H1)))
+    assert "may have been replaced" not in project.check("--base=HEAD", expected=1).out
+
+
+def test_new_root_follows_a_replacement_that_a_person_has_accepted(project: Project) -> None:
+    project.commit()
+    project.publish("linux replaced")
+    project.write({LOCK_FILE: project.render("linux replaced"), "a/main.tf": require_widget()})
+    project.run("fix", "a", ".", "--platform=auto")
+    assert project.releases["linux replaced"].packages[LINUX].h1 in project.read_lock("a")
+
+
+def test_upgrade_warns_about_an_old_hash_that_could_not_be_checked(project: Project) -> None:
+    project.lock_file.write_text(project.render("old", platforms=[LINUX, WINDOWS]))
+    publish_without_windows_package(project, "old", "new")
+    assert "could not be verified" in project.run("upgrade", "widget", "--platform=auto").out

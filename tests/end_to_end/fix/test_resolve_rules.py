@@ -155,7 +155,7 @@ def test_young_release_is_taken_only_on_request(project: Project) -> None:
 
 def test_failed_download_costs_no_hash(project: Project) -> None:
     publish_without_windows_package(project, "newest")
-    theirs = drop_zh(project.render("newest", platforms=[LINUX, WINDOWS]))
+    theirs = project.render("newest", platforms=[LINUX, DARWIN, WINDOWS])
     start_merge(project, base={}, ours={LOCK_FILE: project.render("new")}, theirs={LOCK_FILE: theirs})
     assert resolve(project, expected=3) == {"fix-incomplete"}
     assert not read_accepted_hashes(project)
@@ -168,3 +168,12 @@ def test_release_that_was_signed_again_keeps_its_hashes(project: Project) -> Non
     start_merge(project, base={LOCK_FILE: project.render("new")}, ours={LOCK_FILE: ours}, theirs={LOCK_FILE: theirs})
     assert resolve(project) == set()
     assert project.lock_file.read_text() == project.render("old")
+
+
+def test_stray_hash_of_the_other_version_is_no_sign_of_a_replacement(project: Project) -> None:
+    project.publish("new", "newest")
+    stray = project.releases["new"].packages[LINUX].h1
+    theirs = drop_zh(project.render("newest", stray))
+    start_merge(project, base={}, ours={LOCK_FILE: project.render("new")}, theirs={LOCK_FILE: theirs})
+    assert resolve(project) == set()
+    assert stray not in read_accepted_hashes(project)

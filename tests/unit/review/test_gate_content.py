@@ -5,12 +5,15 @@ from pathlib import Path
 
 import pytest
 from builders.audits import DARWIN, LINUX, audit, h1, origin_with, zh
-from builders.reviews import entry_text, lock_file, review
+from builders.reviews import entry, entry_text, lock_file, review
+from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.bulk_decisions import decide_next
 from lockwarden.core.review.gate.content import permit_content
 from lockwarden.core.review.gate.decision import decide_write, propose_additions
+from lockwarden.core.review.gate.model import Addition
+from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.values.errors import LockFileEditError
 
 ROOT = Path(__file__).parents[3]
@@ -48,3 +51,12 @@ def test_only_the_gate_permits_a_write() -> None:
         "core/review/gate/decision.py",
         "core/workspace/files/lock_file_saving.py",  # Undoes a permitted write.
     }
+
+
+def test_restricted_hash_is_withheld_even_if_a_writer_proposes_it() -> None:
+    old = review([zh("linux_amd64")], audit(origin_with(LINUX)))
+    (provider,) = old.providers
+    rows = tuple(replace(row, restriction=Restriction(RestrictionKind.POLICY, "forbidden")) for row in provider.rows)
+    proposed = entry(zh("linux_amd64"), h1("linux_amd64"))
+    ruling = decide_write(Addition(entry=proposed, rules=old.context, current=replace(provider, rows=rows)))
+    assert ruling.entry.hash_set == {zh("linux_amd64")}
