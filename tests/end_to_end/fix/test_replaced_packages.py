@@ -4,7 +4,7 @@ import re
 from dataclasses import replace
 
 import pytest
-from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry, render_header
 from end_to_end.fix.test_gate import MIRROR, TRUSTED_MIRROR
 from end_to_end.fix.test_write_gate import read_accepted_hashes
 from end_to_end.fix_project import (
@@ -180,3 +180,11 @@ def test_upgrade_warns_about_an_old_hash_that_could_not_be_checked(project: Proj
     project.lock_file.write_text(project.render("old", platforms=[LINUX, WINDOWS]))
     publish_without_windows_package(project, "old", "new")
     assert "could not be verified" in project.run("upgrade", "widget", "--platform=auto").out
+
+
+def test_checksum_of_an_unknown_file_is_not_added_beside_a_bad_hash(project: Project) -> None:
+    release = project.releases["old"]
+    hashes = [PLANTED_ZH, *(text for package in release.packages.values() for text in package.hashes)]
+    project.lock_file.write_text(render_header() + render_entry(release, hashes))
+    assert "hashes-withheld" in list_codes(project.run("lock", expected=1).out)
+    assert read_accepted_hashes(project) == set(hashes)
