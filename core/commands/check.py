@@ -194,7 +194,7 @@ def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
         from lockwarden.core.commands.pin_advice import PinAdvisor
 
         files = tuple(map(PinAdvisor(finder).advise, files))
-    if any(provider.problems for review in result.reviews for provider in review.providers):
+    if any(provider.offers_constraint_edit for review in result.reviews for provider in review.providers):
         from lockwarden.core.fix.edit_survey import review_edit_offers
 
         files = tuple(review_edit_offers(files, finder))

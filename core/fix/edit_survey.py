@@ -22,8 +22,6 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import Client, ProviderAddress
 from lockwarden.core.values.errors import GitError, ToolError
-from lockwarden.core.values.hints import find_remedy
-from lockwarden.core.values.remedies import LockVersion
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 
@@ -95,7 +93,5 @@ def review_edit_offers(files: Sequence[FileResult], finder: ContextFinder) -> It
 
 def _iter_offers(review: Review) -> Iterator[PinnedEntry]:
     for provider in review.providers:
-        hints = (provider.way_out, *(problem.hint for problem in provider.problems))
-        remedies = (find_remedy(hint, LockVersion) for hint in hints)
-        if any(remedy is not None and remedy.edits_constraints for remedy in remedies):
+        if provider.offers_constraint_edit:
             yield PinnedEntry(review.lock_file.path, review.context.hints.constraints.client, provider.address)

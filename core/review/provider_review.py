@@ -18,6 +18,8 @@ from lockwarden.core.review.ignores import NO_IGNORES, Ignores
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.hints import find_remedy
+from lockwarden.core.values.remedies import LockVersion
 
 
 class OutdatedFindings(NamedTuple):
@@ -65,6 +67,13 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
     @property
     def is_pending(self) -> bool:
         return self.audit is None
+
+    @property
+    def offers_constraint_edit(self) -> bool:
+        """Whether a hint suggests an upgrade that edits a constraint."""
+        hints = (self.way_out, *(problem.hint for problem in self.problems))
+        remedies = (find_remedy(hint, LockVersion) for hint in hints)
+        return any(remedy is not None and remedy.edits_constraints for remedy in remedies)
 
     def find_suppression(self, code: ProblemCode, severity: Severity) -> Suppression | None:
         """Return why a finding about this entry is ignored, or None if it is reported."""
