@@ -12,6 +12,8 @@ import posixpath
 import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import groupby
+from operator import attrgetter
 from typing import Final, NamedTuple, Self
 
 from msgspec import Struct
@@ -23,8 +25,10 @@ _SETTING: Final = re.compile(rb'\b(\w+)[ \t]*=[ \t]*"([^\n]*)"')
 _STATE_NAMES: Final = frozenset({b"key", b"path", b"prefix", b"name", b"address"})
 _STATE_PLACES: Final = frozenset({b"bucket", b"container_name", b"storage_account_name", b"organization"})
 _MAX_STATE_BLOCK_BYTES: Final = 8192
+_RELATIVE_PREFIX: Final = re.compile(rb"(?<![\w.])\.\.?/+")
+_SEPARATORS: Final = re.compile(r"[\W_]+")
 _BOILERPLATE: Final = re.compile(
-    rb'(?:#|//).*|[\s{}\[\](),]*|(?:\w+|(?:backend|include|provider) "[\w-]+") ?\{\}?|path = find_in_parent_folders\(.*'
+    rb'(?:#|//).*|[\s{}\[\](),]*|(?:\w+|(?:include|provider) "[\w-]+") ?\{\}?|path = find_in_parent_folders\(.*'
 )
 """Comments, brackets and the lines that nearly every root has."""
 
@@ -32,6 +36,7 @@ _BOILERPLATE: Final = re.compile(
 class RootContent(Struct, frozen=True, kw_only=True):
     directory: str
     lines: frozenset[bytes]
+    """Its configuration, without boilerplate, the backend and the `../` of relative paths."""
     state: frozenset[tuple[bytes, bytes]]
     """The backend settings that identify its state. Empty if they are missing or computed."""
     lock_file_id: str
@@ -39,22 +44,34 @@ class RootContent(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def parse(cls, directory: str, files: Sequence[bytes], lock_file_id: str) -> Self:
-        lines = {b" ".join(line.split()) for text in files for line in text.splitlines()}
+        lines: set[bytes] = set()
+        state: frozenset[tuple[bytes, bytes]] = frozenset()
+        for text in files:
+            # Unrelated roots share most of their backend settings, so those are not content.
+            backend, rest = _split_off_backend(text)
+            state = state or _find_state_address(backend)
+            # A move to another depth changes the prefix of every relative path.
+            rest = _RELATIVE_PREFIX.sub(b"", rest)
+            lines.update(b" ".join(line.split()) for line in rest.splitlines())
         content = frozenset(line for line in lines if not _BOILERPLATE.fullmatch(line))
-        state = next(filter(None, map(_find_state_address, files)), frozenset())
         return cls(directory=directory, lines=content, state=state, lock_file_id=lock_file_id)
 
 
-def _find_state_address(text: bytes) -> frozenset[tuple[bytes, bytes]]:
+def _split_off_backend(text: bytes) -> tuple[bytes, bytes]:
+    """Return a file's `backend`, `cloud` or `remote_state` block, and the rest of the file."""
     start = _STATE_BLOCK.search(text)
     if start is None:
-        return frozenset()
+        return b"", text
     block, depth = text[start.start() : start.start() + _MAX_STATE_BLOCK_BYTES], 0
     for brace in _BRACE.finditer(block):
         depth += 1 if brace[0] == b"{" else -1
         if depth == 0:
             block = block[: brace.end()]
             break
+    return block, text.replace(block, b"")
+
+
+def _find_state_address(block: bytes) -> frozenset[tuple[bytes, bytes]]:
     settings = {name: value for name, value in _SETTING.findall(block) if name in _STATE_NAMES | _STATE_PLACES}
     is_computed = any(b"${" in value for value in settings.values())
     if is_computed or _STATE_NAMES.isdisjoint(settings):
@@ -67,39 +84,88 @@ class _Match(NamedTuple):
 
     has_same_state: bool
     similarity: float
+    """The share of equal lines. Their length is ignored, so that the twin with the shortest name does not win."""
     has_same_name: bool
     has_same_lock_file: bool
+
+
+class _Candidate(NamedTuple):
+    old: RootContent
+    new: RootContent
+    match: _Match
+    may_be_copy: bool
+    """Whether a root that still exists matches just as well."""
 
 
 def match_moved_roots(
     added: Sequence[RootContent], deleted: Sequence[RootContent], kept: Sequence[RootContent]
 ) -> dict[str, str]:
     """Return the old directory of each added root that has moved. `deleted` and `kept` have the base's content."""
+    moves: dict[str, str] = {}
+    taken: set[str] = set()
+
+    def is_open(candidate: _Candidate) -> bool:
+        return candidate.new.directory not in moves and candidate.old.directory not in taken
+
+    best_first = sorted(_iter_candidates(added, deleted, kept), key=attrgetter("match"), reverse=True)
+    for _, tied in groupby(best_first, key=attrgetter("match")):
+        for candidate in _break_tie(filter(is_open, tied)):
+            if is_open(candidate):
+                moves[candidate.new.directory] = candidate.old.directory
+                taken.add(candidate.old.directory)
+    return moves
+
+
+def _iter_candidates(
+    added: Sequence[RootContent], deleted: Sequence[RootContent], kept: Sequence[RootContent]
+) -> Iterator[_Candidate]:
+    """Yield the possible moves, except where a copy of a kept root is the better explanation."""
     index = _BaseRoots([*deleted, *kept])
     deleted_directories = {root.directory for root in deleted}
-    candidates = []
     for new in added:
         matches = list(index.iter_matches(new))
         copies = [match for old, match in matches if old.directory not in deleted_directories]
         best_copy = max(copies, default=None)
         for old, match in matches:
-            if old.directory in deleted_directories and _is_move(old, new, match, best_copy):
-                candidates.append((match, new.directory, old.directory))
-
-    moves: dict[str, str] = {}
-    for _, new_directory, old_directory in sorted(candidates, key=lambda candidate: candidate[0], reverse=True):
-        if new_directory not in moves and old_directory in deleted_directories:
-            moves[new_directory] = old_directory
-            deleted_directories.remove(old_directory)
-    return moves
+            is_copy = best_copy is not None and best_copy > match
+            if old.directory in deleted_directories and not is_copy:
+                yield _Candidate(old, new, match, may_be_copy=match == best_copy)
 
 
-def _is_move(old: RootContent, new: RootContent, match: _Match, best_copy: _Match | None) -> bool:
-    if best_copy is None or match > best_copy:
-        return True
-    # Environments are often twins. Then a copy is no better an explanation, unless the new root has another state.
-    has_other_state = bool(old.state and new.state) and old.state != new.state
-    return match == best_copy and not has_other_state
+def _break_tie(candidates: Iterable[_Candidate]) -> Iterator[_Candidate]:
+    """Yield the likelier moves first. Environments are often twins, which only their states tell apart."""
+    with_other_state = []
+    for candidate in candidates:
+        if not _has_other_state(candidate.old, candidate.new):
+            yield candidate
+        elif not candidate.may_be_copy:
+            with_other_state.append(candidate)
+    yield from with_other_state
+
+
+def _has_other_state(old: RootContent, new: RootContent) -> bool:
+    """Return whether the states differ by more than the roots' names, which a rename often changes in the key too."""
+    if not old.state or not new.state:
+        return False
+    changed_words = set(_split_words(old.directory)) ^ set(_split_words(new.directory))
+    # One name may contain the other, as `production` contains `prod`.
+    longest_first = sorted(changed_words, key=lambda word: (-len(word), word))
+    return _describe_state(old, without=longest_first) != _describe_state(new, without=longest_first)
+
+
+def _describe_state(root: RootContent, *, without: Sequence[str]) -> dict[bytes, list[str]]:
+    """Return the words of each setting that identifies the root's state."""
+    settings = {}
+    for name, value in root.state:
+        text = value.decode(errors="replace").lower()
+        for word in without:
+            text = text.replace(word, " ")
+        settings[name] = _split_words(text)
+    return settings
+
+
+def _split_words(text: str) -> list[str]:
+    return _SEPARATORS.sub(" ", text.lower()).split()
 
 
 class _BaseRoots:
@@ -121,19 +187,23 @@ class _BaseRoots:
 
     def iter_matches(self, new: RootContent) -> Iterator[tuple[RootContent, _Match]]:
         """Yield each root that has the same state, or most of the same content."""
-        size_by_group = Counter[int]()
+        lines_by_group: defaultdict[int, list[bytes]] = defaultdict(list)
         for line in new.lines & self._group_by_line.keys():
-            size_by_group[self._group_by_line[line]] += len(line)
-        shared = [0] * len(self._roots)
-        for group, size in size_by_group.items():
+            lines_by_group[self._group_by_line[line]].append(line)
+        shared_bytes = [0] * len(self._roots)
+        shared_lines = [0] * len(self._roots)
+        for group, lines in lines_by_group.items():
+            size = _measure(lines)
             for number in self._owners[group]:
-                shared[number] += size
+                shared_bytes[number] += size
+                shared_lines[number] += len(lines)
 
         own_size, name = _measure(new.lines), posixpath.basename(new.directory)
         same_state = self._by_state.get(new.state)
         for number, old in enumerate(self._roots):
-            similarity = shared[number] / max(own_size, self._sizes[number], 1)
-            if number == same_state or similarity > _MOST:
+            shares_most = shared_bytes[number] > _MOST * max(own_size, self._sizes[number])
+            if number == same_state or shares_most:
+                similarity = shared_lines[number] / max(len(new.lines), len(old.lines), 1)
                 has_same_name = posixpath.basename(old.directory) == name
                 has_same_lock_file = bool(new.lock_file_id) and old.lock_file_id == new.lock_file_id
                 yield old, _Match(number == same_state, similarity, has_same_name, has_same_lock_file)

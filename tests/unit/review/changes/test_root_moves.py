@@ -66,10 +66,76 @@ def test_twin_of_a_kept_root_can_move() -> None:
     assert moves(root("live/app", *"abc", lock_file="1"), root("envs/app", *"abc", lock_file="2"), twin)
 
 
-def test_twin_with_another_state_is_a_new_root() -> None:
-    new, old, twin = (root(name, *"abc", backend=f'key = "{name}"') for name in ("new", "old", "uat"))
+@pytest.mark.parametrize("state", ['key = "shop/new"', 'key = "blog/new"\nbucket = "eu"', 'key = "blog/test"'])
+def test_twin_with_another_state_is_a_new_root(state: str) -> None:
+    old, twin = (root(name, *"abc", backend=f'key = "blog/{name}"') for name in ("old", "uat"))
+    new = root("new", *"abc", backend=state)
     assert not moves(new, old, twin)
     assert moves(new, old)
+
+
+@pytest.mark.parametrize(
+    ("old", "old_key", "new", "new_key"),
+    [
+        ("stage", "stage/terraform.tfstate", "staging", "staging/terraform.tfstate"),
+        ("envs/prod", "shopProd", "envs/Production", "shopProduction"),
+        ("stage/app", "stage-app", "pre-prod/app", "pre_prod-app"),
+        ("live/app", "live/app", "live/eu/app", "live/eu/app"),
+    ],
+)
+def test_twin_that_is_renamed_with_its_state_key_has_moved(old: str, old_key: str, new: str, new_key: str) -> None:
+    def twin(directory: str, key: str) -> RootContent:
+        return root(directory, *"abc", backend=f'bucket = "stage-and-prod"\nkey = "{key}"')
+
+    assert moves(twin(new, new_key), twin(old, old_key), twin("uat/app", "uat"))
+
+
+def test_state_keys_that_follow_the_names_do_not_match_unrelated_roots() -> None:
+    assert not moves(root("dns", *"ab", backend='key = "dns"'), root("vpc", *"cd", backend='key = "vpc"'))
+
+
+def test_copy_with_its_lock_file_is_new_although_the_state_keys_follow_the_names() -> None:
+    new, twin = (root(name, *"abc", backend=f'key = "{name}"', lock_file="1") for name in ("new", "uat"))
+    assert not moves(new, root("old", *"abc", backend='key = "old"', lock_file="2"), twin)
+
+
+def test_twins_that_are_renamed_together_are_told_apart_by_their_states() -> None:
+    def twin(name: str, account: int) -> RootContent:
+        return root(name, *"abc", backend=f'bucket = "account-{account}"\nkey = "{name}"')
+
+    added, deleted = [twin("live", 2), twin("test", 1)], [twin("dev", 1), twin("prod", 2)]
+    assert match_moved_roots(added, deleted, []) == {"live": "prod", "test": "dev"}
+
+
+def test_length_of_a_name_in_the_configuration_does_not_decide() -> None:
+    new, old, twin = (root(name, *"abc", name) for name in ("stage", "staging", "prod"))
+    assert moves(new, old, twin)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_move"),
+    [
+        ("../../modules//app", "../../../modules//app", True),
+        ("./modules/app", "../modules/app", True),
+        ("${get_terragrunt_dir()}/..//app", "${get_terragrunt_dir()}/../..//app", True),
+        ("../../modules//app", "../../../modules//db", False),
+    ],
+)
+def test_relative_prefixes_are_ignored(old: str, new: str, is_move: bool) -> None:
+    def unit(directory: str, source: str) -> RootContent:
+        return RootContent.parse(directory, [f'terraform {{\n  source = "{source}"\n}}\n'.encode()], "")
+
+    assert moves(unit("new", new), unit("old", old)) is is_move
+
+
+@pytest.mark.parametrize("block", ['backend "s3"', "cloud", "remote_state"])
+def test_backend_lines_are_not_content(block: str) -> None:
+    def small(directory: str, owner: str, module: str) -> RootContent:
+        backend = f'{block} {{\n  config = {{\n  }}\n  role = "{owner}-terraform-state-access"\n}}\n'
+        return RootContent.parse(directory, [f'{backend}source = "{module}"\n'.encode()], "")
+
+    assert not moves(small("new", "acme", "dns"), small("old", "acme", "vpc"))
+    assert moves(small("new", "other", "vpc"), small("old", "acme", "vpc"))
 
 
 def test_twin_that_gets_its_first_state_address_has_moved() -> None:
