@@ -4,6 +4,7 @@
 # A root can read a file with any name, so the hooks take every name.
 # At a push and with --from-ref, the start of pre-commit's range replaces `--base HEAD`.
 # Without stages, they would also run for commit-msg and every other Git hook that is installed.
+# Without verbose, pre-commit would hide the warnings of a hook that passes.
 - id: lockwarden
   name: lockwarden check
   description: Verify the Terraform and OpenTofu lock files that a commit or push affects.
@@ -13,6 +14,7 @@
   files: .
   always_run: true
   stages: [pre-commit, pre-merge-commit, pre-push, manual]
+  verbose: true
   require_serial: true
   minimum_pre_commit_version: 3.2.0
 - id: lockwarden-modules
@@ -24,6 +26,7 @@
   files: .
   always_run: true
   stages: [pre-commit, pre-merge-commit, pre-push, manual]
+  verbose: true
   require_serial: true
   minimum_pre_commit_version: 3.2.0
 - id: lockwarden-fix
@@ -35,6 +38,6 @@
   files: .
   always_run: true
   stages: [pre-commit, pre-merge-commit, pre-push, manual]
-  verbose: true  # pre-commit does not notice new files, so show the output even on success.
+  verbose: true
   require_serial: true
   minimum_pre_commit_version: 3.2.0

@@ -28,6 +28,7 @@ from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.lock_files import LoadedFiles
 
 if TYPE_CHECKING:
+    from lockwarden.core.git.model import PushSides
     from lockwarden.core.registry_metadata.journal_lines import JournalLine
     from lockwarden.core.review.rereleases.model import Rerelease
     from lockwarden.core.review.review import Review
@@ -50,6 +51,7 @@ def run_check_command(
     with_modules: bool = False,
     journals: tuple[str, ...] = (),
     is_hook: bool = False,
+    push: PushSides | None = None,
 ) -> int:
     """Audit the lock files, print the report and return the exit code.
 
@@ -67,7 +69,7 @@ def run_check_command(
     journal = load_journal_files(journals)
     runtime = build_command_runtime(options, paths, recursive=recursive)
     _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
-    options = replace(options, is_hook=is_hook)
+    options = replace(options, is_hook=is_hook, push=push)
 
     def check(selected: tuple[str, ...], options: AuditOptions) -> RunResult:
         # Most commits affect no root, and the hook then needs neither.
@@ -107,6 +109,10 @@ def run_check_command(
         sbom = build_sbom(result, options, runtime, recursive=recursive)
     if output_format == SBOM_FORMAT:
         output = sbom
+    elif is_hook and output_format == "text" and not verbose and explain is None:
+        from lockwarden.core.reports.text.report import render_hook_report
+
+        output = render_hook_report(result, quiet=quiet, omit_load_problems=True)
     elif explain is None:
         output = render_report(
             result, output_format, verbose=verbose, quiet=quiet, rereleases=rereleases, omit_load_problems=True
@@ -128,6 +134,9 @@ def run_check_command(
 
 def _print_load_problems(options: AuditOptions, output_format: str, loaded: LoadedFiles) -> None:
     print_load_errors(loaded.files, options.repeated)
+    # pre-commit shows a passing hook's output at every commit.
+    if options.is_hook and output_format == "text":
+        return
     # The result line of the text report counts the unaffected roots.
     print_skipped_paths(skipped for skipped in loaded.skipped if output_format != "text" or not skipped.is_unaffected)
 

@@ -6,9 +6,10 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.cli.commands.check import render_report
+from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.hook_base import find_hook_base
 from lockwarden.cli.shared.options import EDIT_REPORTS
-from lockwarden.cli.shared.output import print_skipped_paths, print_styled, write_stdout
+from lockwarden.cli.shared.output import print_skipped_paths, print_styled, write_stderr, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.report_files import ReportFile, parse_report_option
@@ -16,15 +17,16 @@ from lockwarden.cli.shared.signals import defer_signals, run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.commands.fix import fix_lock_files
+from lockwarden.core.commands.fix_hook import FixHook, drop_files
 from lockwarden.core.commands.fix_saving import save_fixes
-from lockwarden.core.commands.hooks import FixHook
 from lockwarden.core.fix.model import FixResult, list_configuration_edits
 from lockwarden.core.fix.summary import describe_next_steps, summarize_edits
+from lockwarden.core.git.model import PushSides
 from lockwarden.core.reports.model.edits import Edits
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.edit_diffs import format_diffs
-from lockwarden.core.reports.text.report import join_escaped, render_text_report
-from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.reports.text.report import join_escaped, render_hook_report, render_text_report
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.levels import Level
@@ -54,6 +56,7 @@ def run_fix(
     changed_only: bool = False,
     prune: bool = False,
     is_hook: bool = False,
+    push: PushSides | None = None,
 ) -> int:
     """Fix the lock files, print the changes and return the exit code for the fixed files."""
     if output.quiet and output.verbose:
@@ -61,14 +64,16 @@ def run_fix(
     report_files = [parse_report_option(report, EDIT_REPORTS) for report in output.reports]
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
-    hook = None
+    hook, checked = None, None
     if is_hook:
-        hook = FixHook(paths, options, runtime, base=options.base or find_hook_base(paths) or "")
+        base = options.base or find_hook_base(paths).revision or ""
+        hook = FixHook(paths, options, runtime, base=base, push=push)
         if not hook.has_change():
             return 0
-        paths = hook.select_lock_files()
+        checked = hook.check_sides(run_with_progress)
+        paths = hook.select_lock_files(checked)
         if not paths:
-            return int(_report_missing_lock_files(hook))
+            return int(_report_check(checked, output) or _report_missing_lock_files(hook))
     with show_progress() as report:
         work = fix_lock_files(
             paths,
@@ -101,13 +106,29 @@ def run_fix(
             is_limited = only_upgrades and not upgrade_all
             edits = summarize_edits(result, is_dry_run=dry_run, is_limited_to_providers=is_limited)
             edits = replace(edits, upgrades_all=upgrade_all, has_several_paths=len(paths) > 1)
-            _write_reports(result.run, edits, output, report_files)
+            _write_reports(result.run, edits, output, report_files, is_hook=is_hook)
             if is_text and not dry_run and not output.quiet:
                 write_stdout(join_escaped(describe_next_steps(result.changed, has_named_sources=bool(options.sources))))
     exit_code = result.run.exit_code
+    if checked is not None:
+        # The report of `fix` already covers the files that it has changed or that still fail.
+        reported = {file.result.path for file in result.changed}
+        reported.update(file.path for file in result.run.files if file.exit_code is not ExitCode.OK)
+        exit_code = combine_exit_codes((exit_code, _report_check(drop_files(checked, reported), output)))
     if hook is not None and exit_code is ExitCode.OK and not dry_run:
         exit_code = _report_missing_lock_files(hook)
     return int(exit_code)
+
+
+def _report_check(checked: RunResult | None, output: Output) -> ExitCode:
+    if checked is None:
+        return ExitCode.OK
+    text = render_hook_report(checked, quiet=output.quiet)
+    if output.output_format == "text":
+        print_styled(text)
+    else:
+        write_stderr(text)  # Programs expect one document on stdout.
+    return checked.exit_code
 
 
 def _report_missing_lock_files(hook: FixHook) -> ExitCode:
@@ -125,12 +146,14 @@ def _list_written(result: FixResult, planned: FixResult, *, is_interrupted: bool
     yield from (f"  {edit.path}" for edit in list_configuration_edits(result.changed))
 
 
-def _write_reports(run: RunResult, edits: Edits, output: Output, files: Sequence[ReportFile]) -> None:
+def _write_reports(run: RunResult, edits: Edits, output: Output, files: Sequence[ReportFile], *, is_hook: bool) -> None:
     run = replace(run, edits=edits)
-    if output.output_format == "text":
+    on_stdout = replace(run, left_out=())  # The skipped paths were reported on stderr.
+    if output.output_format == "text" and is_hook and not output.verbose:
+        print_styled(render_hook_report(on_stdout, quiet=output.quiet))
+    elif output.output_format == "text":
         if output.verbose:
             write_stdout(join_escaped(format_diffs((*edits.configuration_files, *edits.files))))
-        on_stdout = replace(run, left_out=())  # The skipped paths were reported on stderr.
         print_styled(render_text_report(on_stdout, every_hash=output.verbose, quiet=output.quiet))
     else:
         write_stdout(render_report(run, output.output_format, verbose=output.verbose, quiet=output.quiet))

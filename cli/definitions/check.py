@@ -101,15 +101,17 @@ def check(
         raise click.UsageError("`--changed-only` cannot be combined with `--explain`")
     if raw_options["affected_only"] and explain is not None:
         raise click.UsageError("`--affected-only` cannot be combined with `--explain`")
+    push, is_first_commit = None, False
     has_default_base = raw_options["affected_only"] and raw_options["base"] is None
     if has_default_base or (is_hook_run() and raw_options["base"] == "HEAD"):
-        from lockwarden.cli.shared.hook_base import select_hook_base
+        from lockwarden.cli.shared.hook_base import find_hook_base, print_first_commit_note
 
-        raw_options["base"] = base = select_hook_base(paths)
-        if base is None:
+        raw_options["base"], push = find_hook_base(paths)
+        is_first_commit = raw_options["base"] is None
+        if is_first_commit:
             # Every entry of a first commit is new.
             raw_options.update(changed_only=False, affected_only=False, fetch_known_modules=False)
-    return run_check_command(
+    exit_code = run_check_command(
         paths,
         build_raw_options(raw_options),
         output_format=output_format,
@@ -121,4 +123,9 @@ def check(
         with_modules=with_modules,
         journals=journals,
         is_hook=is_hook_run(),
+        push=push,
     )
+    is_silent_hook = is_hook_run() and exit_code == 0 and not verbose
+    if is_first_commit and not is_silent_hook:
+        print_first_commit_note()
+    return exit_code

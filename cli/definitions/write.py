@@ -88,10 +88,11 @@ def fix(
     context = click.get_current_context()
     if raw_options.get("is_recursion_implied"):
         paths = add_own_lock_files(paths)
+    push = None
     if is_hook_run() and raw_options["base"] is None:
         from lockwarden.cli.shared.hook_base import find_range_base
 
-        raw_options["base"] = find_range_base(paths)
+        raw_options["base"], push = find_range_base(paths)
     fetch_modules_source = context.get_parameter_source("fetch_modules")
     return run_fix(
         paths,
@@ -106,6 +107,7 @@ def fix(
         drop_platforms=drop_platforms,
         requires_modules=fetch_modules_source is not ParameterSource.DEFAULT,
         is_hook=is_hook_run(),
+        push=push,
     )
 
 

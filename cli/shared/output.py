@@ -39,6 +39,10 @@ def write_stdout(text: str) -> None:
     _write(sys.stdout, text)
 
 
+def write_stderr(text: str) -> None:
+    _write(sys.stderr, text)
+
+
 def print_styled(text: str) -> None:
     """Write text to stdout with the colours, wrapping and glyphs that it supports.
 

@@ -29,6 +29,7 @@ from lockwarden.core.evidence.events import (
 )
 from lockwarden.core.evidence.pulse import DownloadAdvisor, ProgressSnapshot, ProgressTracker, describe_progress, is_due
 from lockwarden.core.evidence.source_answers import format_source
+from lockwarden.core.system.environment import get_environ
 from lockwarden.core.values.amounts import format_count, format_size
 from lockwarden.core.values.printable import escape_log_line
 
@@ -45,7 +46,8 @@ _RESERVED_WIDTH = 6
 @contextmanager
 def show_progress() -> Iterator[EventCallback]:
     """Yield a callback for audit events. On a terminal, the bar is erased when the block exits."""
-    if sys.stderr is None:
+    # pre-commit shows a hook's output only after it has ended.
+    if sys.stderr is None or "PRE_COMMIT" in get_environ():
         yield lambda _: None
         return
     advisor = DownloadAdvisor()

@@ -22,6 +22,7 @@ from lockwarden.core.values.errors import InputError, InvalidAddressError, Inval
 from lockwarden.core.values.urls import normalise_host
 
 if TYPE_CHECKING:
+    from lockwarden.core.git.model import PushSides
     from lockwarden.core.signing.cosign.attestations import AttestationBundle
 
 AUTO: Final = "auto"
@@ -76,6 +77,8 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     """Whether subdirectories are searched although the user did not pass `--recursive`."""
     is_hook: bool = False
     """Whether a pre-commit hook has selected the paths. It compares the rules for the whole repository."""
+    push: PushSides | None = None
+    """Set if pre-commit asks about a push. `base` is then its first side."""
     client: Client | None = None
     """The client whose rules apply, or None to detect it for each lock file."""
     settings: UsedSettings | None = None

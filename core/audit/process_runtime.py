@@ -129,6 +129,7 @@ def create_context_loader(
         now=runtime.now,
         second_reader=runtime.second_reader,
         base=options.base,
+        push=options.push,
         policy=options.policy,
         client=options.client,
         release_history=CachedReleaseHistory.open_for_run(options, runtime),

@@ -7,8 +7,8 @@ from lockwarden.core.values import ProviderAddress
 
 def decide_registry_trust(address: ProviderAddress, choice: PlatformChoice, context: ReviewContext) -> RegistryTrust:
     """Return how far one lock file's policy and the user's options trust the registry for a provider."""
-    contexts = (context,) if context.proposed is None else (context, context.proposed)
-    if choice.all_platforms or any(item.policy.requires_signed_hashes(address) for item in contexts):
+    policies = (*context.deciding_policies, context.proposed_policy or context.policy)
+    if choice.all_platforms or any(policy.requires_signed_hashes(address) for policy in policies):
         return RegistryTrust.UNAVAILABLE
     # Only the policy in force grants trust, so that a pull request cannot lower the bar for its own hashes.
     if choice.trust_registry_hashes or context.policy.trusts_registry_hashes(address):

@@ -28,7 +28,8 @@ def add_policy_platforms(choice: PlatformChoice, contexts: Iterable[ReviewContex
     """Add the platforms that the policies require, if the selection is automatic."""
     if not choice.is_automatic:
         return choice
-    return replace(choice, requested=choice.requested.union(*(context.policy.platforms for context in contexts)))
+    required = (policy.platforms for context in contexts for policy in context.deciding_policies)
+    return replace(choice, requested=choice.requested.union(*required))
 
 
 def resolve_platforms(choice: PlatformChoice, audit: Audit) -> frozenset[Platform]:

@@ -14,6 +14,7 @@ from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.system.project_files import read_project_file
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.approvals_files import read_approvals_file
@@ -24,6 +25,7 @@ from lockwarden.core.workspace.files.tracked_lock_files import search_tree
 from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 
 _TOP = Path()
+_MERGE_WARNINGS = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.MERGED_RULES_USED})
 
 
 def open_changed_paths(names: Sequence[str], finder: ContextFinder) -> ChangedPaths:
@@ -102,6 +104,12 @@ def find_missing_lock_files(names: Sequence[str], finder: ContextFinder, *, poli
     roots = check_unlocked_roots(
         (), tracked, finder.with_base(policy_base), is_selected=affected.affects_root, untracked=untracked
     )
-    failing = {root.path: root for root in roots if root.exit_code is not ExitCode.OK}
-    in_scope = filter_in_scope(failing, names)
-    return tuple(failing[path] for path in in_scope if not is_draft(Path(path), names, finder))
+    reported = {root.path: root for root in roots if _is_news(root)}
+    in_scope = filter_in_scope(reported, names)
+    return tuple(reported[path] for path in in_scope if not is_draft(Path(path), names, finder))
+
+
+def _is_news(root: FileResult) -> bool:
+    """A root that has never had a lock file, and needs none, is not worth a warning at every commit."""
+    has_merge_warning = any(problem.code in _MERGE_WARNINGS for problem in root.problems)
+    return has_merge_warning or root.exit_code is not ExitCode.OK

@@ -15,14 +15,19 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
 
 
+def resolve_hook_baseline(finder: ContextFinder) -> Baseline:
+    """pre-commit runs a hook at the top of the repository. Raises GitError."""
+    lock_file = Path(LOCK_FILE_NAME)
+    return finder.resolve_baselines(lock_file, finder.require_repository(lock_file), finder.base)[-1]
+
+
 def select_changed_names(names: Sequence[str], finder: ContextFinder) -> Sequence[str]:
     """Raises GitError."""
     if not finder.base:
         return names
-    lock_file = Path(LOCK_FILE_NAME)
-    baseline = finder.resolve_baselines(lock_file, finder.require_repository(lock_file), finder.base)[-1]
+    baseline = resolve_hook_baseline(finder)
     commits = read_hook_range(finder.environ)
-    if commits is not None and commits.is_push:
+    if commits is not None and commits.remote:
         return _select_for_push(names, commits, baseline)
     if not baseline.merged:
         return names
@@ -41,14 +46,9 @@ def _select_for_push(names: Sequence[str], commits: HookRange, baseline: Baselin
     in_range = list_differences(repository, pushed, target)
     changed = list_differences(repository, baseline.merge_base, target)
 
-    # What the branch has merged from its base since the last push is no change of its own.
-    merged = in_range - changed
-    names = [name for name in names if resolve_parent(Path(name)) not in merged]
-
-    # Such a merge also brings new rules and configurations, which the branch's earlier changes must now satisfy.
-    has_same_base = find_merge_base(repository.git, baseline.merge_base, pushed.id).id == baseline.merge_base.id
-    if has_same_base:
-        return names
+    # After a force push, pre-commit compares with the last commit that the old and the new tip share.
+    unchanged = in_range - changed
+    names = [name for name in names if resolve_parent(Path(name)) not in unchanged]
     return _add_files(names, sorted(changed - in_range))
 
 

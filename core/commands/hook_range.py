@@ -10,7 +10,6 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.git.branches import find_newest_shared_commit, list_long_lived_branches
 from lockwarden.core.git.listing import list_commit_files
 from lockwarden.core.git.model import Commit
 from lockwarden.core.git.repository import Repository
@@ -30,9 +29,9 @@ class HookRange(Struct, frozen=True, kw_only=True):
     """The revision to compare with. Empty if the change starts with the first commit."""
     target: str
     """The last commit of the range."""
-    is_push: bool = False
-    remote_ref: str = ""
-    """The remote-tracking ref that a push updates."""
+    remote: str = ""
+    """Empty unless the range is a push."""
+    remote_branch: str = ""
 
 
 def read_hook_range(environ: Mapping[str, str]) -> HookRange | None:
@@ -41,20 +40,11 @@ def read_hook_range(environ: Mapping[str, str]) -> HookRange | None:
     if base and target:
         remote = environ.get("PRE_COMMIT_REMOTE_NAME", "")
         branch = environ.get("PRE_COMMIT_REMOTE_BRANCH", "").removeprefix("refs/heads/")
-        return HookRange(base=base, target=target, is_push=bool(remote), remote_ref=f"refs/remotes/{remote}/{branch}")
+        return HookRange(base=base, target=target, remote=remote, remote_branch=branch)
     # If the remote has none of the commits, pre-commit names only the branch.
     if local_branch := environ.get("PRE_COMMIT_LOCAL_BRANCH"):
         return HookRange(base="", target=local_branch)
     return None
-
-
-def find_push_base(commits: HookRange, repository: Repository) -> str:
-    """Return the commit whose rules CI will apply to the pushed branch. Raises GitError."""
-    # No pull request is opened from such a branch. An old branch that once left it says nothing about its rules.
-    if any(branch.ref == commits.remote_ref for branch in list_long_lived_branches(repository.git)):
-        return commits.base
-    target = repository.resolve_commit(commits.target)
-    return find_newest_shared_commit(repository.git, target.id, commits.remote_ref) or commits.base
 
 
 def is_checked_out(commits: HookRange, finder: ContextFinder) -> bool:

@@ -1,10 +1,9 @@
-"""The steps of the pre-commit hooks. `names` are the hook's own path arguments and the files that pre-commit names."""
+"""The steps of the check hook. `names` are the hook's own path arguments and the files that pre-commit names."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from itertools import filterfalse
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -19,26 +18,23 @@ from lockwarden.core.commands.hook_checks import (
     open_changed_paths,
     validate_edited_rules,
 )
-from lockwarden.core.commands.hook_names import select_changed_names
+from lockwarden.core.commands.hook_names import resolve_hook_baseline, select_changed_names
 from lockwarden.core.commands.hook_paths import (
     filter_in_scope,
     require_committed,
     select_for_check,
-    select_for_fix,
 )
 from lockwarden.core.commands.hook_range import is_checked_out, read_hook_range
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.commands.rule_edits import find_rule_edits
 from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.scope import Treatment, decide_scope
-from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import ApprovalsError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.governing_files import GoverningFiles
-from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 
 if TYPE_CHECKING:
     from lockwarden.core.commands.check import StepRunner
@@ -82,8 +78,16 @@ def run_check_hook(
     from lockwarden.core.commands.rule_comparison import add_outcomes
 
     if result is None:
-        result = _build_empty_result(options, runtime)
+        result = build_empty_result(options, runtime)
+    rules = replace(rules, is_merged=_are_merged(rules, finder))
     return result.with_rules(run_step(partial(add_outcomes, rules, scope, finder, options), runtime))
+
+
+def _are_merged(rules: RuleComparison, finder: ContextFinder) -> bool:
+    baseline = resolve_hook_baseline(finder)
+    sides = [ChangedPaths(baseline.repository, [commit]) for commit in baseline.merged]
+    paths = (resolve_parent(Path(edit.path)) for edit in rules.edits)
+    return all(any(not side.touches(path) for side in sides) for path in paths)
 
 
 def _find_rule_edits(
@@ -118,7 +122,7 @@ def _check_affected(
     elif paths:
         result = check(paths, options)
     elif missing:
-        result = _build_empty_result(options, runtime)
+        result = build_empty_result(options, runtime)
     else:
         return None
     # With `--recursive`, the check has already reported the roots in the directories among `names`.
@@ -126,47 +130,7 @@ def _check_affected(
     return replace(result, unlocked_roots=tuple(unlocked_roots.values()), is_partial=True)
 
 
-def _build_empty_result(options: AuditOptions, runtime: Runtime) -> RunResult:
+def build_empty_result(options: AuditOptions, runtime: Runtime) -> RunResult:
     from lockwarden.core.audit.plan import build_run_result  # Slow to import, and most commits report nothing.
 
     return build_run_result((), (), options, runtime)
-
-
-class FixHook:
-    """Methods raise InputError like `run_check_hook`."""
-
-    def __init__(self, names: Sequence[str], options: AuditOptions, runtime: Runtime, *, base: str) -> None:
-        self._names = names
-        self._options = replace(options, is_hook=True)
-        self._runtime = runtime
-        self._finder = create_checking_loader(self._options, runtime).with_base(base)
-
-    def has_change(self) -> bool:
-        commits = read_hook_range(self._runtime.environ)
-        return commits is None or is_checked_out(commits, self._finder)
-
-    def select_lock_files(self) -> tuple[str, ...]:
-        self._names = select_changed_names(self._names, self._finder)
-        validate_edited_rules(open_changed_paths(self._names, self._finder), self._finder)
-        return tuple(filterfalse(self._is_only_merged, select_for_fix(self._names, self._finder)))
-
-    def _is_only_merged(self, path: str) -> bool:
-        """Return whether a merge has taken every entry from one of its parents, and they still fit their roots."""
-        finder = self._finder
-        try:
-            file = attach_context(load_lock_file(path, finder.second_reader, client=finder.client), finder)
-        except PolicyError:
-            return False  # The base may lack the `--policy` file.
-        context = file.context
-        if file.lock_file is None or not any(side.is_merged for side in context.sides):
-            return False
-        treatments = {decide_scope(entry, context.change).treatment for entry in file.lock_file.entries}
-        has_error = any(problem.severity is Severity.ERROR for problem in context.problems)
-        return not has_error and Treatment.VERIFY not in treatments
-
-    def check_missing_lock_files(self) -> RunResult:
-        """Report the required lock files that Git does not track, including those that `fix` has just created."""
-        # The first loader has cached the directories as they were before the repair.
-        finder = create_checking_loader(self._options, self._runtime).with_base(self._finder.base)
-        missing = find_missing_lock_files(self._names, finder, policy_base=self._options.base)
-        return replace(_build_empty_result(self._options, self._runtime), unlocked_roots=missing)

@@ -95,8 +95,7 @@ def load_conflict_sides(conflict: ConflictedLockFile, finder: ContextFinder) -> 
     finder = replace(finder, configurations=None)
     loaded = []
     for side in conflict.sides:
-        is_ours = side is conflict.sides[0]
-        context = finder.load_merge_context(side.lock_file, unfinished=conflict.is_unfinished, is_ours=is_ours)
+        context = finder.load_merge_context(side.lock_file, unfinished=conflict.is_unfinished)
         path = f"{conflict.path} ({side.name})"
         loaded.append(LoadedLockFile(path=path, lock_file=side.lock_file, problems=(), context=context))
     return tuple(loaded)
@@ -131,21 +130,15 @@ def _review_result(after: LockFile, resolution: Resolution, options: AuditOption
     context = ours.context
     if finder.configurations is not None:
         context = finder.configurations.add_problems(finder.apply_client_rules(after), context)
-    # The rules that a merged commit has may be unreadable.
-    unread = (item for side in resolution.reviews[1:] for item in side.context.problems if item.code.is_incomplete)
-    context = replace(context, problems=tuple(dict.fromkeys((*context.problems, *unread))))
-
-    has_merged_rules = any(side.context.rules.before_merge is not None for side in resolution.reviews)
-    warnings = {provider.address: provider.problems for provider in resolution.providers}
     audits, choice = collect_audits(*resolution.reviews), add_policy_platforms(options.platforms, [context])
-    providers = []
-    for entry in after.providers:
-        alone, rules = replace(after, providers=(entry,)), context.rules
-        if has_merged_rules:
-            rules = finder.load_merge_context(alone, unfinished=True).rules
-        (provider,) = build_review(alone, audits, ours.settings, choice, context.with_rules(rules)).providers
-        providers.append(replace(provider, problems=(*warnings.get(entry.address, ()), *provider.problems)))
-    return replace(ours, lock_file=after, providers=tuple(providers), context=context)
+    review = build_review(after, audits, ours.settings, choice, context)
+
+    warnings = {provider.address: provider.problems for provider in resolution.providers}
+    providers = tuple(
+        replace(provider, problems=(*warnings.get(provider.address, ()), *provider.problems))
+        for provider in review.providers
+    )
+    return replace(review, providers=providers)
 
 
 def save_resolved(resolved_file: ResolvedFile) -> None:

@@ -27,19 +27,3 @@ def list_long_lived_branches(git: Git) -> list[Commit]:
         if ref.startswith(prefix) and is_long_lived:
             branches.append(Commit(id=id_, name=ref, ref=ref))
     return branches
-
-
-def find_newest_shared_commit(git: Git, commit: str, own_ref: str) -> str:
-    """Return the newest ancestor of a commit that a remote branch other than `own_ref` has, if any. Raises GitError."""
-    operation = "find the commits that only this branch has"
-    # `REMOTE/HEAD` is another name for a branch, which may be `own_ref`.
-    others = (f"--exclude={own_ref.removeprefix(_REMOTES)}", "--exclude=*/HEAD", "--remotes")
-    lines = git.check_output("rev-list", "--boundary", commit, "--not", *others, "--", operation=operation).split()
-    if not lines:
-        return commit
-    shared = [line[1:].decode() for line in lines if line.startswith(b"-")]
-    if len(shared) > 1:  # The branch has merged another one since it started.
-        shared = git.check_output("merge-base", "--independent", *shared, operation=operation).decode().split()
-    if len(shared) > 1:
-        shared = git.check_output("rev-list", "--no-walk", *shared, "--", operation=operation).decode().split()
-    return next(iter(shared), "")

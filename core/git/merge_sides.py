@@ -70,11 +70,11 @@ def _build_sides(git: Git, names: list[str], their_role: str, our_role: str = "t
     our_name = get_current_branch(git) or ours.short
     return (
         Side(label=f"{our_name}, {our_role}", revision=ours),
-        *(Side(label=f"{_find_branch_name(git, revision)}, {their_role}", revision=revision) for revision in theirs),
+        *(Side(label=f"{find_branch_name(git, revision)}, {their_role}", revision=revision) for revision in theirs),
     )
 
 
-def _find_branch_name(git: Git, revision: Revision) -> str:
+def find_branch_name(git: Git, revision: Revision) -> str:
     """Return a branch that points to the commit, or else its short ID."""
     stdout = git.check_output(
         "for-each-ref",

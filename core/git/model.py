@@ -89,6 +89,18 @@ class Side(Struct, frozen=True, kw_only=True):
     """Whether the commit will be a further parent of the next one."""
 
 
+class PushSides(Struct, frozen=True, kw_only=True):
+    """The full IDs of the commits that a push is compared with."""
+
+    root: Path
+    """The repository that is pushed."""
+    before: str
+    others: tuple[str, ...] = ()
+    """The published commits that the push has merged."""
+    replaced: str = ""
+    """The old tip, if a force push replaces it with new commits."""
+
+
 class ObjectKind(StrEnum):
     """Kinds of tree entry."""
 

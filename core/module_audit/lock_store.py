@@ -1,7 +1,7 @@
 """Load and update the module lock, and compare installed modules with it."""
 
 import os
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from msgspec import Struct
@@ -87,6 +87,8 @@ def _load_with_baseline(baseline: Baseline, *, trust_changes: bool) -> LoadedMod
     path = baseline.repository.root / MODULE_LOCK
     data = _read_from_disk(path)
     current = ModuleLock() if data is None else read_module_lock(data)
+    if baseline.push is not None:
+        baseline = _select_closest_side(baseline, (baseline.push.before, *baseline.push.others), current)
     tip = _read_at_revision(baseline, baseline.tip)
     ancestors = [_read_at_revision(baseline, revision) or ModuleLock() for _, revision in baseline.sides]
     changes = diff_module_locks(current, tip=tip or ModuleLock(), ancestors=ancestors, is_trusted=trust_changes)
@@ -98,6 +100,16 @@ def _load_with_baseline(baseline: Baseline, *, trust_changes: bool) -> LoadedMod
         changed=(b"" if tip is None else tip.data) != (data or b""),
         changes=changes,
     )
+
+
+def _select_closest_side(baseline: Baseline, commits: Iterable[str], current: ModuleLock) -> Baseline:
+    """A push that has merged its target must be checked against the module lock that came with it."""
+
+    def count_changes(side: Baseline) -> int:
+        lock = _read_at_revision(side, side.tip) or ModuleLock()
+        return len(diff_module_locks(current, tip=lock, ancestors=()))
+
+    return min(map(baseline.select_side, commits), key=count_changes)
 
 
 def _read_from_disk(path: Path) -> bytes | None:

@@ -42,8 +42,6 @@ class Rules(Struct, frozen=True, kw_only=True):
     """The working tree's policy, if it is not the one in force."""
     approvals_on_disk: Approvals | None = None
     """The working tree's approvals, if they are not the ones in force."""
-    before_merge: Rules | None = None
-    """The rules of HEAD, if those of a merged commit replace them."""
 
     @property
     def editable_policy(self) -> Policy:

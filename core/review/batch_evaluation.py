@@ -44,6 +44,7 @@ class BatchEvaluator:
             context.change.view_only,
             context.policy,
             context.approvals,
+            context.side_rules and context.side_rules.identify(entry),
             context.today,
             sides,
             other_versions,

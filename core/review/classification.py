@@ -3,7 +3,7 @@
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.changes.kinds import Change, ChangeContext
-from lockwarden.core.review.changes.model import BaseSide, EntryChange, diff_entry, filter_comparable_sides
+from lockwarden.core.review.changes.model import BaseSide, EntryChange, SideRole, diff_entry, filter_comparable_sides
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.changes.rules import classify_change
@@ -19,7 +19,9 @@ def classify_changes(entry: LockedProvider, evidence: Evidence | None, context: 
     if entry.moved_from is not None:
         return ()
     changes: list[Change] = []
-    for difference in diff_entry(entry.address, entry, filter_comparable_sides(context.sides)):
+    # CI never compares with the commit that a force push replaces.
+    sides = filter_comparable_sides(side for side in context.sides if side.role is not SideRole.REPLACED)
+    for difference in diff_entry(entry.address, entry, sides):
         side, policy = difference.side, context.policy
         facts = ChangeContext(
             side=side,

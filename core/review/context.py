@@ -27,6 +27,7 @@ from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes, find_other_version_hashes
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.ignores import NO_IGNORES, Ignores, select_ignores
+from lockwarden.core.review.side_rules import SideRules
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.recorded_evidence import restrict_untrusted_bundle
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
@@ -94,6 +95,8 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     rules: Rules = Rules()
     proposed_rules: Rules | None = None
     """The rules after the change is merged, or None if it edits neither policy nor approvals."""
+    side_rules: SideRules | None = None
+    """Set in a merge or a push. `rules` then only choose the sources and the hints."""
     change: Comparison = NO_COMPARISON
     root: RootFacts = RootFacts()
     hints: HintFacts = field(default_factory=HintFacts)
@@ -132,6 +135,20 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
     def has_base(self) -> bool:
         return bool(self.change.sides)
 
+    @property
+    def rules_before(self) -> Rules:
+        """The rules without any that a merge brings."""
+        if self.side_rules is None:
+            return self.rules
+        return self.side_rules.before
+
+    @property
+    def deciding_policies(self) -> tuple[Policy, ...]:
+        """The policies that can decide the result, so that the audit must have what each of them needs."""
+        if self.side_rules is None:
+            return (self.policy,)
+        return tuple(rules.policy for rules in (*self.side_rules.sides, self.side_rules.after))
+
     @cached_property
     def proposed(self) -> ReviewContext | None:
         """The same context under the proposed rules."""
@@ -144,8 +161,7 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
         if self.root.real_path is None:
             return NO_IGNORES
         # A merged branch must not hide the warnings about what it brings.
-        rules = self.rules.before_merge or self.rules
-        return select_ignores(rules.policy, self.root.real_path, self.now.date())
+        return select_ignores(self.rules_before.policy, self.root.real_path, self.now.date())
 
     def is_unchanged(self, entry: LockedProvider) -> bool:
         """Return whether the entry is identical on every side, with no relevant history or proposed rules.
@@ -164,7 +180,7 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
 
     def needs_release_date(self, entry: LockedProvider) -> bool:
         """Return whether the policy in force, or a proposed one, limits the age of the entry's release."""
-        is_limited = self.policy.find_age_rule(entry.address, entry.version) is not None
+        is_limited = any(policy.find_age_rule(entry.address, entry.version) for policy in self.deciding_policies)
         return is_limited or (self.proposed is not None and self.proposed.needs_release_date(entry))
 
     def merge_keys(self, audit: Audit) -> Audit:
@@ -207,10 +223,10 @@ class ReviewContext(Struct, frozen=True, kw_only=True, dict=True):
 
     def with_rules(self, rules: Rules) -> ReviewContext:
         """Return a copy that has only these rules, and no proposed ones."""
-        return replace(self, rules=rules, proposed_rules=None)
+        return replace(self, rules=rules, proposed_rules=None, side_rules=None)
 
     def with_policy(self, policy: Policy) -> ReviewContext:
-        return replace(self, rules=replace(self.rules, policy=policy))
+        return replace(self, rules=replace(self.rules, policy=policy), side_rules=None)
 
     def with_sides(self, sides: Iterable[BaseSide]) -> ReviewContext:
         return replace(self, change=replace(self.change, sides=tuple(sides)))

@@ -1,7 +1,7 @@
 """Evaluate one lock file entry against its audit and every applicable policy."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from types import MappingProxyType
 
@@ -14,7 +14,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
 from lockwarden.core.review.changes.client_changes import reject_unsigned_additions
-from lockwarden.core.review.changes.kinds import Change
+from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.other_versions import (
     VersionHashes,
     report_other_version_hashes,
@@ -56,6 +56,8 @@ from lockwarden.core.review.rows import (
     build_pending_rows,
     index_hash_lines,
 )
+from lockwarden.core.review.scope import Reason, decide_scope, weigh_sides
+from lockwarden.core.review.side_rules import RULES_DISAGREE, SideRules
 from lockwarden.core.review.unmirrored_hashes import excuse_unmirrored_hashes
 from lockwarden.core.review.verdicts.contradictions import find_contradictions
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -84,6 +86,9 @@ def evaluate_entry(
     context: ReviewContext,
 ) -> ProviderReview:
     """Apply the rules. If several policies apply, the strictest result wins. The hints are still the rules' offers."""
+    if context.side_rules is not None:
+        evaluate_side = partial(evaluate_entry, entry, audit, settings=settings, platforms=platforms)
+        return _evaluate_for_each_side(entry, evaluate_side, context.side_rules, context)
     evaluate = partial(_evaluate_with_policy, entry, audit, settings=settings, platforms=platforms)
 
     # 1. Apply each policy in force. If the base has deleted its policy, only the merge base's is left.
@@ -97,28 +102,41 @@ def evaluate_entry(
     for layer in outdated:
         review = add_outdated_objections(review, evaluate(context=layer), layer.policy.superseded_on)
 
-    # 3. A merged branch may have weakened a rule in order to pass.
-    review_under = partial(review_provider, entry, audit, settings=settings, platforms=platforms)
-    before_merge = context.rules.before_merge
-    if before_merge is not None and not review.has_failed:
-        review = _compare_with_head(review, review_under(context=context.with_rules(before_merge)))
-
-    # 4. Show the effect of the rules that the change proposes. It does not count.
+    # 3. Show the effect of the rules that the change proposes. It does not count.
     if context.proposed is None:
         return review
-    return replace(review, proposed=review_under(context=context.proposed))
+    proposed = review_provider(entry, audit, settings=settings, platforms=platforms, context=context.proposed)
+    return replace(review, proposed=proposed)
 
 
-def _compare_with_head(review: ProviderReview, at_head: ProviderReview) -> ProviderReview:
-    if at_head.exit_code is review.exit_code:
-        return review
-    warning = Problem(
-        code=ProblemCode.MERGED_RULES_USED,
-        severity=Severity.WARNING,
-        message="this entry passes under the rules of the merged commit, but not under those of HEAD",
-        hint="confirm that the merged changes to the policy and the approvals were reviewed",
-    )
-    return replace(review, problems=(*review.problems, warning))
+def _evaluate_for_each_side(
+    entry: LockedProvider, evaluate: Callable[..., ProviderReview], rules: SideRules, context: ReviewContext
+) -> ProviderReview:
+    """Evaluate an entry of a merge or a push. `evaluate` takes a context."""
+    sides = [evaluate(context=replace(context, rules=side, side_rules=None)) for side in rules.sides]
+    before = sides[rules.sides.index(rules.before)]
+    after = evaluate(context=context.with_rules(rules.after))
+    # If every side rejects the entry, do not blame a hash that one of them has approved.
+    sides.sort(key=lambda side: sum(row.is_blocking for row in side.rows))
+
+    scope = decide_scope(entry, rules.change)
+    review, needs_warning = weigh_sides(scope, sides=sides, before=before, after=after)
+    warnings = []
+    if needs_warning:
+        warnings.append(RULES_DISAGREE)
+    # An inherited entry has no changes of its own, but a new signer is still news. A merged pin must not hide it.
+    if scope.reason is Reason.INHERITED and not review.changes:
+        compared = evaluate(context=context.with_rules(rules.before).with_sides(context.sides[:1]))
+        warnings += _report_other_signers(compared.changes)
+    return replace(review, problems=(*review.problems, *warnings))
+
+
+def _report_other_signers(changes: Iterable[Change]) -> Iterator[Problem]:
+    for change in changes:
+        is_now_unsigned = change.kind is ChangeKind.PROTECTION_REMOVED and change.severity is Severity.ERROR
+        has_new_signer = change.kind is ChangeKind.NEW_SIGNER and change.severity is not Severity.NOTE
+        if is_now_unsigned or has_new_signer:
+            yield replace(change.problem, severity=Severity.WARNING)
 
 
 def adapt_to_root(provider: ProviderReview, context: ReviewContext) -> ProviderReview:

@@ -93,6 +93,8 @@ class RuleComparison(Struct, frozen=True, kw_only=True):
     """One for each governed root. Empty until they have been checked, and if no edit has an effect."""
     missed_bans: tuple[Problem, ...] = ()
     """A warning for each new ban that cannot be applied to some roots."""
+    is_merged: bool = False
+    """Whether a merged commit has every edited file as it is now, so that the edits are not the author's."""
 
     @property
     def has_effect(self) -> bool:

@@ -1,26 +1,24 @@
-"""The model of a change: what each entry is compared with, whose rules apply to it, and whether it is verified.
+"""The model of a change: whether each entry is verified, and whose rules decide on it.
 
-`decide_scope` has every rule. Its callers differ only in the sides that they pass:
+`decide_scope` and `weigh_sides` have every rule. Their callers differ only in the sides that they pass:
 
-| Caller                      | Sides                                                                   |
-| --------------------------- | ----------------------------------------------------------------------- |
-| CI, `fix --affected-only`   | The merge base with `--base`                                            |
-| The commit hook, the TUI    | HEAD. In a merge, also the merged commits, marked as `is_merged`        |
-| `resolve`                   | The same as the commit hook                                             |
-| The push hook               | The newest commit that the branch shares with another remote branch     |
+| Caller                              | Before                       | Other sides                              |
+| ----------------------------------- | ---------------------------- | ---------------------------------------- |
+| CI, `fix --affected-only`           | The merge base with `--base` | None                                     |
+| The commit hook, the TUI, `resolve` | HEAD                         | In a merge, the merged commits           |
+| The push hook                       | Where the push starts        | The published commits that it has merged |
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Sequence
 from enum import Enum, auto
+from typing import Protocol, TypeVar
 
 from msgspec import Struct
-from msgspec.structs import replace
 
-from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.policy.model import combine_policies
-from lockwarden.core.review.applied_rules import Rules
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.comparison import Comparison
-from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.changes.model import SideRole
+from lockwarden.core.review.exit_codes import WORST_FIRST, ExitCode
 
 
 class Treatment(Enum):
@@ -35,17 +33,13 @@ class Reason(Enum):
     ONLY_RULES_EDITED = auto()
     UNCHANGED = auto()
     UNCHANGED_BUT_FAULTY = auto()
-    FROM_MERGE = auto()
+    INHERITED = auto()
     CHANGED = auto()
 
 
 class Scope(Struct, frozen=True):
     treatment: Treatment
     reason: Reason
-    rules_from: BaseSide | None = None
-    """None if the working tree's rules apply."""
-    compared_with: tuple[BaseSide, ...] = ()
-    """The sides against which its changes are reported. Empty if a side has it already."""
 
 
 def decide_scope(
@@ -57,52 +51,58 @@ def decide_scope(
     """
     if not change.sides:
         return Scope(Treatment.VERIFY, Reason.NO_BASE)
-    base = change.sides[0]
-    merged = [side for side in change.sides if side.is_merged]
 
     # 1. The comparison of the old and the new rules checks these. Their old faults must not block a repair.
     if change.edits_only_rules:
-        return Scope(Treatment.SKIP, Reason.ONLY_RULES_EDITED, base)
+        return Scope(Treatment.SKIP, Reason.ONLY_RULES_EDITED)
 
     # 2. The base has checked what it has, unless the file has moved or another client or registry now serves it.
-    own_sides = (side for side in change.sides if not side.is_merged)
-    if all(side.has(entry) and not side.is_relocated and not side.has_other_registry for side in own_sides):
+    bases = (side for side in change.sides if side.role is SideRole.BASE)
+    if all(side.has(entry) and not side.is_relocated and not side.has_other_registry for side in bases):
         # A merge may bring the very rule that the entry needs, so only CI can tell whether it is faulty.
-        if not merged and is_faulty():
-            return Scope(Treatment.VERIFY, Reason.UNCHANGED_BUT_FAULTY, base)
-        return Scope(Treatment.SKIP, Reason.UNCHANGED, base)
+        has_merge = any(side.role is SideRole.MERGED for side in change.sides)
+        if not has_merge and is_faulty():
+            return Scope(Treatment.VERIFY, Reason.UNCHANGED_BUT_FAULTY)
+        return Scope(Treatment.SKIP, Reason.UNCHANGED)
 
-    # 3. What a merge brings was written under its own commit's rules, by someone who may have other tokens.
-    for side in merged:
-        if side.has(entry):
-            return Scope(Treatment.VERIFY_IF_REACHABLE, Reason.FROM_MERGE, side)
+    # 3. What another side has may have been written by someone with other tokens.
+    if any(side.has(entry) for side in change.other_sides):
+        return Scope(Treatment.VERIFY_IF_REACHABLE, Reason.INHERITED)
 
-    # 4. Everything else is the author's own work. A resolved conflict may lock the release of a merged commit.
-    rules_from = next((side for side in merged if side.locks_release(entry)), base)
-    return Scope(Treatment.VERIFY, Reason.CHANGED, rules_from, change.sides)
-
-
-def list_rule_sides(lock_file: LockFile, change: Comparison) -> list[BaseSide]:
-    """Return the sides whose rules a lock file must satisfy. Its entries share their sources, so they share these."""
-    scopes = [decide_scope(entry, change) for entry in lock_file.entries or (None,)]
-    sides = (scope.rules_from for scope in scopes if scope.treatment is not Treatment.SKIP)
-    return list({side.commit: side for side in sides if side is not None}.values())
+    # 4. Everything else is the author's own work.
+    return Scope(Treatment.VERIFY, Reason.CHANGED)
 
 
-def apply_merged_rules(head: Rules, applying: Iterable[Rules]) -> Rules:
-    """Return the rules for a lock file that a merge changes. `applying` has those of each of `list_rule_sides`."""
-    first, *others = applying
-    layers = [layer for rules in (first, *others) for layer in rules.policy.layers]
-    # A branch that was started before a pin or a requirement must not evade it. The merged policy has those.
-    layers.append(head.editable_policy)
-    policy = combine_policies(layers)
+class _HasExitCode(Protocol):
+    @property
+    def exit_code(self) -> ExitCode:
+        """The result of one entry or root under one set of rules."""
 
-    # A ban in HEAD holds even if the merge lifts it.
-    known_bans = {ban.without_location() for layer in policy.layers for ban in layer.denials}
-    lifted = [ban for layer in head.policy.layers for ban in layer.denials if ban.without_location() not in known_bans]
-    policy = replace(policy, denials=(*policy.denials, *lifted))
 
-    # An approval counts only for the entries of its own commit, so entries from several commits get HEAD's.
-    if others:
-        first = replace(first, approvals=head.approvals, approval_files=head.approval_files)
-    return replace(first, policy=policy, before_merge=head)
+_Result = TypeVar("_Result", bound=_HasExitCode)
+
+
+def weigh_sides(scope: Scope, *, sides: Sequence[_Result], before: _Result, after: _Result) -> tuple[_Result, bool]:
+    """Return the result that counts in a merge or a push, and whether to warn that other rules reject the entry.
+
+    `sides` has the result under each side's rules, including `before`. Of equal results, the first counts.
+    """
+    # 1. A hook cannot know the target of the pull request, so it blocks only what no side accepts.
+    best = max(sides, key=_rank)
+
+    # 2. The rules after the change must accept it too. But a ban can arrive together with a release that it hits,
+    # and the author must still be able to merge.
+    is_own_work = scope.reason is Reason.CHANGED
+    has_passed_before = _rank(before) == _rank(best)
+    is_rejected_after = _rank(after) < _rank(best)
+    if is_rejected_after and (is_own_work or not has_passed_before):
+        return after, False
+
+    # 3. Any other rejection is a warning. The other sides have no say on an entry that the change leaves alone.
+    if scope.reason is Reason.UNCHANGED:
+        sides = [before]
+    return best, is_rejected_after or any(_rank(side) < _rank(best) for side in sides)
+
+
+def _rank(result: _HasExitCode) -> int:
+    return WORST_FIRST.index(result.exit_code)

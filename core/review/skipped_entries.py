@@ -61,11 +61,13 @@ def is_skipped_as_unreachable(provider: ProviderReview, context: ReviewContext) 
     """Return whether an audited entry is skipped after all, because a source did not respond."""
     if decide_scope(provider.entry, context.change).treatment is not Treatment.VERIFY_IF_REACHABLE:
         return False
-    # A ban applies to a skipped entry too, and a ban on a key needs the signer.
-    may_be_denied = any(problem.code is ProblemCode.DENIED_KEY_UNCHECKED for problem in provider.problems)
-    if provider.audit is None or provider.has_failed or may_be_denied:
+    # A rule that needs no source, such as a ban on the version, applies to a skipped entry too.
+    if provider.audit is None or provider.has_failed:
         return False
-    return any(result.outcome in {Outcome.NO_ANSWER, Outcome.NOT_ASKED} for result in provider.audit.source_answers)
+    answers = provider.audit.source_answers
+    outcomes = {answer.outcome for answer in answers}
+    outcomes.update(package.outcome for answer in answers for package in answer.packages)
+    return Outcome.NO_ANSWER in outcomes or Outcome.NOT_ASKED in outcomes
 
 
 def skip_unreachable_entries(review: Review) -> Review:
@@ -87,8 +89,8 @@ def _report_skip(provider: ProviderReview) -> Problem:
     return Problem(
         code=ProblemCode.MERGED_ENTRY_SKIPPED,
         severity=Severity.WARNING,
-        message=f"skipped {provider.address} {provider.entry.version}, which this merge brings. Its hashes were not "
-        "verified",
+        message=f"skipped {provider.address} {provider.entry.version}, which comes from another commit. Its hashes "
+        "were not verified",
         details=tuple(causes)[:1],
         subject=str(provider.address),
     )

@@ -31,6 +31,7 @@ from lockwarden.core.review.checks.unread_modules import (
 )
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.side_rules import relax_inherited
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall, merge_requirements
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
@@ -99,9 +100,20 @@ class ConfigurationChecker:
             problems = tuple(problem for problem in problems if problem.subject not in removed)
         if not problems:
             return context
+        if repository is not None and context.change.other_sides:
+            problems = self._relax_if_inherited(problems, lock_file, context.sides, repository)
         if any(problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE for problem in problems):
             context = context.with_root(partly_read=self._find_partly_read(lock_file))
         return replace(context, problems=(*context.problems, *problems))
+
+    def _relax_if_inherited(
+        self, problems: tuple[Problem, ...], lock_file: LockFile, sides: Sequence[BaseSide], repository: "Repository"
+    ) -> tuple[Problem, ...]:
+        """A lock file that only the combination of the sides makes stale is still the author's to fix."""
+        for side in sides:
+            if not side.is_relocated and not self._differs_from(side, lock_file, repository):
+                return tuple(relax_inherited(problems, side.name))
+        return problems
 
     def _find_partly_read(self, lock_file: LockFile) -> frozenset[str]:
         roots = self.model.list_roots(lock_file)
@@ -242,14 +254,14 @@ class ConfigurationChecker:
 
     def has_other_requirements(self, lock_file: LockFile, context: ReviewContext, repository: "Repository") -> bool:
         """Return whether the change edits the lock file, or what its roots require. Most only edit resources."""
+        return any(self._differs_from(side, lock_file, repository) for side in context.sides)
+
+    def _differs_from(self, side: BaseSide, lock_file: LockFile, repository: "Repository") -> bool:
+        if side.lock_file is None or side.lock_file.data != lock_file.data or side.is_relinked:
+            return True
         client = self.model.get_client(lock_file)
-        for side in context.sides:
-            if side.lock_file is None or side.lock_file.data != lock_file.data or side.is_relinked:
-                return True
-            roots = self.model.find_use(Path(lock_file.path)).roots
-            if any(self.has_root_changed(root, client, repository, side.commit) for root in roots):
-                return True
-        return False
+        roots = self.model.find_use(Path(lock_file.path)).roots
+        return any(self.has_root_changed(root, client, repository, side.commit) for root in roots)
 
     def has_root_changed(self, root: Path, client: Client, repository: "Repository", commit: str) -> bool:
         """Return whether a root may require other providers than at the commit."""

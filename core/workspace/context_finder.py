@@ -6,7 +6,7 @@ The main rule is that a change must not choose the rules by which it is reviewed
 - With a base revision, the base's policy and approvals apply. Those in the working tree are only a proposal, which is
   evaluated separately and shown to the reviewer.
 - During a merge, those of HEAD apply, because the working tree already contains the incoming side's files. Only the
-  commit hook and `resolve` apply a merged commit's rules, to the entries that it brings. See `review/scope.py`.
+  hooks and `resolve` also ask the rules of a merged commit. See `review/scope.py`.
 
 Start reading at `ContextFinder.load_context`.
 """
@@ -33,7 +33,7 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy
 from lockwarden.core.review.applied_rules import Rules
 from lockwarden.core.review.changes.comparison import EMPTY_VERSION_INDEX, Comparison
-from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.changes.model import BaseSide, SideRole
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name, report_unknown_name
 from lockwarden.core.review.context import ReleaseState, RequiredPlatforms, ReviewContext, RootFacts
@@ -62,7 +62,7 @@ from lockwarden.core.workspace.installed_providers import locate_installed_provi
 from lockwarden.core.workspace.repositories import Repositories
 
 if TYPE_CHECKING:  # Imported lazily, because only runs that use Git need them.
-    from lockwarden.core.git.model import PastRevision, Suggestion
+    from lockwarden.core.git.model import PastRevision, PushSides, Suggestion
     from lockwarden.core.git.repository import Repository
     from lockwarden.core.workspace.baseline.baselines import Baseline, BaselineCache
     from lockwarden.core.workspace.baseline.history import HistoryCache
@@ -160,6 +160,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
     """Which other repositories a search of subdirectories enters."""
     judges_commit: bool = False
     """Whether the run is about the next commit, which may be a merge."""
+    push: PushSides | None = None
+    """Set if the run is about a push. `base` is then its first side."""
     _caches: _Caches = msgspec.field(default_factory=_Caches)
 
     def with_base(self, base: str) -> ContextFinder:
@@ -203,8 +205,9 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         if self.base:
             baselines = self.resolve_baselines(path, self.require_repository(path), self.base)
             context = self._load_base_rules(lock_file, baselines, now)
-            context = self._compare_with_base(lock_file, baselines[-1], context)
-            context = self._apply_merged_rules(lock_file, baselines, context, now)
+            sides = tuple(self._load_sides(lock_file, baselines[-1], context.policy))
+            context = self._add_side_rules(lock_file, baselines, sides, context, now)
+            context = self._compare_with_base(lock_file, baselines[-1], sides, context)
         else:
             context = self._load_working_tree_rules(path, now)
 
@@ -229,10 +232,10 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         repository = self.find_repository(path) if self.base else None
         return self.configurations.add_problems(lock_file, context, repository)
 
-    def load_merge_context(self, lock_file: LockFile, *, unfinished: bool, is_ours: bool = False) -> ReviewContext:
+    def load_merge_context(self, lock_file: LockFile, *, unfinished: bool) -> ReviewContext:
         """Load the context for a conflicted lock file. Raises like `load_context`.
 
-        `unfinished` says that Git's index lists the lock file as unmerged. Our side always gets HEAD's rules.
+        `unfinished` says that Git's index lists the lock file as unmerged.
         """
         path = Path(lock_file.path)
         repository = self.find_repository(path)
@@ -247,10 +250,13 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         baselines = self.resolve_baselines(path, repository, "HEAD")
         context = self._load_base_rules(lock_file, baselines, now)
 
-        # As in the commit hook, what a merged commit brings is judged by that commit's rules too.
-        if not is_ours:
-            sides = tuple(replace(self, judges_commit=True)._load_sides(lock_file, baselines[-1], context.policy))
-            context = self._apply_merged_rules(lock_file, baselines, context.with_sides(sides), now).with_sides(())
+        # As in the commit hook, the rules of a merged commit count too.
+        sides = tuple(replace(self, judges_commit=True)._load_sides(lock_file, baselines[-1], context.policy))
+        context = self._add_side_rules(lock_file, baselines, sides, context, now)
+
+        # The result must not keep a hash whose approval either side has revoked.
+        if context.side_rules is not None:
+            context = replace(context, side_rules=context.side_rules.without_revoked_approvals())
         context = replace(context, rules=context.rules.without_revoked_approvals())
         return self._add_time_and_cached_releases(lock_file, context, now)
 
@@ -341,41 +347,39 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
             policies[policy_file] = policy
         return policies[policy_file]
 
-    def _apply_merged_rules(
-        self, lock_file: LockFile, baselines: Sequence[Baseline], context: ReviewContext, now: datetime
+    def _add_side_rules(
+        self,
+        lock_file: LockFile,
+        baselines: Sequence[Baseline],
+        sides: tuple[BaseSide, ...],
+        before: ReviewContext,
+        now: datetime,
     ) -> ReviewContext:
-        from lockwarden.core.review.scope import apply_merged_rules, list_rule_sides
-
-        if not any(side.is_merged for side in context.sides):
-            return context
-        sides = list_rule_sides(lock_file, context.change)
-        if not any(side.is_merged for side in sides):
-            return context
         *outer, baseline = baselines
-        loaded = [self._load_base_rules(lock_file, (*outer, baseline.select_side(side.commit)), now) for side in sides]
-        # A commit whose rules are unreadable must not get a pass without any.
-        unreadable = [problem for other in loaded for problem in other.problems if problem.code.is_incomplete]
-        rules = apply_merged_rules(context.rules, (other.rules for other in loaded))
-        return replace(context, rules=rules, problems=tuple(dict.fromkeys((*context.problems, *unreadable))))
+        merged = [baseline.select_side(side.commit) for side in sides if side.role is SideRole.MERGED]
+        if not merged and baseline.push is None:
+            return before
+        from lockwarden.core.workspace.baseline.side_contexts import combine_sides
+
+        contexts = [self._load_base_rules(lock_file, (*outer, side), now) for side in merged]
+        return combine_sides(before, contexts, Comparison(sides=sides))
 
     def _load_sides(self, lock_file: LockFile, baseline: Baseline, policy: Policy) -> Iterator[BaseSide]:
-        """There is one side per parent during a merge, and otherwise just one."""
+        """Only a merge or a push has more than one side."""
         from lockwarden.core.workspace.baseline.sibling_entries import find_siblings
 
-        is_merging = self.judges_commit and bool(baseline.merged)
+        has_roles = baseline.push is not None or (self.judges_commit and bool(baseline.merged))
         sides = self._caches.base_lock_files.load_sides(baseline, lock_file, self.second_reader)
         # A commit that is rebased or cherry-picked does not become a parent.
-        if self.judges_commit and not is_merging:
+        if self.judges_commit and not has_roles:
             sides = sides[:1]
         for side in sides:
             new = (entry for entry in lock_file.providers if side.is_new(entry) and not policy.keys_for(entry.address))
-            has_same_root = is_merging and not lock_file.data and self._has_same_root(lock_file, baseline, side.commit)
-            yield replace(
-                side,
-                siblings=find_siblings(new, baseline, side.commit),
-                is_merged=is_merging and side.commit in baseline.merged,
-                has_same_root=has_same_root,
-            )
+            loaded = replace(side, siblings=find_siblings(new, baseline, side.commit))
+            if has_roles and len(sides) > 1:
+                has_same_root = not lock_file.data and self._has_same_root(lock_file, baseline, side.commit)
+                loaded = replace(loaded, role=baseline.get_role(side.commit), has_same_root=has_same_root)
+            yield loaded
 
     def _has_same_root(self, missing: LockFile, baseline: Baseline, commit: str) -> bool:
         from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
@@ -385,14 +389,15 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
         checker = ConfigurationChecker(model, tuple, can_fetch=False, environ=self.environ)
         return not checker.has_root_changed(root, model.choose_client(root), baseline.repository, commit)
 
-    def _compare_with_base(self, lock_file: LockFile, baseline: Baseline, context: ReviewContext) -> ReviewContext:
+    def _compare_with_base(
+        self, lock_file: LockFile, baseline: Baseline, sides: tuple[BaseSide, ...], context: ReviewContext
+    ) -> ReviewContext:
         """Add the lock file's earlier versions, and the problems that concern the change as a whole."""
         from lockwarden.core.workspace.baseline.history import find_previous_locks
         from lockwarden.core.workspace.baseline.lock_files import check_file_changes
         from lockwarden.core.workspace.baseline.moved_roots import find_old_directory, is_new_root
         from lockwarden.core.workspace.baseline.removed_entries import check_removed_entries
 
-        sides = tuple(self._load_sides(lock_file, baseline, context.policy))
         # The history shows whether an added hash used to belong to another version.
         history = find_previous_locks(baseline, lock_file, sides, self._caches.histories, self.second_reader)
         context = replace(context, change=Comparison(sides=sides, history=history))
@@ -478,7 +483,8 @@ class ContextFinder(Struct, frozen=True, kw_only=True):
 
         repositories = self._repositories.list_enclosing(path, repository)
         cwd = Path(os.path.realpath(self.directory))
-        return resolve_baselines(repositories, base, path=path, directory=cwd, cache=self._caches.baselines)
+        cache = replace(self._caches.baselines, push=self.push)
+        return resolve_baselines(repositories, base, path=path, directory=cwd, cache=cache)
 
     def read_committed(self, lock_file: LockFile) -> LockFile | None:
         """Return the lock file at the base, or else at HEAD. Return None if it has none or Git cannot say."""

@@ -16,11 +16,14 @@ from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.result import NO_LOCK_FILE, FileResult
+from lockwarden.core.review.applied_rules import Rules
 from lockwarden.core.review.checks.requirement_hints import find_obstacle
 from lockwarden.core.review.checks.unlocked_denials import check_unlocked_providers, restricts_providers
 from lockwarden.core.review.constraint_conflicts import RootConstraints
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.ignores import NO_IGNORES, Ignores
-from lockwarden.core.review.scope import Treatment, decide_scope
+from lockwarden.core.review.scope import Reason, Scope, Treatment, decide_scope, weigh_sides
+from lockwarden.core.review.side_rules import RULES_DISAGREE
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
@@ -238,10 +241,38 @@ def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult
     path = str(root.file.with_name(LOCK_FILE_NAME))
     empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
     context = replace(finder, configurations=None).load_context(empty)
-    if decide_scope(None, context.change).treatment is Treatment.SKIP:
+    scope = decide_scope(None, context.change)
+    if scope.treatment is Treatment.SKIP:
         return FileResult(path=str(root.file), checked=NO_LOCK_FILE)
-    result = report_unlocked_root(root, context.policy, finder.get_model(), context.ignores)
-    return replace(result, problems=(*_check_move(empty, finder), *result.problems))
+    result = _apply_rules(root, scope, context, finder.get_model())
+    if context.change.other_sides:
+        from lockwarden.core.workspace.lost_lock_files import check_lost_lock_file
+
+        losses = check_lost_lock_file(empty, context.sides, finder)
+    else:
+        losses = _check_move(empty, finder)
+    # If another side has deleted the lock file, the policy's demand for one is that side's problem too.
+    is_loss_inherited = any(
+        problem.severity is Severity.WARNING and not problem.code.is_incomplete for problem in losses
+    )
+    if scope.reason is Reason.INHERITED and is_loss_inherited:
+        others = (problem for problem in result.problems if problem.code is not ProblemCode.LOCK_FILE_MISSING)
+        return replace(result, problems=(*losses, *others))
+    return replace(result, problems=(*losses, *result.problems))
+
+
+def _apply_rules(root: UnlockedRoot, scope: Scope, context: ReviewContext, model: RepositoryModel) -> FileResult:
+    def report(rules: Rules) -> FileResult:
+        return report_unlocked_root(root, rules.policy, model, context.ignores)
+
+    rules = context.side_rules
+    if rules is None:
+        return report(context.rules)
+    sides = [report(side) for side in rules.sides]
+    result, needs_warning = weigh_sides(scope, sides=sides, before=report(rules.before), after=report(rules.after))
+    if needs_warning:
+        return replace(result, problems=(*result.problems, RULES_DISAGREE))
+    return result
 
 
 def _check_move(missing: LockFile, finder: ContextFinder) -> tuple[Problem, ...]:

@@ -19,12 +19,12 @@ from lockwarden.core.reports.model.report import (
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.styling import PLAIN, SYMBOL_STYLES, Line, Style, StyledText, Table, render_blocks
-from lockwarden.core.values import Severity
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.printable import escape_log_line
 
 if TYPE_CHECKING:
-    from lockwarden.core.review.exit_codes import ExitCode
     from lockwarden.core.review.rereleases.model import Rerelease
 
 MAX_SIZE: Final = 40_000_000
@@ -46,7 +46,31 @@ def render_text_report(
     Set `omit_load_problems` if unreadable and skipped files were already reported on stderr.
     """
     report = build_report(result, verbose=every_hash, quiet=quiet, rereleases=rereleases, exit_code=exit_code)
+    if not every_hash:
+        report = _shorten(report, result)
     return render_text(report, omit_load_problems=omit_load_problems)
+
+
+def render_hook_report(result: RunResult, *, quiet: bool = False, omit_load_problems: bool = False) -> StyledText:
+    """pre-commit shows a hook's output at every commit, so a pass has only the warnings and the written files."""
+    has_written = result.edits is not None and bool(result.edits.files)
+    if result.exit_code is not ExitCode.OK:
+        return render_text_report(result, quiet=quiet, omit_load_problems=omit_load_problems)
+    report = _shorten(build_report(result, quiet=quiet or not has_written), result)
+    warnings = (diagnostic for diagnostic in report.diagnostics if diagnostic.severity is not Severity.NOTE)
+    blocks = list(_truncate(_render_body(replace(report, diagnostics=tuple(warnings)))))
+    if has_written:
+        return StyledText.from_blocks((*blocks, render_conclusion(report.conclusion)))
+    return StyledText.from_blocks(blocks[:-1])  # The body ends with an empty line.
+
+
+def _shorten(report: Report, result: RunResult) -> Report:
+    codes = {diagnostic.code for diagnostic in report.diagnostics}
+    if codes.isdisjoint({ProblemCode.MERGED_RULES_USED, ProblemCode.ROOTS_WILL_FAIL}):
+        return report
+    from lockwarden.core.reports.text.merged_rules import fold_merged_rules
+
+    return fold_merged_rules(report, result)
 
 
 def render_text(report: Report, *, omit_load_problems: bool = False) -> StyledText:

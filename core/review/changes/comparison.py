@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sides
+from lockwarden.core.review.changes.model import BaseSide, SideRole, filter_comparable_sides
 from lockwarden.core.review.changes.other_versions import VersionHashes
 from lockwarden.core.values import Hash, ProviderAddress
 
@@ -33,6 +33,11 @@ class Comparison(Struct, frozen=True, kw_only=True):
     def can_compare(self) -> bool:
         """Whether the lock file is readable or absent on at least one side."""
         return bool(filter_comparable_sides(self.sides))
+
+    @property
+    def other_sides(self) -> tuple[BaseSide, ...]:
+        """The sides from which a merge or a push can inherit entries."""
+        return tuple(side for side in self.sides if side.role is not SideRole.BASE)
 
     def has_changed(self, entry: LockedProvider) -> bool:
         """Return whether the entry is new or differs from a side. False without a base."""

@@ -1,6 +1,7 @@
 """Entry-level diff between a lock file and its base. `rules` classifies the changes."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from enum import Enum, auto
 from typing import Self
 
 import msgspec
@@ -62,6 +63,14 @@ def _get_hashes(entry: LockedProvider | None) -> frozenset[Hash]:
     return frozenset() if entry is None else entry.hash_set
 
 
+class SideRole(Enum):
+    BASE = auto()
+    MERGED = auto()
+    """The change merges this commit, which lends its entries and its rules."""
+    REPLACED = auto()
+    """A force push replaces this commit, which lends only its entries."""
+
+
 class BaseSide(Struct, frozen=True, kw_only=True):
     """The lock file at a base revision. A merge in progress has two sides."""
 
@@ -89,8 +98,8 @@ class BaseSide(Struct, frozen=True, kw_only=True):
     """Whether a root had another client here, or another host for localterraform.com."""
     has_same_root: bool = False
     """For a root without a lock file, whether this commit has that root with the same requirements."""
-    is_merged: bool = False
-    """Whether this is a commit that the next one merges, and its rules apply to what it brings."""
+    role: SideRole = SideRole.BASE
+    """Only the hooks, the TUI and `resolve` tell the sides of a merge apart."""
     siblings: Mapping[ProviderAddress, tuple[LockedProvider, ...]] = msgspec.field(default_factory=dict)
     """For each new entry without a pin, the releases that the other roots lock here."""
     audits: tuple[Audit, ...] = ()
@@ -113,9 +122,7 @@ class BaseSide(Struct, frozen=True, kw_only=True):
         """Return whether the side locks the provider for neither default registry."""
         return self.get_previous_entry(entry.address) is None and self.find_counterpart(entry.address) is None
 
-    def locks_release(self, entry: LockedProvider | None) -> bool:
-        if entry is None:
-            return False
+    def locks_release(self, entry: LockedProvider) -> bool:
         locked = self.get_entry(entry.address)
         return locked is not None and locked.version == entry.version
 

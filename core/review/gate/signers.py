@@ -91,7 +91,7 @@ def _needs_no_warning(earlier: Audit, later: Audit) -> bool:
 def compare_sides(merge: Merge) -> Iterator[Refusal | Problem]:
     """Compare the selected release with each one that the merge discards, as `check --base` would."""
     # A pin that arrives with the merge must not hide the signer that it brings.
-    our_rules = merge.rules.with_rules(merge.rules.rules.before_merge or merge.rules.rules)
+    our_rules = merge.rules.with_rules(merge.rules.rules_before)
     for side in merge.sides:
         if side.entry.version == merge.entry.version:
             continue

@@ -12,8 +12,10 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.git.model import Commit
+from lockwarden.core.git.merge_sides import find_branch_name
+from lockwarden.core.git.model import Commit, PushSides
 from lockwarden.core.git.repository import Repository
+from lockwarden.core.review.changes.model import SideRole
 from lockwarden.core.values import Version
 from lockwarden.core.values.errors import UnknownRevisionError
 from lockwarden.core.values.printable import escape_controls
@@ -33,7 +35,8 @@ class Baseline(Struct, frozen=True, kw_only=True):
     sides: tuple[tuple[str, Commit], ...]
     """Named commits to compare the lock file with. There are several during a merge."""
     merged: frozenset[str] = frozenset()
-    """The sides that will be further parents of the next commit."""
+    """The sides that will be further parents of the next commit, or that a push has merged."""
+    push: PushSides | None = None
     moves: dict[str, Mapping[str, str]] = msgspec.field(default_factory=dict)
     """A cache for `moved_roots.py`, by commit."""
     locked_versions: dict[str, Mapping[str, set[Version]]] = msgspec.field(default_factory=dict)
@@ -58,6 +61,14 @@ class Baseline(Struct, frozen=True, kw_only=True):
         return cls(repository=repository, base=base, tip=tip, merge_base=merge_base, sides=((base, merge_base),))
 
     @classmethod
+    def for_push(cls, repository: Repository, push: PushSides) -> Baseline:
+        """Raises GitError."""
+        commits = map(repository.resolve, filter(None, (*push.others, push.replaced)))
+        others = tuple((find_branch_name(repository.git, commit), commit) for commit in commits)
+        before = cls.at_commit(repository, repository.resolve_commit(push.before))
+        return replace(before, sides=(*before.sides, *others), merged=frozenset(push.others), push=push)
+
+    @classmethod
     def at_commit(cls, repository: Repository, commit: Commit) -> Baseline:
         """Return a baseline that reads only this commit."""
         return cls(
@@ -67,7 +78,16 @@ class Baseline(Struct, frozen=True, kw_only=True):
     def select_side(self, commit_id: str) -> Baseline:
         """Return a baseline that reads only one of the sides."""
         name, commit = next(side for side in self.sides if side[1].id == commit_id)
-        return replace(self, base=name, tip=commit, merge_base=commit, sides=((name, commit),), merged=frozenset())
+        return replace(
+            self, base=name, tip=commit, merge_base=commit, sides=((name, commit),), merged=frozenset(), push=None
+        )
+
+    def get_role(self, commit_id: str) -> SideRole:
+        if commit_id in self.merged:
+            return SideRole.MERGED
+        if self.push is not None and commit_id == self.push.replaced:
+            return SideRole.REPLACED
+        return SideRole.BASE
 
     @classmethod
     def resolve_submodule(cls, repository: Repository, outer: Baseline) -> Baseline | None:
@@ -126,11 +146,14 @@ class Baseline(Struct, frozen=True, kw_only=True):
 class BaselineCache(Struct, frozen=True):
     """Resolves each baseline once."""
 
+    push: PushSides | None = None
     _baselines: dict[tuple[Path, str], Baseline | UnknownRevisionError] = msgspec.field(default_factory=dict)
     _submodules: dict[tuple[Path, Path, str], Baseline | None] = msgspec.field(default_factory=dict)
 
     def resolve(self, repository: Repository, base: str) -> Baseline:
         key = (repository.root, base)
+        if key not in self._baselines and self.push is not None and key == (self.push.root, self.push.before):
+            self._baselines[key] = Baseline.for_push(repository, self.push)
         if key not in self._baselines:
             try:
                 self._baselines[key] = Baseline.resolve(repository, base)

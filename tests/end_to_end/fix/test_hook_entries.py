@@ -1,4 +1,4 @@
-"""The hook verifies the entries that CI verifies, each under the rules of the commit that it comes from."""
+"""The hook verifies the entries that CI verifies, and those that a merge brings."""
 
 import json
 import shutil
@@ -55,18 +55,19 @@ def run_range(team: Team, expected: int, *, root: str = "dev", **variables: str)
 def test_merge_of_main_is_committed_and_pushed(behind: Team) -> None:
     behind.git("merge", "--no-commit", MAIN)
     behind.run_hook()
-    assert behind.run("fix", "--names-follow", "--", f"dev/{LOCK_FILE}").out == ""
+    behind.run("fix", "--names-follow", "--", f"dev/{LOCK_FILE}")
+    assert behind.git("diff") == ""
     behind.project.commit()
     run_range(behind, 0, PRE_COMMIT_REMOTE_NAME="origin")
 
 
 @pytest.mark.integration_after(1)
-@pytest.mark.parametrize(("root", "extra"), [("dev", [PLANTED_ZH]), ("prod/app", [])])
-def test_edited_or_copied_entry_is_still_judged(behind: Team, root: str, extra: list[str]) -> None:
+@pytest.mark.parametrize(("root", "extra", "exit_code"), [("dev", [PLANTED_ZH], 1), ("prod/app", [], 0)])
+def test_edited_or_copied_entry_is_still_judged(behind: Team, root: str, extra: list[str], exit_code: int) -> None:
     behind.git("merge", "--no-commit", MAIN)
     behind.lock(root, "new, other key", *extra)
     behind.git("add", "--all")
-    behind.run_hook(expected=1)
+    assert is_verified_in(behind.run_hook("--format=json", expected=exit_code).report, root)
 
 
 @pytest.mark.integration
@@ -248,7 +249,7 @@ def test_default_branch_does_not_vouch_for_its_own_commits(two_roots: Team) -> N
     two_roots.lock("dev", "old", PLANTED_ZH)
     two_roots.merge()
     run_range(two_roots, 1)
-    run_range(two_roots, 0, PRE_COMMIT_REMOTE_NAME="origin")
+    run_range(two_roots, 1, PRE_COMMIT_REMOTE_NAME="origin")
 
 
 @pytest.mark.integration
@@ -284,15 +285,15 @@ def test_ban_in_head_applies_to_a_merged_root_without_a_lock_file(
 
 
 @pytest.mark.integration
-@pytest.mark.parametrize(("edit", "exit_code"), [(">= 1.0.0", 0), ("1.0.0", 1)])
-def test_merged_root_without_a_lock_file_has_its_own_commits_rules(two_roots: Team, edit: str, exit_code: int) -> None:
+@pytest.mark.parametrize("edit", [">= 1.0.0", "1.0.0"])
+def test_merged_root_without_a_lock_file_has_its_own_commits_rules(two_roots: Team, edit: str) -> None:
     two_roots.merge({POLICY: render_rule("require", "lock_file = true")})
     two_roots.merge({POLICY: "", "new/main.tf": require_widget(">= 1.0.0") + BACKEND})
     start_branch(two_roots)
     two_roots.git("merge", "--no-commit", MAIN)
     two_roots.project.write({"new/main.tf": require_widget(edit) + BACKEND})
     two_roots.git("add", "--all")
-    two_roots.run_hook(expected=exit_code)
+    assert "[merged-rules-used]" in two_roots.run_hook().out
 
 
 def start_branch(team: Team, files: dict[str, str] | None = None) -> None:
@@ -324,11 +325,19 @@ def test_merge_that_brings_a_planted_hash_is_blocked_although_pre_commit_does_no
     two_roots.run(*HOOK, expected=1)
 
 
-def test_ban_in_head_holds_if_the_merge_lifts_it(two_roots: Team) -> None:
+def test_merge_that_lifts_a_ban_warns(two_roots: Team) -> None:
     two_roots.merge({POLICY: render_ban("1.1.0")})
     two_roots.lock("dev", "new")
     two_roots.merge({POLICY: ""})
     start_branch(two_roots)
+    report = run_merge_hook(two_roots, f"dev/{LOCK_FILE}", expected=0)
+    assert "merged-rules-used" in list_codes(report)
+
+
+def test_ban_that_the_merge_keeps_holds_for_an_unreachable_entry(two_roots: Team) -> None:
+    two_roots.lock("dev", "new")
+    two_roots.merge()
+    start_branch(two_roots, {POLICY: render_ban("1.1.0")})
     report = run_merge_hook(two_roots, f"dev/{LOCK_FILE}", expected=1, options=("--offline",))
     assert "version-denied" in list_codes(report)
 
@@ -353,18 +362,16 @@ def test_merge_cannot_use_a_pin_that_it_adds_itself(two_roots: Team) -> None:
     two_roots.run_hook(expected=1)
 
 
-@pytest.mark.parametrize(("denies_key", "exit_code"), [(False, 0), (True, 3)])
-def test_merge_skips_an_entry_that_cannot_be_checked_and_says_so(
-    two_roots: Team, denies_key: bool, exit_code: int
-) -> None:
+@pytest.mark.parametrize("denies_key", [False, True])
+def test_merge_skips_an_entry_that_cannot_be_checked_and_says_so(two_roots: Team, denies_key: bool) -> None:
     if denies_key:
         two_roots.merge({POLICY: render_rule("deny", f'signing_key = "{"A" * 40}"', 'reason = "leaked"')})
     two_roots.lock("dev", "new")
     two_roots.merge()
     start_branch(two_roots)
-    report = run_merge_hook(two_roots, f"dev/{LOCK_FILE}", expected=exit_code, options=("--offline",))
-    assert ("merged-entry-skipped" in list_codes(report)) is not denies_key
-    assert is_verified_in(report, "dev") is denies_key
+    report = run_merge_hook(two_roots, f"dev/{LOCK_FILE}", expected=0, options=("--offline",))
+    assert "merged-entry-skipped" in list_codes(report)
+    assert not is_verified_in(report, "dev")
 
 
 def test_merge_skips_an_entry_if_only_its_mirror_responds(two_roots: Team) -> None:
@@ -397,7 +404,7 @@ def test_ordinary_commit_skips_nothing_that_main_has(two_roots: Team) -> None:
     two_roots.run_hook(expected=1)
 
 
-def push(team: Team, branch: str, start: str, *, expected: int) -> None:
+def push(team: Team, branch: str, start: str, *, expected: int) -> str:
     names = team.git("diff", "--name-only", f"{start}...HEAD").split()
     variables = {
         "PRE_COMMIT_FROM_REF": start,
@@ -405,7 +412,7 @@ def push(team: Team, branch: str, start: str, *, expected: int) -> None:
         "PRE_COMMIT_REMOTE_NAME": "origin",
         "PRE_COMMIT_REMOTE_BRANCH": f"refs/heads/{branch}",
     }
-    team.project.lockwarden.run(*HOOK, *names, folder=team.project.directory, expected=expected, **variables)
+    return team.project.lockwarden.run(*HOOK, *names, folder=team.project.directory, expected=expected, **variables).out
 
 
 def test_push_uses_the_pin_that_the_branch_has_merged(behind: Team) -> None:
@@ -417,19 +424,17 @@ def test_push_uses_the_pin_that_the_branch_has_merged(behind: Team) -> None:
 
 
 @pytest.mark.integration
-def test_push_after_a_merge_applies_its_ban_to_what_was_already_pushed(two_roots: Team) -> None:
+def test_push_after_a_merge_warns_if_its_ban_hits_what_was_already_pushed(two_roots: Team) -> None:
     two_roots.merge({POLICY: render_ban("1.1.0")})
     start_branch(two_roots, {f"dev/{LOCK_FILE}": two_roots.project.render("new")})
     push(two_roots, "work", "HEAD~", expected=0)
     two_roots.git("update-ref", "refs/remotes/origin/work", "HEAD")
     two_roots.git("merge", "--no-edit", MAIN)
-    push(two_roots, "work", "refs/remotes/origin/work", expected=1)
+    assert "[merged-rules-used]" in push(two_roots, "work", "refs/remotes/origin/work", expected=0)
 
 
-@pytest.mark.parametrize(("branch", "exit_code"), [("work", 1), ("main", 0)])
-def test_pin_from_an_earlier_push_counts_only_on_a_long_lived_branch(
-    two_roots: Team, branch: str, exit_code: int
-) -> None:
+@pytest.mark.parametrize("branch", ["work", "main"])
+def test_pin_from_an_earlier_push_counts_on_any_branch(two_roots: Team, branch: str) -> None:
     two_roots.project.publish("old", "new, other key")
     two_roots.merge({POLICY: two_roots.render_pins("old")})
     two_roots.git("update-ref", "refs/remotes/origin/stale", "HEAD")
@@ -438,7 +443,7 @@ def test_pin_from_an_earlier_push_counts_only_on_a_long_lived_branch(
     two_roots.git("update-ref", f"refs/remotes/origin/{branch}", "HEAD")
     two_roots.lock("dev", "new, other key")
     two_roots.project.commit()
-    push(two_roots, branch, f"refs/remotes/origin/{branch}", expected=exit_code)
+    push(two_roots, branch, f"refs/remotes/origin/{branch}", expected=0)
 
 
 @pytest.mark.integration

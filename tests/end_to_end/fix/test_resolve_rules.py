@@ -81,15 +81,24 @@ def test_rotated_key_needs_the_merged_commits_pin(project: Project, has_pin: boo
         assert not read_accepted_hashes(project)
 
 
-def test_merged_commit_cannot_lift_a_ban(project: Project) -> None:
+def test_merged_commit_lifts_a_ban_with_a_warning(project: Project) -> None:
     project.publish("new", "newest")
     theirs = {LOCK_FILE: project.render("newest"), POLICY: ""}
     start_merge(project, base={POLICY: deny_versions("2.0.0")}, ours={LOCK_FILE: project.render("new")}, theirs=theirs)
+    assert resolve(project) == {"merged-rules-used"}
+
+
+def test_older_branch_does_not_evade_our_ban(project: Project) -> None:
+    project.publish("new", "newest")
+    ours = {LOCK_FILE: project.render("new"), POLICY: deny_versions("2.0.0")}
+    start_merge(project, base={}, ours=ours, theirs={LOCK_FILE: project.render("newest")})
     assert resolve(project, expected=1) == {"fix-refused"}
     assert not read_accepted_hashes(project)
 
 
-@pytest.mark.parametrize(("approver", "codes"), [("base", set()), ("theirs", {"merged-rules-used"}), ("ours", set())])
+@pytest.mark.parametrize(
+    ("approver", "codes"), [("base", set()), ("theirs", {"merged-rules-used"}), ("ours", {"merged-rules-used"})]
+)
 def test_approved_hash_is_kept(project: Project, approver: str, codes: set[str]) -> None:
     own = project.releases[OWN].packages[LINUX].h1
     sides = {"base": {LOCK_FILE: project.render("new")}}
@@ -98,12 +107,10 @@ def test_approved_hash_is_kept(project: Project, approver: str, codes: set[str])
         sides[name] = {LOCK_FILE: project.render("old", *extra, platforms=[LINUX, platform])}
     sides[approver][APPROVALS] = render_approval(SimpleNamespace(project=project))
     start_merge(project, **sides)
-    # The merged commit's rules apply to a release that it locks, and they lack our approval.
-    exit_code = int(approver == "ours")
-    assert resolve(project, expected=exit_code) == codes
+    assert resolve(project) == codes
     assert project.lock_file.read_text() == project.render("old", own, platforms=[LINUX, DARWIN, WINDOWS])
     git(project.directory, "add", LOCK_FILE)
-    project.check("--names-follow", "--base=HEAD", LOCK_FILE, expected=exit_code)
+    project.check("--names-follow", "--base=HEAD", LOCK_FILE)
 
 
 def test_our_entry_keeps_our_rules_beside_a_merged_one(project: Project) -> None:

@@ -1,16 +1,17 @@
-"""What each entry is compared with, whose rules apply, and whether it is verified."""
+"""Whether an entry is verified, and whose rules decide on it."""
+
+from types import SimpleNamespace
 
 import pytest
 from builders.audits import h1, zh
-from builders.policies import approval, base, key, policy
+from builders.policies import base
 from builders.reviews import entry_text, lock_file
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.policy.model import DenyRule, Policy, Rule
-from lockwarden.core.review.applied_rules import Rules
 from lockwarden.core.review.changes.comparison import Comparison
-from lockwarden.core.review.scope import Reason, Treatment, apply_merged_rules, decide_scope, list_rule_sides
+from lockwarden.core.review.changes.model import SideRole
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.scope import Reason, Scope, Treatment, decide_scope, weigh_sides
 
 LOCKED = lock_file(entry_text(h1("linux"), zh("linux")))
 (ENTRY,) = LOCKED.entries
@@ -22,32 +23,32 @@ SAME_ROOT = replace(ABSENT, commit="same root", has_same_root=True)
 
 
 def merged(side):
-    return replace(side, is_merged=True)
+    return replace(side, role=SideRole.MERGED)
 
 
 CASES = {
-    "no base": ((), Reason.NO_BASE, None),
-    "unchanged": ((SAME,), Reason.UNCHANGED, "same"),
-    "upgraded": ((OLDER,), Reason.CHANGED, "older"),
-    "moved": ((replace(SAME, renamed_from="old"),), Reason.CHANGED, "same"),
-    "linked": ((replace(SAME, is_relinked=True),), Reason.CHANGED, "same"),
-    "other client": ((replace(SAME, has_other_registry=True),), Reason.CHANGED, "same"),
-    "left alone by a merge": ((SAME, merged(OLDER)), Reason.UNCHANGED, "same"),
-    "brought by a merge": ((OLDER, merged(ABSENT), merged(SAME)), Reason.FROM_MERGE, "same"),
-    "resolved conflict": ((OLDER, merged(FEWER_HASHES)), Reason.CHANGED, "fewer"),
-    "written during a merge": ((ABSENT, merged(OLDER)), Reason.CHANGED, "absent"),
-    "merge outside the hook": ((OLDER, SAME), Reason.CHANGED, "older"),
+    "no base": ((), Reason.NO_BASE),
+    "unchanged": ((SAME,), Reason.UNCHANGED),
+    "upgraded": ((OLDER,), Reason.CHANGED),
+    "moved": ((replace(SAME, renamed_from="old"),), Reason.CHANGED),
+    "linked": ((replace(SAME, is_relinked=True),), Reason.CHANGED),
+    "other client": ((replace(SAME, has_other_registry=True),), Reason.CHANGED),
+    "left alone by a merge": ((SAME, merged(OLDER)), Reason.UNCHANGED),
+    "brought by a merge": ((OLDER, merged(ABSENT), merged(SAME)), Reason.INHERITED),
+    "pushed before a rebase": ((OLDER, replace(SAME, role=SideRole.REPLACED)), Reason.INHERITED),
+    "resolved conflict": ((OLDER, merged(FEWER_HASHES)), Reason.CHANGED),
+    "written during a merge": ((ABSENT, merged(OLDER)), Reason.CHANGED),
+    "merge outside the hook": ((OLDER, SAME), Reason.CHANGED),
 }
-TREATMENTS = {Reason.UNCHANGED: Treatment.SKIP, Reason.FROM_MERGE: Treatment.VERIFY_IF_REACHABLE}
+TREATMENTS = {Reason.UNCHANGED: Treatment.SKIP, Reason.INHERITED: Treatment.VERIFY_IF_REACHABLE}
 
 
 @pytest.mark.parametrize("case", CASES)
 def test_scope_of_an_entry(case: str) -> None:
-    sides, reason, commit = CASES[case]
+    sides, reason = CASES[case]
     scope = decide_scope(ENTRY, Comparison(sides=sides))
-    assert (scope.reason, scope.rules_from and scope.rules_from.commit) == (reason, commit)
+    assert scope.reason is reason
     assert scope.treatment is TREATMENTS.get(reason, Treatment.VERIFY)
-    assert scope.compared_with == (sides if reason is Reason.CHANGED else ())
 
 
 def test_faulty_unchanged_entry_is_verified_except_in_a_merge_or_an_edit_of_the_rules() -> None:
@@ -64,7 +65,7 @@ def test_faulty_unchanged_entry_is_verified_except_in_a_merge_or_an_edit_of_the_
     [
         ((ABSENT,), Reason.CHANGED),
         ((SAME_ROOT, merged(ABSENT)), Reason.UNCHANGED),
-        ((ABSENT, merged(SAME_ROOT)), Reason.FROM_MERGE),
+        ((ABSENT, merged(SAME_ROOT)), Reason.INHERITED),
         ((ABSENT, merged(replace(SAME, has_same_root=True))), Reason.CHANGED),
     ],
 )
@@ -72,25 +73,26 @@ def test_scope_of_a_root_without_a_lock_file(sides, reason: Reason) -> None:
     assert decide_scope(None, Comparison(sides=sides)).reason is reason
 
 
-def test_only_verified_entries_choose_the_rules() -> None:
-    assert list_rule_sides(LOCKED, Comparison(sides=(SAME, merged(OLDER)))) == []
-    assert list_rule_sides(LOCKED, Comparison(sides=(OLDER, merged(SAME)))) == [merged(SAME)]
-
-
-def test_merged_rules_keep_the_bans_of_head_and_the_merged_policy() -> None:
-    ban = DenyRule(rule=Rule("head", 1), reason="advisory")
-    pinned = policy(key())
-    head = Rules(policy=Policy(denials=(ban,)), policy_on_disk=pinned)
-    rules = apply_merged_rules(head, [Rules()])
-    assert rules.policy.denials == (ban,)
-    assert rules.policy.also == (pinned,)
-    assert rules.before_merge is head
-
-    moved_ban = replace(ban, rule=Rule("main", 9))
-    assert apply_merged_rules(head, [Rules(policy=Policy(denials=(moved_ban,)))]).policy.denials == (moved_ban,)
-
-
-def test_approvals_of_a_merged_commit_count_only_for_a_file_that_it_alone_changes() -> None:
-    head, approving = Rules(), Rules(approvals=Approvals(records=(approval(h1("linux")),)))
-    assert apply_merged_rules(head, [approving]).approvals is approving.approvals
-    assert apply_merged_rules(head, [approving, head]).approvals is head.approvals
+@pytest.mark.parametrize(
+    ("reason", "before", "merged_side", "after", "exit_code", "warns"),
+    [
+        (Reason.CHANGED, 0, 0, 0, 0, False),
+        (Reason.CHANGED, 1, 0, 0, 0, True),
+        (Reason.CHANGED, 0, 1, 0, 0, True),
+        (Reason.CHANGED, 1, 1, 0, 1, False),
+        (Reason.CHANGED, 0, 1, 1, 1, False),
+        (Reason.CHANGED, 0, 0, 3, 3, False),
+        (Reason.INHERITED, 0, 1, 1, 0, True),
+        (Reason.INHERITED, 0, 0, 1, 0, True),
+        (Reason.INHERITED, 1, 0, 1, 1, False),
+        (Reason.INHERITED, 1, 1, 0, 1, False),
+        (Reason.INHERITED, 1, 3, 1, 1, False),
+        (Reason.INHERITED, 1, 3, 3, 3, True),
+        (Reason.UNCHANGED, 0, 1, 0, 0, False),
+        (Reason.UNCHANGED, 0, 1, 1, 0, True),
+    ],
+)
+def test_result_of_a_merge(reason, before, merged_side, after, exit_code, warns) -> None:
+    ours, theirs, final = (SimpleNamespace(exit_code=ExitCode(code)) for code in (before, merged_side, after))
+    result, needs_warning = weigh_sides(Scope(Treatment.VERIFY, reason), sides=[ours, theirs], before=ours, after=final)
+    assert (result.exit_code, needs_warning) == (exit_code, warns)

@@ -1,0 +1,69 @@
+"""Find the commits that a push is compared with. Only the history decides, never a date or a branch's name."""
+
+import os
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from lockwarden.core.git.executable import Git
+from lockwarden.core.git.model import PushSides
+from lockwarden.core.git.repository import Repository
+
+_OPERATION: Final = "find the commits that this push adds"
+
+
+def find_push_sides(repository: Repository, *, old_tip: str, tip: str, remote: str, branch: str) -> PushSides:
+    """`old_tip` is where pre-commit's range starts, and `branch` is the name on the remote. Raises GitError."""
+    git = repository.git
+    old_tip, tip = repository.resolve_commit(old_tip).id, repository.resolve_commit(tip).id
+
+    if tip == old_tip:
+        return PushSides(root=repository.root, before=old_tip)
+
+    # 1. No review follows a push to the default branch, so that remote's other branches vouch for nothing.
+    published = [old_tip, "--remotes"]
+    if _is_default_branch(git, remote, branch):
+        published = [old_tip, f"--exclude={remote}/*", "--remotes"]
+
+    # 2. The push may only move the branch to a commit that a remote has already.
+    new_commits = _list_parents(git, tip, published)
+    if not new_commits:
+        return PushSides(root=repository.root, before=old_tip, others=(tip,))
+    parents = (parent for of_commit in new_commits.values() for parent in of_commit)
+    boundaries = [parent for parent in dict.fromkeys(parents) if parent not in new_commits]
+
+    # 3. A force push starts again from another commit. The rules of the old tip may be the author's own.
+    before, replaced = old_tip, ""
+    is_forced = old_tip in _select_independent(git, [old_tip, tip])
+    if is_forced and (start := _follow_first_parents(tip, new_commits)):
+        before, replaced = start, old_tip
+
+    # 4. A commit that another side contains has only older rules to offer.
+    independent = _select_independent(git, [before, *boundaries])
+    others = tuple(commit for commit in boundaries if commit in independent and commit != before)
+    return PushSides(root=repository.root, before=before, others=others, replaced=replaced)
+
+
+def _is_default_branch(git: Git, remote: str, branch: str) -> bool:
+    head = git.run("symbolic-ref", "--quiet", f"refs/remotes/{remote}/HEAD", operation=_OPERATION)
+    return os.fsdecode(head.stdout).strip() == f"refs/remotes/{remote}/{branch}"
+
+
+def _list_parents(git: Git, tip: str, published: Sequence[str]) -> dict[str, list[str]]:
+    """Return the parents of each commit that only the tip has."""
+    listing = git.check_output("rev-list", "--parents", tip, "--not", *published, "--", operation=_OPERATION)
+    rows = (line.split() for line in listing.decode().splitlines())
+    return {commit: parents for commit, *parents in rows}
+
+
+def _follow_first_parents(commit: str, new_commits: Mapping[str, Sequence[str]]) -> str:
+    """Return the first commit that is not new, or an empty string if the whole history is new."""
+    while commit in new_commits:
+        commit = next(iter(new_commits[commit]), "")
+    return commit
+
+
+def _select_independent(git: Git, commits: Sequence[str]) -> set[str]:
+    """Drop each commit that is an ancestor of another."""
+    if len(set(commits)) == 1:
+        return set(commits)
+    return set(git.check_output("merge-base", "--independent", *commits, operation=_OPERATION).decode().split())

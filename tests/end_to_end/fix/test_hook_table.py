@@ -1,0 +1,140 @@
+"""In merges and pushes, the hooks pass what CI passes, and block or warn about what CI fails."""
+
+import tomllib
+from pathlib import Path
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.fix.hook_histories import HOOKS, History
+from end_to_end.fix_project import PLANTED_ZH, Project
+from simulation.reports import Run
+
+TABLE = tomllib.loads(Path(__file__).with_name("hook_table.toml").read_text())
+CELLS = [
+    (flow, event, answer)
+    for flow, row in TABLE.items()
+    for answer, events in row["answers"].items()
+    for event in events
+]
+OUTCOMES = {
+    "quiet": {"silent"},
+    "pass": {"silent", "warns"},
+    "warn": {"warns"},
+    "tell": {"warns", "blocks"},
+    "block": {"blocks"},
+}
+FIX_HOOK_FLOWS = (
+    "merge main",
+    "merge colleague",
+    "merge colleague, adding the rule",
+    "merge main, second entry",
+    "merge main's move",
+    "conflict, lock anew",
+    "later push with its rule",
+    "later push, main merged",
+    "later push, main merged, upgrade",
+    "upgrade, rebase",
+)
+
+
+def play(project: Project, flow: str, event: str, hook_id: str = "lockwarden") -> tuple[History, Run]:
+    history = History(project, event)
+    *steps, last = TABLE[flow]["steps"]
+    history.play(*steps)
+    return history, history.run_hook(last, hook_id)
+
+
+def name_outcome(history: History, run: Run) -> str:
+    assert run.code in {0, 1, 3}, run.text
+    # pre-commit also fails a hook that edits a file.
+    has_written = bool(history.team.git("ls-files", "--modified", "--others"))
+    if run.code or has_written:
+        return "blocks"
+    if run.codes:
+        return "warns"
+    assert run.text == ""
+    return "silent"
+
+
+def assert_answer(project: Project, flow: str, event: str, answer: str, hook_id: str) -> None:
+    history, run = play(project, flow, event, hook_id)
+    expected = OUTCOMES[answer]
+    if limit := TABLE[flow].get("limits", {}).get(event):
+        expected = {limit}
+    assert name_outcome(history, run) in expected, run.text
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize(("flow", "event", "answer"), CELLS)
+def test_check_hook(project: Project, flow: str, event: str, answer: str) -> None:
+    assert_answer(project, flow, event, answer, "lockwarden")
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize(("flow", "event", "answer"), [cell for cell in CELLS if cell[0] in FIX_HOOK_FLOWS])
+def test_fix_hook(project: Project, flow: str, event: str, answer: str) -> None:
+    assert_answer(project, flow, event, answer, "lockwarden-fix")
+
+
+def test_pre_commit_shows_the_warnings_of_every_hook() -> None:
+    assert all(hook["verbose"] for hook in HOOKS.values())
+
+
+@pytest.mark.integration_after(2)
+@pytest.mark.parametrize(
+    ("event", "rule"), [("added pin", "pins key"), ("new ban", "denies versions 1.1.0"), ("approval", "approves")]
+)
+def test_honest_merge_of_a_rule_gets_one_short_warning(project: Project, event: str, rule: str) -> None:
+    _, run = play(project, "merge main", event)
+    assert (run.code, run.codes) == (0, {"merged-rules-used"})
+    assert len(run.text.splitlines()) <= 3
+    assert rule in run.text
+
+
+@pytest.mark.parametrize(
+    ("event", "codes"),
+    [
+        ("dropped pin", {"merged-rules-used", "policy-weakened"}),
+        ("no pin", {"change-new-signer"}),
+        ("first pin", {"change-new-signer"}),
+        ("401", {"merged-entry-skipped"}),
+        ("stale lock", {"version-not-allowed"}),
+        ("deleted required lock", {"entry-removed"}),
+    ],
+)
+def test_inherited_problem_keeps_its_own_warning(project: Project, event: str, codes: set[str]) -> None:
+    _, run = play(project, "merge colleague", event)
+    assert (run.code, run.codes) == (0, codes)
+
+
+def test_lock_file_that_main_added_cannot_be_deleted_after_the_merge(project: Project) -> None:
+    history = History(project, "wider list")
+    *steps, push = TABLE["later push, main merged"]["steps"]
+    history.play(*steps, f"git rm new/{LOCK_FILE}", "git commit")
+    run = history.run_hook(push)
+    assert run.code == 1
+    assert "entry-removed" in run.codes
+
+
+def test_lock_file_that_only_the_merge_makes_stale_blocks(project: Project) -> None:
+    history = History(project, "stale lock")
+    history.play("commit the entry", "git switch work", "commit the second entry")
+    run = history.run_hook("git merge main")
+    assert (run.code, run.codes) == (1, {"version-not-allowed"})
+
+
+@pytest.mark.parametrize("last_edit", ["commit the note", "commit the second entry"])
+def test_force_push_is_not_compared_with_the_commit_that_it_drops(project: Project, last_edit: str) -> None:
+    history = History(project, "none")
+    history.play("git switch work", "commit the entry", "git push origin work", "git reset --hard main", last_edit)
+    assert name_outcome(history, history.run_hook("git push origin work")) == "silent"
+
+
+@pytest.mark.parametrize(
+    ("flow", "event", "is_repaired"),
+    [("merge main, bad second entry", "none", True), ("merge colleague", "bad hash", False)],
+)
+def test_fix_hook_repairs_only_the_authors_work(project: Project, flow: str, event: str, is_repaired: bool) -> None:
+    history, run = play(project, flow, event, "lockwarden-fix")
+    assert name_outcome(history, run) == "blocks"
+    assert (PLANTED_ZH not in project.read_lock("prod")) is is_repaired
