@@ -5,7 +5,8 @@ from contextlib import suppress
 from pathlib import Path
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.git.paths import resolve_parent
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.review.changes.model import BaseSide, SideRole
 from lockwarden.core.review.side_rules import relax_inherited
 from lockwarden.core.values.errors import GitError
@@ -13,6 +14,17 @@ from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.moved_roots import had_configuration, read_old_lock_file
 from lockwarden.core.workspace.baseline.removed_entries import check_removed_entries
 from lockwarden.core.workspace.context_finder import ContextFinder
+
+
+def is_locked_on_some_side(directory: Path, finder: ContextFinder) -> bool:
+    """Return whether a hook's sides show that the directory is a root. Raises GitError."""
+    if not finder.judges_commit and finder.push is None:
+        return False
+    path = directory / LOCK_FILE_NAME
+    baseline = finder.resolve_baselines(path, finder.require_repository(path), finder.base)[-1]
+    if not baseline.merged:
+        return False
+    return any(baseline.repository.get_entry_kind(commit, resolve_parent(path)) for _, commit in baseline.sides)
 
 
 def check_lost_lock_file(missing: LockFile, sides: Sequence[BaseSide], finder: ContextFinder) -> tuple[Problem, ...]:

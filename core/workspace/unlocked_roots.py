@@ -95,7 +95,11 @@ def _search(
         return not boundary.excludes_root(directory) and is_selected(directory)
 
     def had_lock_file(directory: Path) -> bool:
-        return bool(finder.base) and finder.find_left_behind(directory) is not None
+        if not finder.base:
+            return False
+        from lockwarden.core.workspace.lost_lock_files import is_locked_on_some_side
+
+        return finder.find_left_behind(directory) is not None or is_locked_on_some_side(directory, finder)
 
     select_ignored = partial(find_ignored, finder=finder)
     return iter_unlocked_roots(tops, map(Path, lock_files), model, select_ignored, is_in_reach, had_lock_file)

@@ -159,15 +159,15 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MERGED_ENTRY_SKIPPED: ProblemDescription(
         "merged entry not verified",
-        "A merge brings this entry, and a registry or mirror did not respond or needs a token. The commit hook skips "
-        "the entry, so that you can still merge.",
+        "A merge or a push inherits this entry from another commit, and a registry or mirror did not respond or needs "
+        "a token. The hook skips the entry, so that you can go on.",
         "If CI has checked the merged branch, nothing. Otherwise check it with the token.",
     ),
     ProblemCode.MERGED_RULES_USED: ProblemDescription(
-        "needs the merged branch's rules",
-        "A merge brings an entry that passes under the merged commit's policy and approvals, but not under those of "
-        "HEAD. That is normal after a key rotation on the default branch.",
-        "Confirm that the merged branch's changes to the policy and approvals were reviewed.",
+        "merged rules differ",
+        "In a merge or a push, the policy and approvals of one side accept an entry, and those of another do not. "
+        "That is normal after a key rotation or a new ban on the default branch.",
+        "If you merged the target of your pull request, nothing. CI decides with the target's rules.",
     ),
     ProblemCode.LOCK_FILE_RENAMED: ProblemDescription(
         "renamed lock file",

@@ -38,7 +38,7 @@ def test_repair_passes_although_the_base_fails(team: Team) -> None:
     team.project.write({"tools/outputs.tf": 'output "a" {\n  value = 1\n}\n'})
     assert "fails today will pass: tools" in team.review().out
     team.git("add", "--all")
-    assert "fails today will pass: tools" in team.run_hook().out
+    assert "fails today will pass: tools" in team.run_hook("--verbose").out
     assert "key-changed" in list_codes(team.run("check", "--base", MAIN, "--changed-only", expected=1).out)
 
 
