@@ -190,7 +190,7 @@ def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
     from lockwarden.core.commands.committed_hashes import add_committed_entries
 
     files = tuple(add_committed_entries(file, finder) for file in result.files)
-    if any(file.review is not None and file.review.asks_for_pin for file in files):
+    if any(file.review is not None and file.review.needs_new_rule for file in files):
         from lockwarden.core.commands.pin_advice import PinAdvisor
 
         files = tuple(map(PinAdvisor(finder).advise, files))

@@ -1,4 +1,4 @@
-"""Load the policies of the branch's likely targets, so that no hint asks for a pin that they have."""
+"""Load the rules of the branch's likely targets, so that no hint asks for a pin or an approval that they have."""
 
 from contextlib import suppress
 from pathlib import Path
@@ -10,6 +10,7 @@ from lockwarden.core.git.revisions import count_commits_since
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.workspace.baseline.approvals import load_newer_approvals
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.policies import BaseFileCache, find_base_policies
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -20,19 +21,22 @@ class PinAdvisor:
     def __init__(self, finder: ContextFinder) -> None:
         self._finder = finder
         self._targets: dict[Path, list[Baseline]] = {}
-        self._policies = BaseFileCache()
+        self._files = BaseFileCache()
 
     def advise(self, file: FileResult) -> FileResult:
         review = file.review
-        if review is None or not review.asks_for_pin:
+        if review is None or not review.needs_new_rule:
             return file
-        policies = []
+        policies, approvals = [], []
         with suppress(InputError):
             for target in self._list_targets(Path(review.lock_file.path)):
-                files = find_base_policies([target], review.lock_file).files
-                policy = combine_policies(self._policies.load_policy(item, on_disk=None) for item in files)
+                tip = Baseline.at_commit(target.repository, target.tip)
+                files = find_base_policies([tip], review.lock_file).files
+                policy = combine_policies(self._files.load_policy(item, on_disk=None) for item in files)
                 policies.append((target.base, policy))
-        return replace(file, review=review.with_hint_facts(target_policies=tuple(policies)))
+                approvals.append((target.base, load_newer_approvals(target, policy, self._files, review.context.now)))
+        review = review.with_hint_facts(target_policies=tuple(policies), target_approvals=tuple(approvals))
+        return replace(file, review=review)
 
     def _list_targets(self, lock_file: Path) -> list[Baseline]:
         """Return the long-lived branches that this one left last, and that have moved on since. Raises GitError."""
@@ -45,6 +49,9 @@ class PinAdvisor:
                 tip: count_commits_since(repository.git, tip) for tip in list_long_lived_branches(repository.git)
             }
             nearest = [tip for tip, distance in distances.items() if distance == min(distances.values())]
-            ahead = [tip for tip in nearest if repository.find_merge_base(tip).id != tip.id]
-            self._targets[repository.root] = [Baseline.at_commit(repository, tip) for tip in ahead]
+            targets = (
+                replace(Baseline.at_commit(repository, tip), merge_base=repository.find_merge_base(tip))
+                for tip in nearest
+            )
+            self._targets[repository.root] = [target for target in targets if target.merge_base.id != target.tip.id]
         return self._targets[repository.root]

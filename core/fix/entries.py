@@ -19,7 +19,7 @@ An `h1` does not name its platform, so `fix` works out the platforms that the en
 (a) Unless the policy also requires the platform. Then (b) applies.
 (b) As `check` would report it. But refuse if a relocked entry would have no `h1` at all.
 (c) Only warn if the publisher no longer builds the platform.
-(d) The old or committed version is withdrawn, so its `h1` hashes match no package. With auto, also a new entry.
+(d) The old or committed version is withdrawn, and one of its `h1` matches no package. With auto, also a new entry.
 (e) The old entry has more unmatched `h1` hashes than the new one has platforms. Refuse if that stays so.
     With or without `zh`, the rule also applies if the old entry has as many `h1` hashes as there are platforms.
 
@@ -158,7 +158,8 @@ def _keep_previous_platforms(plan: EntryPlan, target: FixTarget) -> EntryPlan:
     # The `zh` hashes cover every published platform. They matter only if the user has not said which ones are needed.
     was_locked = find_locked_platforms(previous) - target.dropped_platforms if is_automatic else _NO_PLATFORMS
     # Once a version is withdrawn, there are no packages to match its `h1` hashes with.
-    are_platforms_unknown = not h1_platforms and count_unknown_h1(previous) > 0
+    has_no_match = not h1_platforms and count_unknown_h1(previous) > 0
+    are_platforms_unknown = has_no_match or _has_withdrawn_h1(previous)
     plan = replace(plan, had_h1=had_h1, was_locked=was_locked, follows_other_entries=are_platforms_unknown)
     return _add_platforms(plan, had_h1)
 
@@ -169,11 +170,14 @@ def _restore_committed_platforms(plan: EntryPlan, target: FixTarget, releases: R
     if committed is None:
         return plan
     review = releases.review(committed, target.context)
-    platforms = find_outgoing_h1_platforms(review)
-    is_withdrawn = not platforms and not review.counts.get(Verdict.CONFIRMED)
-    if is_withdrawn:
-        return replace(plan, follows_other_entries=True)
-    return _add_optional_platforms(plan, platforms, target)
+    if _has_withdrawn_h1(review):
+        plan = replace(plan, follows_other_entries=True)
+    return _add_optional_platforms(plan, find_outgoing_h1_platforms(review), target)
+
+
+def _has_withdrawn_h1(review: ProviderReview) -> bool:
+    """A mirror's copy of a withdrawn release may show some of its platforms, but not all."""
+    return count_unknown_h1(review) > 0 and not review.counts.get(Verdict.CONFIRMED)
 
 
 def find_committed_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:

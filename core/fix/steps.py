@@ -39,9 +39,11 @@ from lockwarden.core.fix.replaced_terms import find_replaced_terms
 from lockwarden.core.fix.signers import find_refusal_elsewhere, list_signer_refusals, warn_about_other_signer
 from lockwarden.core.fix.versions import Selection, select_version
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.approved_builds import iter_mismatched_builds
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.locked_platforms import find_served_platforms
+from lockwarden.core.review.mismatched_builds import MismatchedBuild
 from lockwarden.core.review.other_releases import ReleaseSearch
 from lockwarden.core.review.outgoing_entries import has_only_origin, infer_h1_platforms
 from lockwarden.core.review.review import Review
@@ -246,7 +248,9 @@ def _request_outgoing(job: FixJob, in_full: AuditRequest) -> Iterator[AuditReque
         unserved = in_full.choice.requested - find_served_platforms(review)
         yield AuditRequest(entry, PlatformChoice(requested=unserved, cached_only=not needs_downloads))
     else:
-        yield in_full  # Any requested package may be the one that a mirror has swapped.
+        # Any requested package may be the one that a mirror has swapped. A committed entry gets the same audit, so
+        # that a second `fix` finds the same platforms as the first.
+        yield job.request(entry)
     selection = job.selections[entry.address]
     if needs_downloads and isinstance(selection, Selection):
         yield job.request(selection.create_draft(entry.address))  # Download both versions together.
@@ -357,6 +361,7 @@ def review_file(job: FixJob, lock_file: LockFile, finder: ContextFinder | None) 
     subjects = set(map(str, skipped))
     problems = (problem for problem in context.problems if problem.subject not in subjects)
     context = replace(context, problems=(*job.problems, *problems))
+    context = context.with_hints(refused_builds=tuple(_iter_refused_builds(job)))
     return build_review(
         lock_file,
         releases.audits,
@@ -366,6 +371,12 @@ def review_file(job: FixJob, lock_file: LockFile, finder: ContextFinder | None) 
         shared_evaluator=releases.evaluator,
         skipped=skipped,
     )
+
+
+def _iter_refused_builds(job: FixJob) -> Iterator[MismatchedBuild]:
+    audited = (entry for entry, _ in job.refusals if (entry.address, entry.version) in job.releases.audits)
+    for entry in audited:
+        yield from iter_mismatched_builds(job.releases.review(entry, job.target.context))
 
 
 def _is_restored(problem: Problem, lock_file: LockFile) -> bool:

@@ -1,13 +1,16 @@
-"""Find the mirror's builds that the team has approved, and that an entry still has to lock."""
+"""Find the mirror's builds that an entry still has to lock, or that the team still has to approve."""
 
 from collections.abc import Iterator
 
+from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.mismatched_builds import MismatchedBuild
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 
 
 def iter_approved_builds(provider: ProviderReview, context: ReviewContext) -> Iterator[HashRow]:
@@ -32,3 +35,19 @@ def _list_installed_hashes(audit: Audit) -> set[Hash | None]:
             if package.outcome is not Outcome.NOT_THERE:
                 first.setdefault(package.platform, package.h1_directory)
     return set(first.values())
+
+
+def iter_mismatched_builds(provider: ProviderReview) -> Iterator[MismatchedBuild]:
+    """Yield the packages that differ from the publisher's, on each source for which that is an error."""
+    mismatches = (problem for problem in provider.problems if problem.code is ProblemCode.OTHER_BYTES)
+    sources = {problem.source for problem in mismatches if problem.severity is Severity.ERROR}
+    if provider.audit is None or not sources:
+        return
+    evidence = Evidence(provider.audit)
+    for hash_, observations in provider.audit.observations.items():
+        packages = (item for item in observations if isinstance(item, ComputedLocally) and item.source in sources)
+        for package in packages:
+            if evidence.find_contradiction(hash_, package):
+                # An approval must name the exact archive, if there is one.
+                identity = package.package_zh or hash_
+                yield MismatchedBuild(provider.address, provider.entry.version, package.platform, identity)

@@ -27,6 +27,7 @@ from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes, find_other_version_hashes
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.ignores import NO_IGNORES, Ignores, select_ignores
+from lockwarden.core.review.mismatched_builds import MismatchedBuild
 from lockwarden.core.review.side_rules import SideRules
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.recorded_evidence import restrict_untrusted_bundle
@@ -77,12 +78,18 @@ class HintFacts(Struct, frozen=True, kw_only=True):
 
     base_has_newer_policy: bool = False
     """Whether the base has added, edited or removed a policy since this branch left it."""
+    root_removed_on: str = ""
+    """The base's name, if it has moved or deleted the root since this branch left it."""
     is_new_root: bool = False
     """Whether the change adds the root, so that it has no state yet."""
     constraints: RootConstraints = field(default_factory=RootConstraints)
     """The readable version constraints of the roots."""
     target_policies: tuple[tuple[str, Policy], ...] = ()
-    """The policy on each branch that this one may be merged into. Loaded only if a finding asks for a pin."""
+    """The policy on each branch that this one may be merged into. Loaded only if a finding needs a new rule."""
+    target_approvals: tuple[tuple[str, Approvals], ...] = ()
+    """The approvals that each of those branches has added since this one left it."""
+    refused_builds: tuple[MismatchedBuild, ...] = ()
+    """The mismatched packages of the releases that `fix` has refused to lock."""
     committed_entries: tuple[LockedProvider, ...] = ()
     """The entries in the Git history that have one of the file's bad hashes."""
     fix_run: FixRun | None = None

@@ -14,10 +14,11 @@ from lockwarden.core.coverage.chain import ChainVerdict
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review import version_advice
-from lockwarden.core.review.approved_builds import iter_approved_builds
+from lockwarden.core.review.approved_builds import iter_approved_builds, iter_mismatched_builds
 from lockwarden.core.review.broken_releases import list_release_faults, may_be_republished
 from lockwarden.core.review.checks.denials import DENIAL_CODES, check_denied_release, check_denied_signers
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.mismatched_builds import MismatchedBuild
 from lockwarden.core.review.other_releases import ReleaseSearch
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import find_leftover_hashes
@@ -103,23 +104,31 @@ def plan_file_problem(problem: Problem, providers: Sequence[ProviderReview], con
     # 2. The pin exists already.
     if (pin := find_remedy(offer, PinKey)) and (next_step := _skip_pin(pin, context)):
         return _with_plan(problem, next_step)
-    # 3. The sources have no version that `fix` could lock.
+    # 3. The approval exists already.
+    if problem.code is ProblemCode.FIX_REFUSED:
+        builds = (build for build in context.hints.refused_builds if str(build.address) == problem.subject)
+        if next_step := _skip_approval(builds, context):
+            return _with_plan(problem, next_step)
+    # 4. A repair would conflict with the base, which no longer has the root.
+    if context.hints.root_removed_on and suggests(offer, Action.FIX, Action.UPGRADE):
+        return _with_plan(problem, _update_for_removed_root(context))
+    # 5. The sources have no version that `fix` could lock.
     if problem.code is ProblemCode.VERSION_NOT_ALLOWED:
         audits = (item.audit for item in providers if item.audit and str(item.address) == problem.subject)
         for audit in audits:
             if edit := version_advice.explain_missing_version(audit, context):
                 return _with_plan(problem, edit)
-    # 4. `fix` could choose a version that only the base's newer policy denies.
+    # 6. `fix` could choose a version that only the base's newer policy denies.
     if (selection := find_remedy(offer, SelectVersion)) and _has_unseen_ban(selection.address, context):
         return _with_plan(problem, _update_for_new_ban(offer, context))
-    # 5. `fix` chooses no version under an unknown constraint.
+    # 7. `fix` chooses no version under an unknown constraint.
     if (
         selection
         and run is None
         and (next_step := context.hints.constraints.suggest_despite_unknown(selection.address, offer))
     ):
         return _with_plan(problem, next_step)
-    # 6. `upgrade` creates no lock file, because it would lack the other providers.
+    # 8. `upgrade` creates no lock file, because it would lack the other providers.
     if run is not None and run.lacks_lock_file and suggests(offer, Action.UPGRADE):
         return _with_plan(problem, map_commands(offer, _upgrade_with_fix))
     return _with_plan(problem, _skip_repeated_fix(offer, problem.subject, context))
@@ -144,6 +153,8 @@ def plan_missing_hashes(
     """Return one hint for an entry's findings about missing hashes. `code` is that of the worst."""
     if _is_refused(str(provider.address), context):
         return ""
+    if context.hints.root_removed_on:
+        return _update_for_removed_root(context)
     # `fix` adds what the policy requires, and repairs the rest too. A branch that is behind may lack the rule.
     rules = context.rules.editable_policy.requirements_for(provider.address)
     if code not in POLICY_HASH_CODES or not rules or context.hints.fix_run is not None:
@@ -179,6 +190,8 @@ class _EntryPlanner:
         # 3. The team has already reviewed the package that `init` rejects.
         if problem.code is ProblemCode.INSTALL_FAILS and (approved := self._lock_approved_build(problem.subject)):
             return approved
+        if problem.code in {ProblemCode.OTHER_BYTES, ProblemCode.INSTALL_FAILS} and self._update_for_approval:
+            return self._update_for_approval
         # 4. The release was not built for a platform. No hash and no mirror can help.
         if other_version := version_advice.explain_missing_platform(problem, provider, self._context):
             return self._skip_tried(other_version)
@@ -207,7 +220,13 @@ class _EntryPlanner:
     def plan_cell(self, cell: Coverage | ChainVerdict) -> str:
         if cell.installability is Installability.FAILS and (approved := self._lock_approved_build(str(cell.platform))):
             return approved
+        if cell.installability is Installability.FAILS and self._update_for_approval:
+            return self._update_for_approval
         return self.plan(cell.hint)
+
+    @cached_property
+    def _update_for_approval(self) -> str:
+        return _skip_approval(iter_mismatched_builds(self._provider), self._context)
 
     def _lock_approved_build(self, platform: str) -> str:
         """Return nothing if the platform has no approved build to lock."""
@@ -216,6 +235,8 @@ class _EntryPlanner:
         build = next(builds, None)
         if build is None:
             return ""
+        if context.hints.root_removed_on:
+            return _update_for_removed_root(context)
         hint = suggest_fix("lock the mirror's approved package", platforms=[platform])
         # `fix` reads the working tree's approvals.
         on_disk = context.rules.editable_approvals
@@ -291,6 +312,8 @@ class _EntryPlanner:
     def _plan_leaving(self, offer: str) -> str:
         """`fix` needs a version to move to. It also needs the ban, and it reads the working tree's policy."""
         context, provider = self._context, self._provider
+        if context.hints.root_removed_on:
+            return _update_for_removed_root(context)
         hint = self._choose_leaving_command(offer)
         if context.has_base and not self._is_denied_on_disk():
             on_disk, is_behind = context.rules.editable_policy, context.hints.base_has_newer_policy
@@ -406,6 +429,20 @@ def _skip_pin(pin: PinKey, context: ReviewContext) -> str:
     if _has_unseen_pin(pin, context):
         return UpdateBranch(context.sides[0].name).offer()
     return ""
+
+
+def _skip_approval(builds: Iterable[MismatchedBuild], context: ReviewContext) -> str:
+    """If the branch's target has approved every package that lacks an approval here, return the step that remains."""
+    unapproved = [build for build in builds if not build.is_approved(context.approvals, context.today)]
+    for branch, approvals in context.hints.target_approvals:
+        if unapproved and all(build.is_approved(approvals, context.today) for build in unapproved):
+            return UpdateBranch(branch).offer() + ", and try again. That branch has an approval for this package"
+    return ""
+
+
+def _update_for_removed_root(context: ReviewContext) -> str:
+    """The hint names no command, because only the next check knows which roots are left."""
+    return UpdateBranch(context.hints.root_removed_on).offer() + ", which has moved or deleted this root"
 
 
 def _has_unseen_pin(pin: PinKey, context: ReviewContext) -> bool:

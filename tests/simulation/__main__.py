@@ -11,12 +11,12 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, ProcessPoolExecutor, wait
 from dataclasses import astuple
 
+from simulation.all_stories import STORIES
 from simulation.expected import EXPECTED_FAILURES
 from simulation.pull_requests import HABITS
 from simulation.runner import Outcome, run_seed, run_steps, shrink
 from simulation.setups import CHOICES
 from simulation.steps import EVENTS
-from simulation.stories import STORIES
 
 
 def parse_arguments() -> argparse.Namespace:

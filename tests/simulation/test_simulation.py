@@ -6,13 +6,15 @@ from dataclasses import asdict
 import pytest
 from servers.terraform import require_terraform
 
+from simulation import hint_stories
+from simulation.all_stories import STORIES
 from simulation.expected import EXPECTED_FAILURES
 from simulation.pull_requests import HABITS
 from simulation.reports import Alert, Run
 from simulation.runner import run_steps
 from simulation.setups import CHOICES, SetUp
 from simulation.steps import EVENTS, Step, plan
-from simulation.stories import STORIES, Story
+from simulation.stories import Story
 
 PROMISES = range(1, 9)
 REAL_CLIENT_STORIES = (
@@ -35,8 +37,14 @@ def tell(story: Story, *, uses_real_client: bool) -> None:
     assert list(map(str, outcome.steps)) == list(map(str, story.steps)), transcript
 
 
-@pytest.mark.parametrize("name", STORIES)
+@pytest.mark.parametrize("name", [name for name in STORIES if name not in hint_stories.STORIES])
 def test_promises_hold(name: str) -> None:
+    tell(STORIES[name], uses_real_client=False)
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("name", hint_stories.STORIES)
+def test_promises_hold_in_longer_stories(name: str) -> None:
     tell(STORIES[name], uses_real_client=False)
 
 

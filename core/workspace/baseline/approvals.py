@@ -90,6 +90,16 @@ def evaluate_change_approvals(
     )
 
 
+def load_newer_approvals(baseline: Baseline, policy: Policy, cache: BaseFileCache, now: datetime) -> Approvals:
+    """Return the approvals that an update of the branch would bring and that `policy` accepts. Raises GitError."""
+    base = load_base_approvals(baseline, None, cache)
+    at_tip, _ = evaluate_optional_signature(base.effective, base.signatures[0], policy, now)
+    accepted, _ = enforce_signed_approvals(at_tip, policy)
+    earlier = load_base_approvals(Baseline.at_commit(baseline.repository, baseline.merge_base), None, cache)
+    known = set(map(normalize_approval, earlier.effective.records))
+    return Approvals(records=tuple(record for record in accepted.records if normalize_approval(record) not in known))
+
+
 def _build_comparison_key(version: object, signature: bytes | None) -> tuple[object, bytes | None]:
     return (version, None if signature is None else convert_crlf_to_lf(signature))
 

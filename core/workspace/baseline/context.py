@@ -2,6 +2,7 @@
 
 import os
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
@@ -16,9 +17,10 @@ from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy, co
 from lockwarden.core.review.applied_rules import ContextFile, Rules
 from lockwarden.core.review.context import HintFacts, ReviewContext
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.errors import InputError, PolicyError
+from lockwarden.core.values.errors import GitError, InputError, PolicyError
 from lockwarden.core.workspace.baseline.approvals import evaluate_change_approvals
 from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.baseline.moved_roots import had_configuration
 from lockwarden.core.workspace.baseline.policies import (
     BaseFile,
     BaseFileCache,
@@ -84,7 +86,10 @@ def load_base_context(
     return ReviewContext(
         rules=rules,
         proposed_rules=proposed,
-        hints=HintFacts(base_has_newer_policy=policies.base_has_newer_policy),
+        hints=HintFacts(
+            base_has_newer_policy=policies.base_has_newer_policy,
+            root_removed_on=_name_base_without_root(lock_file, baselines[-1]),
+        ),
         problems=(
             *disk.problems,
             *_report_unreadable(unreadable, baseline),
@@ -100,6 +105,18 @@ def load_base_context(
             *approvals.problems,
         ),
     )
+
+
+def _name_base_without_root(lock_file: LockFile, baseline: Baseline) -> str:
+    """Return the base's name if it has moved or deleted the root since the merge base, and otherwise nothing."""
+    if baseline.tip.id == baseline.merge_base.id:
+        return ""
+    directory, repository = Path(lock_file.path).parent, baseline.repository
+    with suppress(GitError):  # Only a hint depends on this.
+        is_missing = not had_configuration(directory, repository, baseline.tip.id)
+        if is_missing and had_configuration(directory, repository, baseline.merge_base.id):
+            return baseline.base
+    return ""
 
 
 def _spell_policy_path(disk: WorkingTreeContext, baseline: Baseline) -> WorkingTreeContext:

@@ -1,0 +1,55 @@
+"""Stories in which a hint, or the command that it names, must allow for something that happened earlier."""
+
+from simulation.setups import SetUp
+from simulation.steps import Step
+from simulation.stories import Story
+
+_STORIES = (
+    Story(
+        "main replaces a root that a bump with a new key affects",
+        promise=4,
+        setup=SetUp(source="network mirror and origin", policy="starter policy", layout="shared module"),
+        steps=[
+            Step("root replaced by an unrelated one", is_copy=True, root="prod/web", name="db", under="prod"),
+            Step("rotated key"),
+            Step("mirror lags"),
+            Step("bump by constraint", branch="falls behind"),
+        ],
+    ),
+    Story(
+        "one upgrade is enough to leave a deleted release",
+        promise=6,
+        setup=SetUp(source="directory and origin", registries="private registry", layout="shared module"),
+        steps=[
+            Step("bump by constraint"),
+            Step("release deleted", is_listed=True),
+            Step("rotated key"),
+            Step("root moved with its lock file"),
+        ],
+    ),
+    Story(
+        "a branch lacks the approval that main has",
+        promise=4,
+        setup=SetUp(source="directory and origin"),
+        steps=[
+            Step("planted hash", is_merged=False),
+            Step("mirror's own build approved"),
+            Step("bump by editing constraints", branch="is rebased", behind=2, level="patch"),
+        ],
+    ),
+    Story(
+        "main deletes the root that a hint names",
+        promise=4,
+        setup=SetUp(policy="nested policies", layout="shared module"),
+        steps=[
+            Step("release"),
+            Step("rotated key"),
+            Step("bump by editing constraints", in_one_root=True),
+            Step("root deleted without its lock file", root="prod/web"),
+            Step("release"),
+            Step("ban", policy="prod/.lockwarden.hcl"),
+            Step("bump by constraint", branch="falls behind", behind=2),
+        ],
+    ),
+)
+STORIES = {story.name: story for story in _STORIES}
