@@ -1,0 +1,72 @@
+"""The commits that a push is compared with."""
+
+import os
+from pathlib import Path
+
+import pytest
+from fakes.git_commands import git, prepare_repository
+
+from lockwarden.core.git.push_sides import find_push_sides
+from lockwarden.core.git.repository import open_repository
+
+PARENTS = {
+    "start": [],
+    "older main": ["start"],
+    "main": ["older main"],
+    "colleague": ["start"],
+    "upstream": ["main"],
+    "pushed": ["start"],
+    "next": ["pushed"],
+    "merged once": ["pushed", "older main"],
+    "merged twice": ["merged once", "main"],
+    "merged both": ["merged twice", "colleague"],
+    "rebased": ["main"],
+    "landed": ["main", "colleague"],
+    "orphan": [],
+}
+REMOTE_BRANCHES = {
+    "origin/main": "main",
+    "origin/colleague": "colleague",
+    "origin/work": "pushed",
+    "upstream/main": "upstream",
+}
+
+
+@pytest.fixture(scope="module")
+def history(tmp_path_factory) -> tuple[Path, dict[str, str]]:
+    top = tmp_path_factory.mktemp("pushes").resolve()
+    prepare_repository(top)
+    tree, ids = git(top, "write-tree").strip(), {}
+    for name, parents in PARENTS.items():
+        options = [word for parent in parents for word in ("-p", ids[parent])]
+        ids[name] = git(top, "commit-tree", *options, "-m", name, tree).strip()
+    for branch, name in REMOTE_BRANCHES.items():
+        git(top, "update-ref", f"refs/remotes/{branch}", ids[name])
+    git(top, "symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/main")
+    return top, ids
+
+
+@pytest.mark.parametrize(
+    ("branch", "old_tip", "tip", "before", "others", "replaced"),
+    [
+        ("work", "pushed", "pushed", "pushed", set(), None),
+        ("work", "pushed", "next", "pushed", set(), None),
+        ("work", "pushed", "merged twice", "pushed", {"main"}, None),
+        ("work", "pushed", "merged both", "pushed", {"main", "colleague"}, None),
+        ("work", "pushed", "rebased", "main", set(), "pushed"),
+        ("work", "pushed", "landed", "main", {"colleague"}, "pushed"),
+        ("work", "pushed", "colleague", "pushed", {"colleague"}, None),
+        ("work", "pushed", "start", "pushed", {"start"}, None),
+        ("work", "pushed", "orphan", "pushed", set(), None),
+        ("main", "main", "landed", "main", set(), None),
+        ("main", "main", "upstream", "main", {"upstream"}, None),
+        ("master", "main", "landed", "main", {"colleague"}, None),
+    ],
+)
+def test_sides(history, branch, old_tip, tip, before, others, replaced) -> None:
+    top, ids = history
+    repository = open_repository(top, {"PATH": os.environ["PATH"]})
+    sides = find_push_sides(repository, old_tip=ids[old_tip], tip=ids[tip], remote="origin", branch=branch)
+    names = {id_: name for name, id_ in ids.items()}
+    assert (names[sides.before], set(map(names.get, sides.others))) == (before, others)
+    assert names.get(sides.replaced) == replaced
