@@ -12,26 +12,9 @@ from textual.keys import KEY_NAME_REPLACEMENTS, Keys
 
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.screens.bindings import (
-    MIRROR_BINDINGS,
-    MODULES_BINDINGS,
-    RESOLVING_BINDINGS,
-    REVIEW_BINDINGS,
-    SIGNING_KEY_BINDINGS,
-    SOURCES_BINDINGS,
+    BINDINGS_BY_ID,
 )
 
-_ALL_BINDINGS: Final = (
-    *REVIEW_BINDINGS,
-    *SIGNING_KEY_BINDINGS,
-    *SOURCES_BINDINGS,
-    *MIRROR_BINDINGS,
-    *MODULES_BINDINGS,
-    *RESOLVING_BINDINGS,
-)
-BINDINGS_BY_ID: Final[Mapping[str, Binding]] = {
-    binding.id: binding for binding in _ALL_BINDINGS if binding.id is not None
-}
-"""The bindings that users can remap."""
 _SHARED_ACTIONS: Final = (
     *("filter", "changes_only", "write", "diff", "drift", "sources", "ask_again", "edit", "fix", "export"),
     *("with_origin", "fetch_modules", "resolve", "modules", "previous", "back", "help", "leave"),
@@ -61,6 +44,8 @@ _YIELDING_DEFAULTS: Final = (
     "keys.unpin",
     "keys.deny",
     "review.open_roots",
+    "review.trust",
+    "review.approve_package",
 )
 """Bindings newer than some users' keymaps. They move to a function key if the user has taken their default key."""
 _PUNCTUATION: Final = [

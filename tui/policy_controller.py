@@ -1,13 +1,14 @@
 """Change the policy or the approvals. File edits are previewed before they are written."""
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 from msgspec.structs import replace
 from textual.app import App
+from textual.content import Content
 
 from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
@@ -69,7 +70,13 @@ class PolicyController:
     def _store(self) -> ContextStore:
         return self._app.setup.store
 
-    def trust_key(self, use: KeyUse) -> None:
+    def trust_key(
+        self,
+        use: KeyUse,
+        *,
+        only: ProviderAddress | None = None,
+        comparison: Callable[[int], Iterable[Content]] | None = None,
+    ) -> None:
         """Prompt for providers, preview the change and pin the key in the policy."""
         signed = dict.fromkeys(signing.address for signing in use.signings if signing.is_issuer)
         offered = dict.fromkeys(signing.address for signing in use.signings)
@@ -84,7 +91,12 @@ class PolicyController:
                 self.pin_key(use.key, patterns, reviews, warning=warning)
 
         title = f"Pin key {format_fingerprint(use.key.fingerprint)} for which providers?"
-        self._host.push_screen(PatternsScreen(title, tuple(signed or offered), warning=warning), on_dismiss)
+        if comparison is not None:
+            title = "If the publisher confirms the new key, pin it for which providers?"
+        addresses = tuple(signed or offered)
+        unselected = [address for address in addresses if only not in {None, address}]
+        dialog = PatternsScreen(title, addresses, warning=warning, unselected=unselected, evidence=comparison)
+        self._host.push_screen(dialog, on_dismiss)
 
     def pin_key(
         self,

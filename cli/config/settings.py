@@ -62,7 +62,7 @@ def run_settings(*, path: bool) -> int:
 
 
 def _format_key_bindings() -> str:
-    from lockwarden.tui.keymap import BINDINGS_BY_ID
+    from lockwarden.tui.screens.bindings import BINDINGS_BY_ID
 
     lines, last = [], ""
     for name, binding in BINDINGS_BY_ID.items():

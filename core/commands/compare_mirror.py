@@ -27,7 +27,7 @@ from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_unsettled_platforms
 from lockwarden.core.review.package_diff import PackageDiff, PackageTree, diff_packages
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ClientSettings, Platform
+from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
@@ -40,15 +40,25 @@ class MirrorComparer:
         self._options, self._runtime = replace(options, fresh=True), runtime
 
     async def audit(
-        self, reviews: Sequence[Review], mirror: SourceSpec, platforms: PlatformChoice, report: EventCallback
+        self,
+        reviews: Sequence[Review],
+        mirror: SourceSpec,
+        platforms: PlatformChoice,
+        report: EventCallback,
+        only: ProviderAddress | None = None,
     ) -> list[Review]:
-        """Return the reviews with new audits of the origin and the mirror. Each release is audited once."""
+        """Return the reviews with new audits of the origin and the mirror. Each release is audited once.
+
+        With `only`, the other providers are skipped.
+        """
         results = []
         for settings in dict.fromkeys(review.settings for review in reviews):
             group = [review for review in reviews if review.settings == settings]
             plans = plan_releases((review.lock_file, review.context) for review in group)
+            if only is not None:
+                plans = tuple(plan for plan in plans if plan.address == only)
             audits = index_by_release(await self._audit_releases(plans, settings, mirror, platforms, report))
-            results += await asyncio.to_thread(_evaluate, group, audits, settings)
+            results += await asyncio.to_thread(_evaluate, group, audits, settings, only)
         return results
 
     async def _audit_releases(
@@ -108,7 +118,10 @@ class MirrorComparer:
 
 
 def _evaluate(
-    reviews: Iterable[Review], audits: Mapping[LockedRelease, Audit], settings: ClientSettings
+    reviews: Iterable[Review],
+    audits: Mapping[LockedRelease, Audit],
+    settings: ClientSettings,
+    only: ProviderAddress | None,
 ) -> list[Review]:
     evaluator = BatchEvaluator(settings)
     return [
@@ -119,6 +132,7 @@ def _evaluate(
             PlatformChoice(requested=review.platforms),
             review.context,
             shared_evaluator=evaluator,
+            skipped=frozenset(entry.address for entry in review.lock_file.entries if only not in {None, entry.address}),
         )
         for review in reviews
     ]

@@ -224,6 +224,9 @@ def _iter_reasons(file: FileResult, summarizer: EntrySummarizer) -> Iterator[str
         if not decides_result:
             continue
         phrase = problem.concern.phrase
+        # Roots are grouped by this text, whichever mirror they use.
+        if problem.concern.code is ProblemCode.OTHER_BYTES:
+            phrase = "a copy differs from the registry's package"
         if problem.release is not None:
             address = problem.release.address
             yield f"{address.namespace}/{address.type} {problem.release.version}: {phrase}"

@@ -89,7 +89,7 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
         if not excluding and unknown is not None:
             return f"If the constraint at {self._format_path(unknown.path)}:{unknown.line} allows it, " + lock
         if not excluding:
-            return "To lock it, " + lock
+            return LockVersion(address, version).offer_after("To lock it")
 
         # This sentence names no file, so that all pinned roots share one block of the report.
         can_move = self.has_lock_file and unknown is None and not self.required.gaps

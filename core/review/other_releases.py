@@ -162,8 +162,8 @@ class ReleaseSearch:
         """Name the best allowed version whose signer needs no confirmation. Return an empty string if there is none."""
         for other in self._audit.alternatives or ():
             if other.version in self.allowed and self._is_intact(other) and not self._needs_pin(other):
-                lock = LockVersion(self._entry.address, other.version).offer()
-                return f"Version {other.version} needs no new key. To lock it instead, " + lock
+                lock = LockVersion(self._entry.address, other.version).offer_after("To lock it instead")
+                return f"Version {other.version} needs no new key. " + lock
         return ""
 
     def describe(self, locked: LockedProvider | None = None) -> str:
@@ -231,7 +231,7 @@ class ReleaseSearch:
         has_one_file = not policy.also and not policy.copies
         if has_one_file or not paths:
             paths = [self._context.rules.editable_policy.path]
-        return PinKey(signer, other.address, " and ".join(paths)).offer()
+        return PinKey(signer, other.address, " and ".join(paths), other.version).offer()
 
 
 def _has_unpinned_signer(audit: Audit, context: ReviewContext) -> bool:

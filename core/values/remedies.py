@@ -10,6 +10,7 @@ from typing import Final, Literal
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.hints import Action, Hint, Remedy, quote_command, suggest_fix
 from lockwarden.core.values.levels import Level
+from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.values.versions import Version
 
@@ -31,6 +32,8 @@ class PinKey(Remedy, frozen=True):
     fingerprint: str
     address: ProviderAddress
     policy_files: str = ""
+    version: Version | None = None
+    """The release that the key signed, unless that is the locked one."""
 
     def describe(self) -> str:
         # CI reads the policy from the base, so the pin must be merged before the change that needs it.
@@ -52,7 +55,7 @@ class LockVersion(Remedy, frozen=True):
     level: Level = Level.MAJOR
 
     def describe(self) -> str:
-        name = argument = f"{self.address.namespace}/{self.address.type}"
+        argument = f"{self.address.namespace}/{self.address.type}"
         if self.version is not None:
             argument += f"={self.version}"
         options = [argument]
@@ -62,7 +65,24 @@ class LockVersion(Remedy, frozen=True):
             options.append("--edit-constraints")
         is_plain = self == LockVersion(self.address)
         command = quote_command("upgrade", *options, names_each_root=not is_plain)
-        return Hint("run " + command, Action.UPGRADE, name=name, version=self.version or "another version")
+        return Hint("run " + command, Action.UPGRADE, version=self.version or "another version")
+
+    def offer_after(self, purpose: str) -> Hint:
+        """Start with a clause such as "To lock it". The TUI's text needs none, because it states the purpose."""
+        return Hint(f"{purpose}, " + self.offer(), Action.UPGRADE, version=self.version or "another version")
+
+
+class ReviewMismatch(Remedy, frozen=True):
+    """Compare a mirror's package with the origin registry's."""
+
+    source: str
+    platform: Platform
+
+    def describe(self) -> str:
+        return Hint(
+            "before you approve this hash, find out why the package differs from the origin registry's",
+            Action.REVIEW_MISMATCH,
+        )
 
 
 class SelectVersion(Remedy, frozen=True):

@@ -18,6 +18,7 @@ from lockwarden.tui.render import glossary
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.help import HelpScreen
+from lockwarden.tui.screens.hint_keys import HintKeysScreen
 from lockwarden.tui.screens.lifecycle import GuardedDialog, GuardedScreen
 
 SCREENS: Final = (
@@ -78,7 +79,9 @@ def iter_screen_classes() -> Iterator[type[Screen[Any]]]:
 
 def test_every_screen_binds_f1() -> None:
     classes = {
-        cls for cls in iter_screen_classes() if cls not in {BaseScreen, GuardedDialog, GuardedScreen, HelpScreen}
+        cls
+        for cls in iter_screen_classes()
+        if cls not in {BaseScreen, GuardedDialog, GuardedScreen, HelpScreen, HintKeysScreen}
     }
     keys = {
         cls: {

@@ -52,6 +52,15 @@ def render_rotation(review: Review, provider: ProviderReview, new: KeySeen, widt
         yield from _render_table([old_cells, new_cells], column_width)
 
 
+def render_comparison(review: Review, provider: ProviderReview, new: KeySeen, width: int) -> Iterator[Content]:
+    """Like `render_rotation`, but render the key alone if it replaces none."""
+    if table := list(render_rotation(review, provider, new, width)):
+        yield from table
+        return
+    column = _Column(f"Key (signed {provider.entry.version})", new.fingerprint, new)
+    yield from _render_table([_describe(column, review, provider)], width - _LABEL_WIDTH)
+
+
 def has_new_key(review: Review, provider: ProviderReview) -> bool:
     return any(_find_replaced_key(review, provider, signer) for signer in list_signer_fingerprints(provider.audit))
 

@@ -100,6 +100,7 @@ class KeyTab(Vertical):
         self._collected: dict[str, KeyItem] = {}
         self._items: dict[str, KeyItem] = {}
         """The same items, in display order."""
+        self._drawn_items: dict[str, KeyItem] | None = None
         self._review: Review | None = None
         self._provider: ProviderReview | None = None
         self._release: object = None
@@ -116,26 +117,43 @@ class KeyTab(Vertical):
             yield ProseView()
 
     def show(self, files: Files, review: Review | None, provider: ProviderReview | None) -> None:
+        self._update_items(files, review, provider)
+        if self._drawn_items is not self._items:
+            self._drawn_items = self._items
+            self.query_one(VerticalScroll).scroll_home(animate=False)
+            self._draw()
+
+    def find_selection(self, files: Files, review: Review | None, provider: ProviderReview | None) -> str:
+        """Return the ID of the item that `show` selects, or an empty string. A key's ID is its fingerprint."""
+        self._update_items(files, review, provider)
+        return self._selected or ""
+
+    @property
+    def _selected(self) -> str | None:
+        if self._chosen in self._items:
+            return self._chosen
+        return next(iter(self._items), None)
+
+    def _update_items(self, files: Files, review: Review | None, provider: ProviderReview | None) -> None:
+        if self._collected_from is files.sessions and self._review is review and self._provider is provider:
+            return
         if self._collected_from is not files.sessions:
             self._collected_from = files.sessions
             self._collected = collect_key_items(list(iter_reviews(files)))
         release = provider and (provider.address, provider.entry.version)
         if release != self._release:
             self._release, self._chosen = release, None
-            self.refresh_bindings()
-        self.query_one(VerticalScroll).scroll_home(animate=False)
         self._review, self._provider = review, provider
         self._items = dict(sorted(self._collected.items(), key=lambda pair: rank_for_release(pair[1], provider)))
         if review is not None and provider is not None and has_new_key(review, provider):
             self._items = {id_: item for id_, item in self._items.items() if concerns_provider(item, provider)}
-        self._draw()
 
     def keep_selection(self) -> None:
         """Stay on the key that the user is looking at, even if a later result puts another key first."""
         self._chosen = self._list.cursor
 
     def _draw(self) -> None:
-        selected = self._chosen if self._chosen in self._items else next(iter(self._items), None)
+        selected = self._selected
         self._list.show(self._items, selected)
         self.query_one(ProseView).show(lambda width: tuple(self._render_details(selected, width)))
 

@@ -89,6 +89,9 @@ def _list_facts(mismatch: Mismatch, name: str) -> Iterator[Fact]:
         yield Fact("Differs", render_plain(f"only the archive. Its files are those on {origin}"))
         return
     yield Fact("Signer", Content("none: this is the mirror's own build"))
+    if package.status is MirrorStatus.MIRROR_ONLY:
+        yield Fact("Compared", render_plain(f"no: {origin} has no such package"))
+        return
     if diff is None:
         yield Fact("Differs", render_plain(package.detail))
         return

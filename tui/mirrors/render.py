@@ -90,10 +90,10 @@ def render_rows(packages: Sequence[MirrorPackage], selected: frozenset[int], wid
         ).truncate(width, ellipsis=True)
 
 
-def render_detail(package: MirrorPackage, width: int) -> Iterator[Content]:
+def render_detail(package: MirrorPackage, width: int, *, is_selected: bool) -> Iterator[Content]:
     """Explain a package's status and what the user can do about it."""
     yield from render_message(_INDICATORS[package.status], package.detail, width)
-    yield from render_hint(_suggest_action(package), width, prefix="→ ")
+    yield from render_hint(_suggest_action(package, is_selected=is_selected), width, prefix="→ ")
     for label, facts in (("origin", package.at_origin), ("mirror", package.on_mirror)):
         if facts is not None and (
             hash_ := facts.zh if package.status is MirrorStatus.REPACKAGED else facts.h1_directory
@@ -101,10 +101,14 @@ def render_detail(package: MirrorPackage, width: int) -> Iterator[Content]:
             yield render_plain(f"  {label}  {shorten_hash(hash_.text, width - 10)}", QUIET)
 
 
-def _suggest_action(package: MirrorPackage) -> str:
+def _suggest_action(package: MirrorPackage, *, is_selected: bool) -> str:
     if package.status.needs_reason and not package.approved:
-        diff = "⟨mirror diff⟩ to compare the files, " if package.at_origin else ""
-        return expand_keys(f"press {diff}⟨select package⟩ to select for approval (you must give a reason)")
+        step = "Press ⟨select package⟩ to select it for approval, which needs a reason"
+        if is_selected:
+            step = "Selected. Press ⟨approve mirror⟩ to approve"
+        if package.at_origin:
+            step += ". Press ⟨mirror diff⟩ to compare the files"
+        return expand_keys(step)
     if package.status is MirrorStatus.MISSING:
         return "upload these packages to the mirror if `init` needs to install them"
     return package.hint
@@ -123,7 +127,7 @@ def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[Mi
     for package in failing:
         is_selected = any(package is item for item in selected)
         if not package.approved and not is_selected:
-            step = expand_keys("Move to it and press ⟨select package⟩, then ⟨approve mirror⟩ to approve")
+            step = expand_keys("Move to it and press ⟨select package⟩ to select it")
             return f"{format_release(package)} ({format_platforms(package)}) would still fail. {step}"
     exceptions = sum(package.status.needs_reason and not package.approved for package in selected)
     unlocked = sum(not package.locked for package in selected)
@@ -146,7 +150,7 @@ def render_next_step(
 def render_mismatches(packages: Sequence[MirrorPackage], width: int) -> Iterator[Content]:
     """List the packages that need a reason, with the hashes that the approval will cover."""
     for package in packages:
-        text = f"{package.status}: {format_release(package)} ({format_platforms(package)})"
+        text = f"{format_release(package)} ({format_platforms(package)}): {package.detail}"
         yield from render_message(_INDICATORS[package.status], text, width)
         for row in package.rows:
             yield from wrap_hanging(Content("  "), render_plain(row.hash.text, QUIET), width)

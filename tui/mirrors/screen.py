@@ -30,6 +30,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError, LockwardenError
 from lockwarden.tui.mirrors import render
 from lockwarden.tui.mirrors.progress import ComparisonProgress
+from lockwarden.tui.mirrors.subject import MirrorSubject
 from lockwarden.tui.mirrors.writing import approve_mirror, is_shareable
 from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff
 from lockwarden.tui.render.prose import render_hint, render_message
@@ -54,10 +55,10 @@ _PROGRESS_SECONDS = 0.2
 
 
 class MirrorScreen(BaseScreen):
-    """Guides the user from a mirror's URL to the written approval. Only identical packages are preselected."""
+    """Guides the user from a mirror's URL to the written approval."""
 
     CSS_PATH = "screen.tcss"
-    AUTO_FOCUS = "#mirror-url"
+    AUTO_FOCUS = ""
     BINDINGS: ClassVar[list[BindingType]] = list(MIRROR_BINDINGS)
 
     def __init__(
@@ -66,13 +67,19 @@ class MirrorScreen(BaseScreen):
         reviews: Sequence[Review],
         suggested: SourceSpec | None,
         platforms: PlatformChoice,
-        on_written: Callable[[], object],
+        on_written: Callable[[], object] | None = None,
+        *,
+        subject: MirrorSubject | None = None,
     ) -> None:
-        """With automatic `platforms`, every package on the mirror is compared."""
+        """With automatic `platforms`, every package on the mirror is compared.
+
+        With a `subject`, only its packages are compared, and their approval starts at once.
+        """
         super().__init__()
         self._access, self._reviews, self._mirror, self._on_written = access, reviews, suggested, on_written
         requested = frozenset[Platform]().union(*(review.platforms for review in reviews))
         self._platforms = PlatformChoice(requested=requested, all_platforms=True) if platforms.explain else platforms
+        self._subject = subject
         self._packages: tuple[MirrorPackage, ...] = ()
         self._selected = frozenset[int]()
         self._save_source = True
@@ -108,6 +115,10 @@ class MirrorScreen(BaseScreen):
         self._draw()
         self._show_summary()
         self.set_interval(_PROGRESS_SECONDS, self._show_progress)
+        if self._subject is None:
+            self.set_focus(field)
+        else:
+            self._start_comparison(field.value, release_count=1)
 
     def on_resize(self) -> None:
         self._draw()
@@ -145,9 +156,10 @@ class MirrorScreen(BaseScreen):
     @on(OptionList.OptionHighlighted)
     def _draw_detail(self) -> None:
         if (package := self._highlighted) is not None:
+            is_selected = any(package is other for other in self._selection)
             title = f"{package.provider.address} ({render.format_platforms(package)})"
             self.query_one("#mirror-detail").border_title = render_plain(title)
-            self._show("#mirror-detail ProseView", partial(render.render_detail, package))
+            self._show("#mirror-detail ProseView", partial(render.render_detail, package, is_selected=is_selected))
         self.refresh_bindings()
 
     @property
@@ -198,8 +210,12 @@ class MirrorScreen(BaseScreen):
             self._packages, self._selected = (), frozenset()
             self._draw()
             releases = {(entry.address, entry.version) for item in self._reviews for entry in item.lock_file.entries}
-            self._comparison = ComparisonProgress(len(releases))
-            self._start(partial(self._compare, location), self._comparison.describe())
+            self._subject = None
+            self._start_comparison(location, len(releases))
+
+    def _start_comparison(self, location: str, release_count: int) -> None:
+        self._comparison = ComparisonProgress(release_count)
+        self._start(partial(self._compare, location), self._comparison.describe())
 
     async def _compare(self, location: str) -> None:
         mirror = self._mirror
@@ -209,13 +225,37 @@ class MirrorScreen(BaseScreen):
             self.lockwarden.setup.parse_source(location)  # Rejects a location that the user could not enter either.
         if mirror.kind not in MIRROR_KINDS:
             raise InputError(f"{location} is not a mirror", hint=f"enter {_EXAMPLES}")
-        reviews = await self._access.audit(self._reviews, mirror, self._platforms, self._record_event)
+        reviews = await self._audit(mirror)
         self._save_source = await asyncio.to_thread(is_shareable, self.lockwarden.setup.store, mirror, reviews)
         self._packages = await asyncio.to_thread(compare_mirror_for_roots, reviews)
         self._mirror = mirror
-        self._selected = self._find_indexes(MirrorStatus.IDENTICAL)
+        if self._subject is None:
+            self._selected = self._find_indexes(MirrorStatus.IDENTICAL)
+        else:
+            self._selected = self._find_subject(self._subject)
         self._draw()
         self.query_one(VimList).focus()
+
+        if self._subject is not None and not self._selected:
+            self.show_message("the package cannot be approved, or the mirror has replaced it since the audit")
+        elif self._subject is not None and self.is_on_top:
+            self._finish_task()
+            await self._approve(mirror)
+
+    async def _audit(self, mirror: SourceSpec) -> Sequence[Review]:
+        if self._subject is None:
+            return await self._access.audit(self._reviews, mirror, self._platforms, self._record_event)
+        platforms = PlatformChoice(requested=self._subject.platforms)
+        return await self._access.audit(self._reviews, mirror, platforms, self._record_event, self._subject.address)
+
+    def _find_subject(self, subject: MirrorSubject) -> frozenset[int]:
+        """Return the packages that the problem named, if they still have the hashes that the user has seen."""
+        indexes = set()
+        for index, package in enumerate(self._packages):
+            is_same = package.on_mirror is not None and not subject.hashes.isdisjoint(package.on_mirror.hashes)
+            if is_same and subject.platforms.issuperset(package.platforms) and render.is_selectable(package):
+                indexes.add(index)
+        return frozenset(indexes)
 
     def _find_indexes(self, status: MirrorStatus) -> frozenset[int]:
         return frozenset(index for index, package in enumerate(self._packages) if package.status is status)
@@ -223,6 +263,8 @@ class MirrorScreen(BaseScreen):
     def explain_disabled(self, action: str) -> str:
         if action not in {"approve", "select", "select_repackaged", "diff", "save_source"}:
             return ""
+        if self._comparison is not None:
+            return "the mirror is still being compared"
         if (package := self._highlighted) is None:
             return "type the mirror's URL and press enter first"
         repackaged = self._find_indexes(MirrorStatus.REPACKAGED)
@@ -282,12 +324,19 @@ class MirrorScreen(BaseScreen):
             return await self._access.diff(package.uses[0][0], mirror, package, self._record_event)
 
         message = await approve_mirror(
-            self, mirror, self._packages, self._selection, save_source=self._save_source, compare_files=compare_files
+            self,
+            mirror,
+            self._packages,
+            self._selection,
+            save_source=self._save_source,
+            stops_at_expiry=self._subject is None,
+            compare_files=compare_files,
         )
         if message:
             app = self.lockwarden
             self.dismiss(None)
-            self._on_written()
+            if self._on_written is not None:
+                self._on_written()
             app.show_message(message)
 
     def action_edit(self) -> None:

@@ -58,6 +58,7 @@ async def approve_mirror(
     selected: Sequence[MirrorPackage],
     *,
     save_source: bool,
+    stops_at_expiry: bool,
     compare_files: Callable[[MirrorPackage], Awaitable[PackageDiff]],
 ) -> str:
     """Ask for a reason if one is needed, preview the edits to every affected root and write them.
@@ -73,7 +74,10 @@ async def approve_mirror(
         get_identity = partial(setup.store.get_identity, reviews[0].lock_file)
         draft: ApprovalDraft | None = await screen.app.push_screen_wait(
             ApprovalScreen(
-                partial(render_mismatches, mismatches), today=reviews[0].context.today, get_identity=get_identity
+                partial(render_mismatches, mismatches),
+                today=reviews[0].context.today,
+                get_identity=get_identity,
+                stops_at_expiry=stops_at_expiry,
             )
         )
         if draft is None:

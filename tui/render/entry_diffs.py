@@ -42,17 +42,19 @@ def render_diffs(
     width: int,
     *,
     is_unfolded: bool,
+    subject: str = "",
 ) -> Iterator[Content]:
-    """Render the selected row's diffs, and then the rest of the change."""
+    """Render the selected row's diffs, and then the rest of the change. `subject` names the row's provider."""
+    heading = "The rest of the change:"
+    if not selected:
+        heading = f"{subject or 'The selection'} is unchanged. These entries have changed:"
 
     def render_all() -> Iterator[Content]:
         for index, diff in enumerate((*selected, *others)):
             if index:
                 yield Content("")
             if index == len(selected):
-                yield Content.styled(
-                    "The rest of the change:" if selected else "This row is unchanged. The change:", _HEADING
-                )
+                yield from wrap_hanging(Content(""), render_plain(heading, _HEADING), width)
             yield from _render_title(overview, diff, width)
             yield from _render_rows(diff.rows, width, is_unfolded=is_unfolded)
         for index, edit in enumerate(edits, len(selected) + len(others)):

@@ -241,7 +241,7 @@ def _list_upgrade_facts(upgrade: Upgrade) -> Iterator[Fact]:
     if upgrade.release_notes:
         yield Fact("Changelog", render_link(upgrade.release_notes))
     if upgrade.roots_behind:
-        yield Fact("Behind", render_plain(_describe_roots_behind(upgrade)))
+        yield Fact("Elsewhere", render_plain(_describe_roots_behind(upgrade)))
 
 
 def _describe_roots_behind(upgrade: Upgrade) -> str:
@@ -250,7 +250,8 @@ def _describe_roots_behind(upgrade: Upgrade) -> str:
     versions = str(newest)
     if oldest != newest:
         versions = f"{oldest} to {newest}"
-    text = f"{format_count(len(paths), 'other root')} on {versions}"
+    if len(paths) == 1:
+        return f"{summarize_roots(paths, None)} is still on {versions}"
     if len(paths) <= _MAX_NAMED_ROOTS:
-        text += f": {summarize_roots(paths, None)}"
-    return text
+        return f"{summarize_roots(paths, None)} are still on {versions}"
+    return f"{format_count(len(paths), 'other root')} are still on {versions}"

@@ -33,7 +33,7 @@ COLUMNS: Final[Definitions] = (
         "Verified",
         "whether Lockwarden computed the hash locally, from a package that passed its checksum and signature checks",
     ),
-    ("not needed", "in the Verified column: the hash was confirmed without downloading its package"),
+    ("not downloaded", "in the Verified column: the hash was confirmed without downloading its package"),
     ("not locked", "a source has this hash, but the lock file does not"),
     (
         UNKNOWN_PLATFORM,
@@ -67,6 +67,7 @@ TERMS: Final[Definitions] = (
     ("Incomplete", "there are no errors, but some checks could not be completed"),
     ("Checking", "the audit is still running, with no errors so far"),
     ("Passed", "all checks completed without errors"),
+    ("All solved", "only the Git commands below the header remain"),
     ("Ready to commit", "the commit hook would accept the uncommitted changes"),
     ("to review", "a change that is worth a look, such as a downgrade, but that `check` does not count as a warning"),
     ("package mismatch", "a mirror serves another package than the origin registry for the same platform"),

@@ -1,4 +1,7 @@
-"""The TUI text of each hint action. `⟨name⟩` is replaced with a key and `{name}` with an argument of the hint."""
+"""The TUI text of each hint action. `⟨name⟩` is replaced with a key and `{name}` with an argument of the hint.
+
+A text names at most one key, as "press ⟨name⟩ to …".
+"""
 
 from __future__ import annotations
 
@@ -8,16 +11,15 @@ from typing import Final
 from lockwarden.core.values import Action
 
 TEMPLATES: Final[Mapping[Action, str]] = {
-    Action.ACCEPT_REPLACEMENT: "ask the publisher before you press ⟨decide⟩ to drop or add a hash",
+    Action.ACCEPT_REPLACEMENT: "ask the publisher before you drop or add a hash by hand",
     Action.ACCEPT_MOVED_MODULE: (
-        "find out why the module changed upstream; press ⟨module diff⟩ to see the changes and "
-        "⟨accept module⟩ to lock them"
+        "find out why the module changed upstream before you lock it; press ⟨module diff⟩ to see the changes"
     ),
-    Action.ADD_DIRECT_SOURCE: "press ⟨sources⟩ and add `direct` (the origin registry)",
-    Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ and add {url} as a source",
-    Action.ADD_OCI_SOURCE: "press ⟨sources⟩ and add the provider's OCI repository as oci://REGISTRY/REPOSITORY",
+    Action.ADD_DIRECT_SOURCE: "press ⟨with origin⟩ to add the origin registry to the sources",
+    Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ to add {url} as a source",
+    Action.ADD_OCI_SOURCE: "press ⟨sources⟩ to add the provider's OCI repository as oci://REGISTRY/REPOSITORY",
     Action.ADD_ORIGIN: "press ⟨with origin⟩ to check the origin registry too",
-    Action.ADD_SOURCE: "press ⟨sources⟩ and add a source to check against, such as `direct` (the origin registry)",
+    Action.ADD_SOURCE: "press ⟨sources⟩ to add a source to check against, such as `direct` (the origin registry)",
     Action.ADD_TO_MIRROR: "add the package to the mirror",
     Action.ALLOW_HTTP: (
         "use HTTPS, or restart with `--insecure-http`; by default plain HTTP is allowed only for loopback addresses"
@@ -29,46 +31,38 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         "if you now use {client_name}, restart with `--client {client}` and review again. Terraform and "
         "OpenTofu differ in how they check signatures and resolve hashicorp/* providers"
     ),
-    Action.CHECK_PLATFORM: "press ⟨sources⟩ and select {platform} to check it too",
+    Action.CHECK_PLATFORM: "press ⟨sources⟩ to add {platform} to the check",
     Action.DIFF_MODULE: (
         "press ⟨module diff⟩ to review the module's changes. If they are expected, a maintainer must merge "
         "despite the failing CI check"
     ),
-    Action.CHOOSE_PLATFORMS: "press ⟨sources⟩, turn off automatic platforms and select each one that you need",
+    Action.CHOOSE_PLATFORMS: "press ⟨sources⟩ to choose each platform that you need",
     Action.DROP_PLATFORM: "quit and run `lockwarden fix {options}` if you no longer need it",
     Action.FETCH_MODULES: "press ⟨fetch modules⟩ to download remote modules and read their requirements",
     Action.FILL_MIRROR: "run `lockwarden fill-mirror --output {output}` in a shell",
     Action.FIX: "press ⟨fix⟩ to {purpose}",
-    Action.FOLLOW_CONSTRAINTS: "press ⟨fix⟩",
+    Action.FOLLOW_CONSTRAINTS: "press ⟨fix⟩ to follow the constraints",
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
     Action.GO_ONLINE: "restart without `--offline`",
-    Action.COMPARE_MIRROR: "press ⟨sources⟩, then ⟨compare mirror⟩ to compare and approve the mirror's packages",
+    Action.COMPARE_MIRROR: "press ⟨approve package⟩ to compare and approve the mirror's package",
     Action.COMPARE_REGISTRIES: "quit and run `lockwarden compare-registries` to see how the packages differ",
-    Action.REVIEW_MISMATCH: "press ⟨sources⟩, then ⟨compare mirror⟩ to see how the package differs",
+    Action.REVIEW_MISMATCH: "press ⟨approve package⟩ to see how the package differs",
     Action.INSPECT_MIRROR_PACKAGE: (
-        "press ⟨sources⟩ and select {platform} to check its package, then ask the mirror's administrator "
-        "about the mismatch"
+        "press ⟨sources⟩ to add {platform} to the check. Ask the mirror's administrator about the mismatch"
     ),
-    Action.INSPECT_RELEASE: "press ⟨fix⟩ to see the key of {release}",
-    Action.INSPECT_SIGNATURES: "press ⟨keys⟩ to see the signatures and why they were not accepted",
+    Action.INSPECT_RELEASE: "ask the publisher about the key of {release}",
+    Action.INSPECT_SIGNATURES: "press ⟨key tab⟩ to see the signatures and why they were not accepted",
     Action.INSTALL_AND_LOCK_MODULE: "run `init` to install the module, then press ⟨accept module⟩ to lock it",
-    Action.LIST_MODULES: "press ⟨modules⟩ to list the module calls",
-    Action.LOCK_HASHES: "press ⟨accept⟩ to add the suggested hashes and ⟨write⟩ to write them",
-    Action.LOCK_LOST_PLATFORM: (
-        "{platform} no longer has an h1 hash; press ⟨sources⟩ to select {platform}, ⟨accept⟩ to add its "
-        "hashes and ⟨write⟩ to write them"
-    ),
+    Action.LIST_MODULES: "choose a module call from the list",
+    Action.LOCK_HASHES: "press ⟨fix⟩ to add the missing hashes",
+    Action.LOCK_LOST_PLATFORM: "{platform} no longer has an h1 hash; after the merge, press ⟨fix⟩ to add it",
     Action.LOCK_MODULE: "review the module, then press ⟨accept module⟩ to lock it",
     Action.LOCK_MODULE_REVISION: "once the source is reachable, press ⟨accept module⟩ to record the module's revision",
-    Action.LOCK_PLATFORM: (
-        "press ⟨sources⟩ to select {platform}, ⟨accept⟩ to add its hashes and ⟨write⟩ to write them"
-    ),
-    Action.LOCK_PLATFORMS: (
-        "press ⟨sources⟩ to choose platforms, ⟨accept⟩ to add their hashes and ⟨write⟩ to write them"
-    ),
+    Action.LOCK_PLATFORM: "press ⟨fix⟩ to add the hashes for {platform}",
+    Action.LOCK_PLATFORMS: "press ⟨fix⟩ to add the missing hashes",
     Action.MOVE_CACHE: "set XDG_CACHE_HOME to a writable directory, or restart with `--no-cache`",
     Action.MOVE_FILE_OUTSIDE: "move the CLI configuration outside the working tree to use it with a base revision",
-    Action.PIN_KEY: "press ⟨keys⟩, then ⟨trust key⟩ to pin {fingerprint} for {address}",
+    Action.PIN_KEY: "press ⟨pin⟩ to pin {fingerprint} for {address}",
     Action.PIN_MANUALLY: "edit the Terragrunt `source` by hand and set it to {source}",
     Action.PRUNE: "quit, and run `lockwarden fix --prune` to remove its entry",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨query modules⟩ to query it",
@@ -87,20 +81,17 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.REPAIR_MODULE_LOCK: (
         "remove this `module` block from the module lock file, then press ⟨accept module⟩ to lock the module again"
     ),
-    Action.REPLACE_HASHES: ("replace these hashes: press ⟨accept⟩ to add the suggested ones and ⟨write⟩ to write them"),
+    Action.REPLACE_HASHES: "press ⟨fix⟩ to replace the invalid hashes",
     Action.RESOLVE_CONFLICT: "press ⟨resolve⟩ to compare both sides and resolve the conflict",
     Action.RESTART_WRITABLE: "restart without `--read-only`, or restart `lockwarden serve` with `--write`",
     Action.RESTORE_PLATFORMS: "unless this is intended, press ⟨fix⟩ to lock the same platforms as before",
-    Action.REVIEW_AND_LOCK: (
-        "review the package first. To add {hashes} to the lock file, press ⟨sources⟩ to select {platform}, "
-        "⟨accept⟩ to add them and ⟨write⟩ to write them"
-    ),
-    Action.REVIEW_ENTRY: "review the provider's hashes, and press ⟨keys⟩ to see its signing keys",
+    Action.REVIEW_AND_LOCK: "press ⟨sources⟩ to add {platform} to the check, so that {hashes} can be locked",
+    Action.REVIEW_ENTRY: "review the provider's hashes, and press ⟨key tab⟩ to see its signing keys",
     Action.SEARCH_RECURSIVELY: "found {path} in a subdirectory; restart with `--recursive`, or {alternative}",
     Action.SELECT_POLICY: (
         "if you trust the policy, take ownership of it with `chown`, or restart with `--policy` and its path"
     ),
-    Action.SHOW_FINGERPRINT: "use the signing key's full fingerprint; press ⟨keys⟩ to see it",
+    Action.SHOW_FINGERPRINT: "use the signing key's full fingerprint, which the Key tab shows",
     Action.SIGN_APPROVALS: "`lockwarden approve-sign`",
     Action.TRACK_LOCK_FILE: (
         "add an ignored lock file to Git with `git add --force`, or restart with its path instead of `--recursive`"
@@ -111,6 +102,6 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     ),
     Action.UNSET_VARIABLE: "restart with {name} unset, or press ⟨base⟩ to choose another base revision",
     Action.TAKE_SIDE: "press ⟨switch version⟩ to choose a side's version",
-    Action.UPGRADE: "select {name} and press ⟨versions⟩ to lock {version}",
-    Action.USE_NEW_RULES: "to review the roots under the new rules, press ⟨base⟩ and choose “no base”",
+    Action.UPGRADE: "press ⟨versions⟩ to lock {version}",
+    Action.USE_NEW_RULES: "to review the roots under the new rules, press ⟨base⟩ to choose “no base”",
 }

@@ -1,15 +1,16 @@
 """Render hints for the TUI, naming the keys that the user has configured."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from contextvars import ContextVar
 from string import Formatter
 from types import MappingProxyType
-from typing import Final
+from typing import Final, Protocol, runtime_checkable
 
 from textual.keys import format_key
 
-from lockwarden.core.values import Hint
+from lockwarden.core.values import Action, Hint
 from lockwarden.tui.render.hint_templates import TEMPLATES
 
 KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
@@ -23,6 +24,9 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "resolve": ("review.resolve", "m"),
         "keys": ("review.keys", "K"),
         "trust key": ("keys.trust", "t"),
+        "pin": ("review.trust", "t"),
+        "close key tab": ("keys.close", "escape"),
+        "approve package": ("review.approve_package", "C"),
         "diff": ("review.diff", "d"),
         "platforms": ("review.coverage", "c"),
         "hashes tab": ("review.tab_hashes", "1"),
@@ -71,6 +75,30 @@ _KEY_LABELS: Final = MappingProxyType({"enter": "enter"})
 _PLACEHOLDER: Final = re.compile(f"⟨({'|'.join(KEYS)})⟩")
 _keymap: Final[ContextVar[Mapping[str, str]]] = ContextVar("keymap", default=MappingProxyType({}))
 """The user's key overrides for the running app."""
+_screen: Final[ContextVar[object]] = ContextVar("screen", default=None)
+"""The screen for which text is being rendered."""
+_WAYS_TO_SCREENS: Final = {
+    "review": "go back to the review",
+    "modules": "open the list of modules",
+    "resolving": "open the merge conflict",
+}
+_NEED_SUBJECT: Final = frozenset({Action.PIN_KEY, Action.UPGRADE})
+"""On another screen, the same key could act on another signing key or version."""
+
+
+@runtime_checkable
+class HasKeys(Protocol):
+    def has_key(self, name: str) -> bool: ...
+
+
+@contextmanager
+def use_keys_of(screen: object) -> Iterator[None]:
+    """Within this block, hints name only keys that the screen has."""
+    token = _screen.set(screen)
+    try:
+        yield
+    finally:
+        _screen.reset(token)
 
 
 def render_hint_text(text: str) -> str:
@@ -79,11 +107,37 @@ def render_hint_text(text: str) -> str:
         return text
     if text.action is None:
         return "".join(map(render_hint_text, text.parts)) or str(text)
+
+    template, screen = TEMPLATES[text.action], _screen.get()
+    for key in list_keys(template):
+        if not isinstance(screen, HasKeys) or screen.has_key(key):
+            continue
+        if text.action in _NEED_SUBJECT:
+            return str(text)
+        binding_id, _ = KEYS[key]
+        template = template.replace(f"press ⟨{key}⟩", _WAYS_TO_SCREENS[binding_id.partition(".")[0]])
+    if text[:1].isupper():
+        template = template[0].upper() + template[1:]
+
     # Keys and arguments are substituted separately, because either can contain the other's delimiters.
     return "".join(
         expand_keys(literal) + (text.arguments[name] if name else "")
-        for literal, name, _, _ in Formatter().parse(TEMPLATES[text.action])
+        for literal, name, _, _ in Formatter().parse(template)
     )
+
+
+def list_keys(template: str) -> tuple[str, ...]:
+    """Return the names of a template's placeholders."""
+    return tuple(_PLACEHOLDER.findall(template))
+
+
+def list_hint_keys(text: str) -> tuple[str, ...]:
+    """Return the names of the placeholders in a hint's TUI text."""
+    if not isinstance(text, Hint):
+        return ()
+    if text.action is not None:
+        return list_keys(TEMPLATES[text.action])
+    return tuple(key for part in text.parts for key in list_hint_keys(part))
 
 
 def set_hint_keymap(keymap: Mapping[str, str]) -> None:
@@ -96,9 +150,13 @@ def expand_keys(template: str) -> str:
     return _PLACEHOLDER.sub(_format_placeholder, template)
 
 
+def get_configured_keys(name: str) -> list[str]:
+    binding_id, default = KEYS[name]
+    return [key.strip() for key in _keymap.get().get(binding_id, default).split(",")]
+
+
 def _format_placeholder(match: re.Match[str]) -> str:
-    action, default = KEYS[match[1]]
-    keys = [candidate.strip() for candidate in _keymap.get().get(action, default).split(",")]
+    keys = get_configured_keys(match[1])
     # Prefer a letter, because an arrow could be mistaken for the hint glyph.
     preferred = next((candidate for candidate in keys if candidate not in _ARROWS), keys[0])
     modifiers, plus, key = preferred.rpartition("+") if preferred != "+" else ("", "", preferred)

@@ -215,7 +215,7 @@ class RowLayout:
             change = row.group.signer_change
             is_explained = any(concern.code in _EXPLAINS_SIGNER for concern in row.concerns)
             if change in _SIGNER_CHANGES and not is_explained:
-                notes.append(_SIGNER_CHANGES[change])
+                notes.append(_describe_signer_change(change, row))
         if not row.is_heading:
             notes += self._list_caveats(row)
         return _Parts(scope, list_phrases(row.concerns), notes)
@@ -320,3 +320,11 @@ def _break_line(text: str, width: int) -> list[str]:
         return [escape_and_limit(text)] if text else []
     first, _, _ = text[: width + 1].rpartition(" ")
     return [shorten(part, width) for part in (first, text[len(first) :].lstrip()) if part]
+
+
+def _describe_signer_change(change: SignerChange, row: Row) -> str:
+    # Mirrors serve no signatures, so the release must not read as unsigned.
+    audit = next((entry.provider.audit for entry in row.entries if entry.provider is not None), None)
+    if change is SignerChange.NEW_UNKNOWN and audit is not None and audit.origin is None:
+        return "signature not checked"
+    return _SIGNER_CHANGES[change]

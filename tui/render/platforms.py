@@ -10,6 +10,7 @@ from lockwarden.core.coverage.chain import ChainVerdict
 from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.reports.model.platform_concerns import list_platforms
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform
@@ -31,6 +32,7 @@ _RESULTS: Final = {
 _WORKS_WITH_BAD_HASH: Final = (Indicator("▲", ColorRole.WARNING), "`init` would not notice the bad hash")
 _WORST_FIRST: Final = list(Installability)
 _DISPLAY_ORDER: Final = [item for item in Installability if item is not Installability.OPEN] + [Installability.OPEN]
+_NO_HASH: Final = "none"
 _LOCKED_WIDTH: Final = len("Locked hashes")
 
 _Cell = ChainVerdict | Coverage
@@ -70,8 +72,13 @@ def render_platforms(
             columns = f"{platform!s:<{name_width}}  {_list_schemes(provider, entry, platform):<{_LOCKED_WIDTH}}  "
             prefix = Content.styled(f"{indicator.glyph} ", indicator.style)
             yield from wrap_hanging(prefix, render_plain(columns) + Content.styled(text, indicator.style), width)
+        # That the package was not checked would hide the more useful fact.
+        unlocked = [platform for platform in platforms if _list_schemes(provider, entry, platform) == _NO_HASH]
+        lead = ""
+        if result is Installability.OPEN and unlocked:
+            lead = f"No hash is locked for {list_platforms(unlocked)}. "
         for reason, hint in reasons:
-            text = format_sentence(render_hint_text(reason))
+            text, lead = lead + format_sentence(render_hint_text(reason)), ""
             yield from wrap_hanging(Content("    "), render_plain(text, QUIET), width)
             yield from render_hint(hint if with_hints else "", width, prefix="    → ")
 
@@ -114,4 +121,4 @@ def _list_schemes(provider: ProviderReview, entry: LockedProvider, platform: Pla
     has_unmatched = any(row.hash in locked and row.verdict is Verdict.UNCHECKED for row in provider.rows)
     if has_unmatched:
         return "unknown"
-    return "none"
+    return _NO_HASH

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from msgspec import Struct
 from textual.content import Content
 
+from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Audit, Problem, format_source
 from lockwarden.core.reports.model.configuration_lines import format_configuration_line
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
@@ -15,7 +16,9 @@ from lockwarden.core.reports.model.result import UsedConfiguration
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.mentions import mentions
@@ -109,6 +112,8 @@ def render_main_reason(provider: ProviderReview, row: HashRow, width: int) -> It
         text += f" {format_sentence(describe_hash_location(row))}"
     elif result is HashResult.APPROVED:  # The reason starts with the same word.
         text = format_sentence(next(reasons, result.text))
+    elif unsigned := describe_unsigned_package(provider, row):
+        text += f" {format_sentence(unsigned)}"
     else:
         text += f" {format_sentence(render_hint_text(next(reasons, '')))}"
     indicator = get_result_indicator(result)
@@ -119,6 +124,19 @@ def render_main_reason(provider: ProviderReview, row: HashRow, width: int) -> It
         yield rest[0].truncate(width - 1) + Content.styled("…", QUIET)
     else:
         yield from rest
+
+
+def describe_unsigned_package(provider: ProviderReview, row: HashRow) -> str:
+    """Name the copy that has this hash, if the publisher's signed checksums rule it out. Otherwise return ""."""
+    if provider.audit is None or row.verdict not in {Verdict.UNEXPLAINED, Verdict.DISOWNED, Verdict.OFFERED}:
+        return ""
+    checksums = Evidence(provider.audit).zh_list
+    if checksums is None or not checksums.authenticated or not checksums.complete:
+        return ""
+    copies = [item for item in row.observations if isinstance(item, ComputedLocally) and item.package_zh is not None]
+    if not copies or any(copy.package_zh in checksums.hashes for copy in copies):
+        return ""
+    return f"the publisher did not sign {provider.audit.name_source(copies[0].source)}'s {copies[0].platform} package"
 
 
 def render_reasons(row: HashRow, width: int) -> Iterator[Content]:

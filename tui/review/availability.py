@@ -34,12 +34,14 @@ _NOT_RECORDABLE = {
     Verdict.CONFIRMED: "this hash is confirmed and satisfies the policy, so it needs no approval",
 }
 _NOT_ADDED = "this hash is not in the lock file; press ⟨decide⟩ to add it before approving it"
-_KEY_CHANGED = "the signing key changed; press ⟨keys⟩ to inspect it, then pin it if the publisher confirms it"
+_KEY_CHANGED = "the signing key changed; if the publisher confirms the new one, press ⟨pin⟩ to pin it"
 _HASH_NOT_FOCUSED = "select a hash first (press ⟨right⟩)"
 _HASH_ACTIONS = frozenset({"decide", "record", "mark", "copy"})
 _REVIEW_ACTIONS = _HASH_ACTIONS | {"redo", "browse"}
 """The actions that need the selected lock file to be readable."""
-_DIRECTORY_ACTIONS = frozenset({"base", "edit", "export", "fetch_modules", "fix", "modules", "sources", "write"})
+_DIRECTORY_ACTIONS = frozenset(
+    {"approve_package", "base", "edit", "export", "fetch_modules", "fix", "modules", "sources", "write"}
+)
 """The actions that read or write relative paths."""
 
 
@@ -50,6 +52,8 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
         return "the working directory no longer exists"
     if action == "undo":
         return _explain_undo_disabled(view)
+    if action == "copy" and view.state.tab is Tab.KEY:
+        return ""
     if action in _REVIEW_ACTIONS:
         return _NO_REVIEW if view.review is None else _explain_review_action(action, view, view.review)
     match action:
@@ -71,7 +75,11 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
             return "write or undo your unsaved changes before choosing another version"
         case "deny" if any(concern.code is ProblemCode.VERSION_DENIED for concern in view.concerns):
             return "this version is already denied"
-        case "versions" | "deny":
+        case "approve_package" if setup.mirrors is None:
+            return "comparing a mirror needs network access to the origin registry"
+        case "approve_package" if view.overview.unsaved:
+            return "write or undo your unsaved changes before approving a mirror's package"
+        case "versions" | "deny" | "approve_package":
             return "" if view.provider is not None else "select a locked provider"
         case "restore":
             return "" if list_restorable(view) else "select a deleted lock file"
@@ -110,6 +118,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
         return not explain_disabled(action, view, setup)
 
     offered = {
+        "copy": state.tab is Tab.KEY,
         "resolve": is_enabled("resolve"),
         "open_roots": is_enabled("open_roots"),
         "write": is_enabled("write"),
@@ -128,7 +137,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
     }
     if is_in_tab and state.tab is Tab.KEY:
         next_steps = [action for action in ("undo", "fix") if offered[action] and view.files.history]
-        return ["trust", *next_steps, "unpin", "deny_key", "copy", "export", "finding(1)", "app.help", "close", "leave"]
+        return [*next_steps, "unpin", "deny_key", "copy", "export", "finding(1)", "app.help", "close", "leave"]
     actions = [action for action, is_offered in offered.items() if is_offered]
     actions += filter(is_enabled, ("versions", "deny"))
     actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "ask_again", "modules"]

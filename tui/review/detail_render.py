@@ -38,6 +38,7 @@ from lockwarden.tui.render.prose import render_field, render_heading, render_mes
 from lockwarden.tui.render.reasons import (
     FileNote,
     describe_hash_location,
+    describe_unsigned_package,
     iter_published_keys,
     render_entry_line,
     render_file_notes,
@@ -75,10 +76,16 @@ def _render_hash_lines(
 ) -> Iterator[Content]:
     is_waiting = provider.is_pending and not row.is_blocking
     indicator, label = describe_row_verdict(row, waiting=is_waiting)
-    label = label if is_waiting or label == row.verdict else f"{row.verdict}, {label}"
+    is_approved = not is_waiting and label != row.verdict
+    unsigned = describe_unsigned_package(provider, row)
+    if is_approved and row.approval is not None:
+        label = f"approved by {row.approval.by}; {unsigned or 'no trusted source confirms it'}"
+    elif unsigned:
+        label += f": {unsigned}"
     yield from render_field("hash", render_plain(row.hash.text, "bold"), width)
     yield from render_field("verdict", render_plain(f"{indicator.glyph} {label}", indicator.style), width)
-    yield from render_field("decision", str(decision), width)
+    if not is_approved or decision is not Decision.UNDECIDED:
+        yield from render_field("decision", str(decision), width)
     yield from render_field("lock file", describe_hash_location(row), width)
     yield from render_field("platforms", row.label or "not known yet", width)
     yield from render_heading("Reasons", width)

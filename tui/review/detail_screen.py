@@ -2,8 +2,10 @@
 
 from collections.abc import Iterator, Sequence
 from enum import Enum, auto
+from functools import partial
 from typing import ClassVar, Final, Protocol
 
+from msgspec.structs import replace
 from textual import work
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -17,15 +19,17 @@ from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.drift import render_file_drift
-from lockwarden.tui.render.explanation import Situation, choose_step, render_concern
+from lockwarden.tui.render.explanation import Situation, render_concern
 from lockwarden.tui.render.facts import list_facts, render_facts
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.reasons import collect_configuration_notes, collect_file_notes, format_provider_name
 from lockwarden.tui.render.root_names import name_root
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.review.detail_render import render_hash_detail, render_provider_detail
+from lockwarden.tui.review.steps import Step, choose_steps
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import bind_help
+from lockwarden.tui.screens.hint_keys import get_binding, name_hint_action
 from lockwarden.tui.state import review_state as state
 from lockwarden.tui.state.ports import RereleaseLookup
 from lockwarden.tui.state.review_state import ReviewState, Tab
@@ -36,6 +40,11 @@ from lockwarden.tui.widgets.notice import Notice
 from lockwarden.tui.widgets.prose_view import ProseView
 
 _HASH_ACTIONS: Final = frozenset({"decide", "copy", "record"})
+_FORWARDED_KEYS: Final = (
+    *("accept", "approve package", "base", "fetch modules", "fix", "key tab", "pin", "rerun"),
+    *("resolve", "restore", "sources", "versions", "with origin", "write"),
+)
+"""The keys that hints name. They close the details, and act on the review."""
 _NO_HASH_MESSAGE: Final = "no hash is shown here; go back, select a hash and press ⟨open⟩"
 
 
@@ -61,6 +70,10 @@ class UnderlyingReview(Protocol):
 
     def explain_disabled(self, action: str) -> str:
         """Return why an action is disabled, or an empty string."""
+
+    def describe_situation(self) -> Situation: ...
+
+    async def perform(self, action: str) -> None: ...
 
     def navigate(self, state: ReviewState) -> None: ...
 
@@ -110,6 +123,8 @@ class DetailScreen(BaseScreen):
         self._topic = topic
         self._rereleases: dict[HashKey, tuple[ProviderReview, tuple[Rerelease, ...]]] = {}
         """Cache lookup results per hash, with the provider review they were computed for."""
+        for name in _FORWARDED_KEYS:
+            self.offer_key(name, partial(review.perform, get_binding(name).action), show=False)
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="detail"):
@@ -178,10 +193,22 @@ class DetailScreen(BaseScreen):
             provider, row, decision, width, review_context=screen.review.context, rereleases=rereleases
         )
 
+    def _list_steps(self) -> list[Step]:
+        review = self._review_screen
+        situation = replace(review.describe_situation(), key_at_cursor=None, explain_key=self._explain_key)
+        steps = choose_steps(review.view, situation)
+        return [steps[concern] for concern in review.view.concerns]
+
+    def _explain_key(self, name: str) -> str:
+        if not self.has_key(name):
+            return "this screen uses the key for another action"
+        action = get_binding(name).action
+        return self.explain_disabled(action) or self._review_screen.explain_disabled(action)
+
     def _render_concerns(self, width: int) -> Iterator[Content]:
         """Render every problem in full, since the review screen may have had room for only the first."""
-        for concern in self._review_screen.view.concerns:
-            yield from render_concern(concern, choose_step(concern, Situation()), width)
+        for concern, step in zip(self._review_screen.view.concerns, self._list_steps(), strict=True):
+            yield from render_concern(concern, step.text, width)
             meaning = f"{concern.code}: {describe_problem_code(concern.code).description}"
             yield from wrap_hanging(Content("  "), render_plain(meaning, QUIET), width)
             yield Content("")
@@ -198,7 +225,8 @@ class DetailScreen(BaseScreen):
         return self._topic is not Topic.HASH
 
     def order_footer(self, shown: Sequence[str]) -> list[str]:
-        return [action for action in shown if action not in _HASH_ACTIONS or not self._shows_provider]
+        named = [name_hint_action(key) for step in self._list_steps() for key in step.keys]
+        return named + [action for action in shown if action not in _HASH_ACTIONS or not self._shows_provider]
 
     def explain_disabled(self, action: str) -> str:
         """Apply the review's rules, and disable hash actions when no hash is displayed."""

@@ -34,6 +34,7 @@ from lockwarden.tui.review.detail_pane import DetailPane
 from lockwarden.tui.review.hash_table import build_hash_lines
 from lockwarden.tui.review.header import Header, build_headline
 from lockwarden.tui.review.review_list import ReviewList
+from lockwarden.tui.review.steps import choose_steps
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.entry_diffs import list_entry_diffs
@@ -169,13 +170,11 @@ def _describe_selection(view: View) -> str:
 
 def _render_explanation(view: View, situation: Situation, width: int, pane_height: int) -> list[Content]:
     """Render the problems as sentences, and then as many facts as leave room for the hash table."""
-    review, provider, concerns = view.review, view.provider, view.concerns
+    provider, concerns = view.provider, view.concerns
     if view.state.tab is Tab.KEY:
         concerns = tuple(sorted(concerns, key=lambda concern: concern.code not in KEY_CODES))
-    steps = []
-    for concern in concerns:
-        is_dropped = review is not None and provider is not None and explanation.is_dropped(concern, review, provider)
-        steps.append(explanation.choose_step(concern, situation, is_dropped=is_dropped))
+    chosen = choose_steps(view, situation)
+    steps = [chosen[concern].text for concern in concerns]
 
     is_above_table = provider is not None and view.state.tab is Tab.HASHES
     max_lines = 1
@@ -267,7 +266,12 @@ def _render_diff_tab(view: View, row: Row, width: int) -> Iterator[Content]:
     yield from render_unsaved_edits(sessions, width)
     edits = [session.edit for session in sessions.values() if session.edit is not None]
     if selected or others or edits:
-        yield from render_diffs(view.overview, selected, others, edits, width, is_unfolded=view.state.is_diff_unfolded)
+        subject = ""
+        if row.group is not None:
+            subject = f"{view.overview.name_provider(row.group.key.address)} {row.group.key.version}"
+        yield from render_diffs(
+            view.overview, selected, others, edits, width, is_unfolded=view.state.is_diff_unfolded, subject=subject
+        )
     else:
         text = expand_keys("No lock file has changed. Press ⟨base⟩ to compare with a branch or a commit.")
         yield from wrap_hanging(Content(""), Content.styled(text, QUIET), width)

@@ -20,36 +20,36 @@ from lockwarden.core.reports.model.findings import iter_file_level_findings
 from lockwarden.core.reports.model.grouping import abbreviate_providers
 from lockwarden.core.reports.model.release_groups import RootEntry, summarize_roots
 from lockwarden.core.reports.model.summary import Summary, summarize_run
-from lockwarden.core.review.checks.denials import DENIAL_CODES
-from lockwarden.core.values import Action, ProblemCode, ProviderAddress
+from lockwarden.core.values import Action, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hints import Command, find_remedy, suggests
 from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.core.values.remedies import LockVersion, PinKey
 from lockwarden.tui.file_edits import add_written_files
-from lockwarden.tui.render.explanation import Situation
-from lockwarden.tui.render.hints import render_hint_text
-from lockwarden.tui.render.prose import format_sentence
+from lockwarden.tui.render.explanation import Refusal, Situation
 from lockwarden.tui.review.fix_preview import FixPlan, FixScreen, only_upgrades
 from lockwarden.tui.review.key_change import KeyChange, KeyChangeScreen, KeyChoice, find_key_change
+from lockwarden.tui.review.refusal_keys import find_only_remedy, offer_review_keys
 from lockwarden.tui.review.restoring import list_restorable
+from lockwarden.tui.review.steps import expects_repair
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
+from lockwarden.tui.screens.hint_keys import HintKeysScreen
 from lockwarden.tui.screens.workers import run_in_worker
 from lockwarden.tui.state.history import Write, WrittenFile
 from lockwarden.tui.state.listing import RowKind
 from lockwarden.tui.state.ports import Fixes
 from lockwarden.tui.state.previews import Preview, ProposedFile, build_preview
-from lockwarden.tui.state.review_state import Pane, Tab
 from lockwarden.tui.state.view import View
 
 _REFUSAL_CODES: Final = frozenset({ProblemCode.FIX_REFUSED, ProblemCode.FIX_INCOMPLETE})
-_NO_FIX: Final = "there is no automatic fix for this"
+_NO_FIX: Final = Refusal("there is no automatic fix for this")
 _MAX_NAMED_ROOTS: Final = 3
 
 
 class _Refusal(NamedTuple):
-    message: str
+    reason: Refusal
     summary: object
     """The entry's summary at the time. The refusal no longer applies once the result changes."""
 
@@ -72,16 +72,16 @@ class Fixer:
     def _can_write_fixes(self, view: View) -> bool:
         return not self.explain_disabled(view) and not self._screen.lockwarden.setup.is_read_only
 
-    def _find_refusal(self, entry: RootEntry | None) -> str:
+    def _find_refusal(self, entry: RootEntry | None) -> Refusal | None:
         if entry is None:
-            return ""
+            return None
         refusal = self._refusals.get((entry.path, entry.key.address))
         if refusal is None or refusal.summary != entry.summary:
-            return ""
-        return refusal.message
+            return None
+        return refusal.reason
 
     def _is_fixable(self, entry: RootEntry) -> bool:
-        return entry.summary.is_fixable and not self._find_refusal(entry)
+        return expects_repair(entry) and not self._find_refusal(entry)
 
     def has_repairs(self, view: View) -> bool:
         """Return whether `fix` is expected to repair anything."""
@@ -96,14 +96,11 @@ class Fixer:
         return any(self._is_fixable(entry) for variant in fixable for entry in variant.entries)
 
     def describe_situation(self, view: View) -> Situation:
-        entry, state = view.entry, view.state
+        entry = view.entry
         may_be_fixable = entry is None or self._is_fixable(entry)
         return Situation(
             can_fix=self._can_write_fixes(view) and may_be_fixable,
             refusal=self._find_refusal(entry),
-            is_in_key_tab=state.tab is Tab.KEY and state.pane is Pane.DETAIL,
-            is_denied=any(concern.code in DENIAL_CODES for concern in view.concerns),
-            has_unsaved=bool(view.overview.unsaved),
             can_restore=bool(list_restorable(view)) and not self._screen.lockwarden.setup.is_read_only,
             activity=self._activity,
         )
@@ -117,18 +114,26 @@ class Fixer:
             selection = Selection(paths=tuple(map(str, roots)))
         run_in_worker(self._screen.app, partial(self._preview, view, selection), group="fix")
 
-    def choose_version(self, view: View) -> None:
+    def choose_version(self, view: View, suggested: LockVersion | None) -> None:
         """List the versions of the selected provider, and preview `fix --upgrade` for the roots of its release."""
         if view.provider is not None:
             locked = view.provider.entry
-            choose = partial(self._choose_version, view, locked, _list_lock_files(view, locked))
+            choose = partial(self._choose_version, view, locked, _list_lock_files(view, locked), suggested)
             run_in_worker(self._screen.app, choose, group="fix")
+
+    def preview_version(self, view: View, version: Version) -> None:
+        """Preview this version of the selected provider, for the roots of its release."""
+        if view.provider is not None:
+            locked = view.provider.entry
+            self._preview_upgrade(view, _list_lock_files(view, locked), f"{locked.address}={version}")
 
     def _preview_upgrade(self, view: View, paths: tuple[str, ...], argument: str) -> None:
         selection = replace(view.files.selection, paths=paths, recursive=False, includes=None)
         run_in_worker(self._screen.app, partial(self._preview, view, selection, (argument,)), group="fix")
 
-    async def _choose_version(self, view: View, locked: LockedProvider, paths: tuple[str, ...]) -> None:
+    async def _choose_version(
+        self, view: View, locked: LockedProvider, paths: tuple[str, ...], suggested: LockVersion | None = None
+    ) -> None:
         from lockwarden.tui.screens.version_picker import VersionPickerScreen
 
         screen, fixes = self._screen, self._screen.lockwarden.setup.fixes
@@ -152,7 +157,9 @@ class Fixer:
         if not choices:
             screen.show_message(f"no source has a version of {name}")
         elif screen.is_on_top:
-            screen.app.push_screen(VersionPickerScreen(name, locked.version, len(paths), choices), on_dismiss)
+            screen.app.push_screen(
+                VersionPickerScreen(name, locked.version, len(paths), choices, suggested), on_dismiss
+            )
 
     @contextmanager
     def _showing(self, activity: str) -> Iterator[None]:
@@ -184,11 +191,13 @@ class Fixer:
         if not upgrade:
             self._remember_refusals(view, result)
 
+        resume = partial(self._preview, view, selection, upgrade)
         if not screen.is_on_top or app.files.unwritten:
             app.show_message("the fix was cancelled because you switched screens or have unsaved changes")
         elif plan.files:
             screen.hide_message()
             preview = FixScreen(plan)
+            self._offer_remedies(preview, view, result, resume)
 
             def on_dismiss(confirmed: bool | None) -> None:
                 if confirmed:
@@ -197,15 +206,34 @@ class Fixer:
             screen.app.push_screen(preview, on_dismiss)
         elif change := find_key_change(result):
             screen.hide_message()
-            self._offer_pin(view, change, partial(self._preview, view, selection, upgrade))
+            self._offer_pin(view, change, resume)
         elif plan.refusals:
             screen.hide_message()
-            dialog = Confirmation(title="Cannot fix the lock file", rows=plan.refusals, safe="Back")
-            screen.app.push_screen(ConfirmScreen(dialog))
+            dialog = ConfirmScreen(Confirmation(title="Cannot fix the lock file", rows=plan.refusals, safe="Back"))
+            self._offer_remedies(dialog, view, result, resume)
+            screen.app.push_screen(dialog)
         elif upgrade:
             app.show_message("; ".join(("this version is already locked", *_describe_lags(result))))
         else:
             app.show_message("nothing to fix automatically")
+
+    def _offer_remedies(
+        self,
+        screen: HintKeysScreen[bool],
+        view: View,
+        result: FixResult,
+        resume: Callable[[], Coroutine[Any, Any, None]],
+    ) -> None:
+        """Give a screen that shows the refusals the keys that their hints name."""
+        offer_review_keys(screen, self._screen, result)
+        if find_only_remedy(result, PinKey) and (change := find_key_change(result)):
+            screen.offer_key("pin", partial(self._offer_pin, view, change, resume))
+        if found := find_only_remedy(result, LockVersion):
+            remedy, paths = found
+            originals = (file.original for file in result.files if file.original and file.result.path in paths)
+            if locked := next(filter(None, (original.entry(remedy.address) for original in originals)), None):
+                choose = partial(self._choose_version, view, locked, paths, remedy)
+                screen.offer_key("versions", partial(run_in_worker, self._screen.app, choose, group="fix"))
 
     def _offer_pin(self, view: View, change: KeyChange, resume: Callable[[], Coroutine[Any, Any, None]]) -> None:
         app = self._screen.app
@@ -301,7 +329,7 @@ class Fixer:
             repaired = {fix.after.address for fix in file.fixes}
             for entry in root.entries:
                 address = entry.key.address
-                was_refused = entry.summary.is_fixable and address not in repaired
+                was_refused = expects_repair(entry) and address not in repaired
                 if was_refused and (reason := _explain_refusal(file, address)):
                     self._refusals[entry.path, address] = _Refusal(reason, entry.summary)
 
@@ -357,8 +385,8 @@ def _get_selected_provider(view: View) -> ProviderAddress | None:
     return view.state.provider
 
 
-def _explain_refusal(file: FixedFile, address: ProviderAddress) -> str:
-    """Return what the pane says in place of "press f", or an empty string if that is still the next step."""
+def _explain_refusal(file: FixedFile, address: ProviderAddress) -> Refusal | None:
+    """Return what the pane says in place of "press f", or None if that is still the next step."""
     review = file.result.review
     if review is None:
         return _NO_FIX
@@ -366,9 +394,8 @@ def _explain_refusal(file: FixedFile, address: ProviderAddress) -> str:
         if problem.code not in _REFUSAL_CODES or problem.subject != str(address):
             continue
         if suggests(problem.hint, Action.PIN_KEY):
-            return ""
-        sentences = (problem.message, render_hint_text(problem.hint))
-        return " ".join(format_sentence(sentence) for sentence in sentences if sentence)
+            return None
+        return Refusal(problem.message, problem.hint)
     return _NO_FIX
 
 

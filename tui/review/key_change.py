@@ -19,15 +19,13 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning
-from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values import Version
 from lockwarden.core.values.hints import find_remedy
 from lockwarden.core.values.remedies import LockVersion, PinKey
 from lockwarden.core.values.signing_keys import KeySeen
-from lockwarden.tui.keys.rotation import render_rotation
+from lockwarden.tui.keys.rotation import render_comparison
 from lockwarden.tui.render.explanation import render_status
 from lockwarden.tui.render.hints import expand_keys
-from lockwarden.tui.render.prose import render_field
 from lockwarden.tui.render.styles import ATTENTION
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedScreen
@@ -125,8 +123,7 @@ class KeyChangeScreen(GuardedScreen[KeyChoice | None]):
         step += f" to {alternative}"
         yield from render_status(ATTENTION[Attention.WARNING], text, step, width)
         yield Content("")
-        table = list(render_rotation(reviews[0], provider, key, width))
-        yield from table or render_field("fingerprint", format_fingerprint(key.fingerprint), width)
+        yield from render_comparison(reviews[0], provider, key, width)
 
     def action_copy(self) -> None:
         get_review_app(self).launcher.copy(self._change.key.fingerprint)

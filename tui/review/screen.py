@@ -14,10 +14,11 @@ from textual.widgets import Input, Static
 
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress
-from lockwarden.tui.keys.tab import KeyTab
+from lockwarden.tui.keys.tab import KeyList, KeyTab
+from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.review import navigation
-from lockwarden.tui.review.availability import explain_disabled, order_footer
+from lockwarden.tui.review.availability import explain_disabled
 from lockwarden.tui.review.decision_actions import DecisionActions
 from lockwarden.tui.review.detail_pane import DetailPane
 from lockwarden.tui.review.detail_screen import DetailScreen, Topic
@@ -25,6 +26,7 @@ from lockwarden.tui.review.drawing import ReviewRenderer
 from lockwarden.tui.review.fixing import Fixer
 from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.review.header import Header
+from lockwarden.tui.review.remedies import Remedies
 from lockwarden.tui.review.restoring import restore_lock_files
 from lockwarden.tui.review.review_list import ReviewList
 from lockwarden.tui.review.stale_input_guard import StaleInputGuard
@@ -74,6 +76,7 @@ class ReviewScreen(BaseScreen):
         """The problems and changes from before the last reload. None once the user has pressed a key since."""
         self.input_guard = StaleInputGuard(self)
         self.fixer = Fixer(self, self._draw)
+        self.remedies = Remedies(self, self.fixer)
         self.decision_actions = DecisionActions(self, self.input_guard)
         self._renderer = ReviewRenderer(self)
         self.set_class(self.app.size.width >= _SIDE_BY_SIDE_WIDTH, "-beside", update=False)
@@ -151,11 +154,12 @@ class ReviewScreen(BaseScreen):
             return None
         return news.select_news(self.view, self._known)
 
+    @on(KeyList.KeyChosen)
     @on(DetailPane.Resized)
     def _draw(self) -> None:
         if not self.is_on_top:
             return
-        self._renderer.draw(self.view, self.fixer.describe_situation(self.view))
+        self._renderer.draw(self.view, self.describe_situation())
         if not isinstance(self.focused, Input):
             self.focus_pane()
         self.refresh_bindings()
@@ -214,11 +218,11 @@ class ReviewScreen(BaseScreen):
             reasons[name] = explain_disabled(name, view, self.lockwarden.setup)
         return reasons[name]
 
+    def describe_situation(self) -> Situation:
+        return self.remedies.describe_situation(self.view)
+
     def order_footer(self, shown: Sequence[str]) -> list[str]:
-        actions = order_footer(self.view, self.lockwarden.setup, shown, can_fix=self.fixer.has_repairs(self.view))
-        if "trust" in actions and not any(tab.can_pin() for tab in self.query(KeyTab)):
-            actions.remove("trust")
-        return actions
+        return self.remedies.order_footer(self.view, shown)
 
     # Selection
 
@@ -411,7 +415,13 @@ class ReviewScreen(BaseScreen):
         self.fixer.preview(self.view)
 
     def action_versions(self) -> None:
-        self.fixer.choose_version(self.view)
+        self.remedies.choose_version(self.view)
+
+    def action_trust(self) -> None:
+        self.remedies.pin_key(self.view)
+
+    def action_approve_package(self) -> None:
+        self.remedies.approve_package(self.view)
 
     def action_deny(self) -> None:
         if (provider := self.view.provider) is not None:
@@ -430,7 +440,9 @@ class ReviewScreen(BaseScreen):
         self.app.push_screen(DetailScreen(self, Topic.DRIFT))
 
     def action_copy(self) -> None:
-        if self.state.hash is not None:
+        if self.state.tab is Tab.KEY:
+            self._detail.keys.action_copy()
+        elif self.state.hash is not None:
             self.lockwarden.launcher.copy(self.state.hash.hash)
 
     def action_browse(self) -> None:

@@ -50,15 +50,22 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
     ]
 
     def __init__(
-        self, render_body: Callable[[int], Iterator[Content]], *, today: date | None, get_identity: Callable[[], str]
+        self,
+        render_body: Callable[[int], Iterator[Content]],
+        *,
+        today: date | None,
+        get_identity: Callable[[], str],
+        stops_at_expiry: bool = True,
     ) -> None:
         """`today` (UTC) is the earliest valid expiry date, or None if the approval cannot expire.
 
         `get_identity` blocks. If it returns an empty string, the user is prompted for a name.
+        Without `stops_at_expiry`, enter after the reason submits the dialog, and only tab leads to the date.
         """
         super().__init__()
         self._render_body = render_body
         self._today = today
+        self._stops_at_expiry = stops_at_expiry and today is not None
         self._get_identity = get_identity
         self._approver: str | None = None
         """None while Git is being queried. The dialog opens first so that early typing cannot trigger shortcuts."""
@@ -107,7 +114,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
 
     @on(Input.Submitted)
     def _handle_submit(self, event: Input.Submitted) -> None:
-        next_field = {"by": "#reason", "reason": "#until" if self._today else None}.get(event.input.id or "")
+        next_field = {"by": "#reason", "reason": "#until" if self._stops_at_expiry else None}.get(event.input.id or "")
         if next_field is None:
             self._finish()
         else:

@@ -7,7 +7,7 @@ from textual.reactive import Reactive
 from textual.screen import Screen
 from textual.widget import Widget
 
-from lockwarden.tui.render.hints import expand_keys, render_hint_text
+from lockwarden.tui.render.hints import expand_keys, render_hint_text, use_keys_of
 from lockwarden.tui.screens.lifecycle import GuardedScreen
 from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
 from lockwarden.tui.widgets.notice import Notice
@@ -87,8 +87,10 @@ class BaseScreen(GuardedScreen[None]):
     def show_message(self, message: str) -> None:
         """Show a message in the footer for a few seconds. Ignored while the screen is opening or closing."""
         self._disabled_notice = ("", "")
+        with use_keys_of(self):
+            text = render_hint_text(message)
         for line in self.query(Notice):
-            line.show_message(message, self.lockwarden.message_seconds)
+            line.show_message(text, self.lockwarden.message_seconds)
 
     def note_user_input(self) -> None:
         """Dismiss the last message on a key press or click."""

@@ -3,6 +3,7 @@
 Binding IDs are public: users' keymaps refer to them.
 """
 
+from collections.abc import Mapping
 from functools import partial
 from typing import Final
 
@@ -81,11 +82,13 @@ REVIEW_BINDINGS: Final = [
     ),
     _bind_review("enter", "detail", "Details", INSPECTION, "Unfold the row or diff, or show a hash's evidence"),
     _bind_review("i", "about", "About", INSPECTION, "Show details of this provider and the lock file"),
-    _bind_review("y", "copy", "Copy", INSPECTION, "Copy the full hash to the clipboard"),
+    _bind_review("y", "copy", "Copy", INSPECTION, "Copy the full hash, or the Key tab's fingerprint"),
     _bind_review("o", "browse", "Browse", INSPECTION, "Open the release notes, or a package or signature URL"),
-    _bind_review("p", "builds", "Package", INSPECTION, "Compare the Go modules in the old and the new package"),
+    _bind_review("p", "builds", "Compare builds", INSPECTION, "Compare the Go modules in the old and the new package"),
     _bind_review("f", "fix", "Fix", WRITING, "Preview and apply automatic fixes"),
-    _bind_review("u", "versions", "Version", WRITING, "Choose another version for this release"),
+    _bind_review("u", "versions", "Upgrade", WRITING, "Choose another version for this release"),
+    _bind_review("t", "trust", "Pin key", WRITING, "Compare and pin the new signing key"),
+    _bind_review("C", "approve_package", "Approve package", WRITING, "Compare and approve the mirror's package"),
     _bind_review("X", "deny", "Deny", WRITING, "Deny this version in the policy, with a reason"),
     _bind_review("U", "restore", "Restore", WRITING, "Restore the deleted lock file from the base revision"),
     _bind_review("e", "edit", "Edit", WRITING, "Open the lock file in your editor at this line"),
@@ -206,3 +209,15 @@ RESOLVING_BINDINGS: Final = [
     _bind_conflict("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),
     _bind_conflict("escape,q", "close", "Back", "Go back without writing"),
 ]
+_ALL_BINDINGS: Final = (
+    *REVIEW_BINDINGS,
+    *SIGNING_KEY_BINDINGS,
+    *SOURCES_BINDINGS,
+    *MIRROR_BINDINGS,
+    *MODULES_BINDINGS,
+    *RESOLVING_BINDINGS,
+)
+BINDINGS_BY_ID: Final[Mapping[str, Binding]] = {
+    binding.id: binding for binding in _ALL_BINDINGS if binding.id is not None
+}
+"""The bindings that users can remap."""

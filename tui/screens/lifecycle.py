@@ -11,12 +11,14 @@ from typing import Any, TypeVar
 from textual import events
 from textual.await_complete import AwaitComplete
 from textual.message import Message
-from textual.screen import ModalScreen, Screen
+from textual.screen import ModalScreen
+
+from lockwarden.tui.screens.hint_keys import HintKeysScreen
 
 _Result = TypeVar("_Result")
 
 
-class GuardedScreen(Screen[_Result]):
+class GuardedScreen(HintKeysScreen[_Result]):
     @property
     def is_on_stack(self) -> bool:
         """Whether the screen is still on the stack, on top or not."""

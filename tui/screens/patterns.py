@@ -1,12 +1,13 @@
 """The dialog for choosing the providers or namespaces that a policy rule applies to."""
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection, Iterable
 from typing import ClassVar
 
 from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import Horizontal, Vertical
+from textual.content import Content
 from textual.widgets import Button, OptionList, Static
 
 from lockwarden.core.values import ProviderAddress
@@ -15,6 +16,7 @@ from lockwarden.tui.render.text import render_plain, shorten_start
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedDialog
 from lockwarden.tui.widgets.picker import Picker
+from lockwarden.tui.widgets.prose_view import ProseView
 
 
 class _PatternPicker(Picker):
@@ -43,17 +45,22 @@ class PatternsScreen(GuardedDialog[tuple[ProviderPattern, ...]]):
         *,
         warning: str = "",
         unselected: Collection[ProviderAddress] = (),
+        evidence: Callable[[int], Iterable[Content]] | None = None,
     ) -> None:
         """Offer `addresses` and their namespaces, preselecting the addresses that are not in `unselected`."""
         super().__init__()
         self._title = title
         self._warning = warning
+        self._evidence = evidence
+        self.set_class(evidence is not None, "-with-evidence", update=False)
         self._patterns = _build_patterns(addresses)
         self._selected = {str(address) for address in addresses if address not in unselected}
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
             yield Static(render_plain(self._title, "bold"), markup=False)
+            if self._evidence is not None:
+                yield ProseView()
             if self._warning:
                 yield Static(render_plain(self._warning, "$text-error"), markup=False)
             yield _PatternPicker(id="patterns", single=False)
@@ -63,6 +70,8 @@ class PatternsScreen(GuardedDialog[tuple[ProviderPattern, ...]]):
                 yield Button("Preview (y)", id="look")
 
     def on_mount(self) -> None:
+        if (evidence := self._evidence) is not None:
+            self.query_one(ProseView).show(lambda width: tuple(evidence(width)))
         self._draw()
 
     def on_resize(self) -> None:

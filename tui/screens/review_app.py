@@ -5,6 +5,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any, Protocol, cast
 
+from textual.content import Content
 from textual.screen import Screen
 
 from lockwarden.core.audit.release_plans import PlatformChoice
@@ -90,8 +91,14 @@ class WriteActions(Protocol):
 class PolicyActions(Protocol):
     """Changes the policy or the approvals. File edits are previewed first."""
 
-    def trust_key(self, use: KeyUse) -> None:
-        """Pin a key in the policy."""
+    def trust_key(
+        self,
+        use: KeyUse,
+        *,
+        only: ProviderAddress | None = None,
+        comparison: Callable[[int], Iterable[Content]] | None = None,
+    ) -> None:
+        """Pin a key in the policy. Its providers are preselected, or `only` one. `comparison` is shown above them."""
 
     def pin_key(
         self,

@@ -16,6 +16,8 @@ from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.values import Severity, Version
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.levels import Level
+from lockwarden.core.values.remedies import LockVersion
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.styles import MAJOR_STYLE, SEVERITIES
 from lockwarden.tui.render.text import join_lines, render_plain
@@ -48,7 +50,14 @@ class VersionPickerScreen(GuardedDialog[Upgrade]):
         Binding("y", "preview", "Preview", show=False, id="versions.preview"),
     ]
 
-    def __init__(self, name: str, locked: Version, root_count: int, choices: Sequence[VersionChoice]) -> None:
+    def __init__(
+        self,
+        name: str,
+        locked: Version,
+        root_count: int,
+        choices: Sequence[VersionChoice],
+        suggested: LockVersion | None = None,
+    ) -> None:
         super().__init__()
         self._title = f"Choose another version of {name} {locked}"
         if root_count > 1:
@@ -61,6 +70,8 @@ class VersionPickerScreen(GuardedDialog[Upgrade]):
         if len(allowed) == 1:
             self._start = allowed[0]
         self._rows = list(self._render_rows())
+        if suggested is not None and (version := _find_suggested(suggested, locked, choices)) is not None:
+            self._start = [upgrade.version for upgrade, _ in self._rows].index(version)
 
     def _render_rows(self) -> Iterator[tuple[Upgrade, Content]]:
         if self._offers_newest_per_root:
@@ -100,6 +111,16 @@ class VersionPickerScreen(GuardedDialog[Upgrade]):
 
     def action_cancel(self) -> None:
         self.dismiss(None)
+
+
+def _find_suggested(suggested: LockVersion, locked: Version, choices: Sequence[VersionChoice]) -> Version | None:
+    """Return the version that the hint names, or the newest one within its level. `choices` are newest first."""
+    if suggested.version is not None:
+        return next((choice.version for choice in choices if choice.version == suggested.version), None)
+    if suggested.level is Level.MAJOR:
+        return None
+    usable = (choice.version for choice in choices if not choice.obstacles and not choice.version.prerelease)
+    return next((version for version in usable if suggested.level.allows(locked, version)), None)
 
 
 def render_choice(choice: VersionChoice, locked: Version, root_count: int, width: int = _MAX_ROW_WIDTH) -> Content:

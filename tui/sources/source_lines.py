@@ -15,7 +15,7 @@ from lockwarden.core.review.mirrors.comparison import find_mismatching_providers
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProviderAddress, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import QUIET, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
@@ -93,20 +93,21 @@ def _serves_provider(
     return spec.method is None or spec.method.selects(address)
 
 
-def _collect_results(review: Review | None, source: str) -> list[SourceResult]:
+def _collect_results(review: Review | None, source: str) -> dict[ProviderAddress, SourceResult]:
     audits = (
         [provider.audit for provider in review.providers if provider.audit is not None] if review is not None else []
     )
-    return [result for audit in audits for result in audit.source_answers if result.source.id == source]
+    return {audit.address: result for audit in audits for result in audit.source_answers if result.source.id == source}
 
 
-def _summarize_results(results: list[SourceResult]) -> tuple[Indicator, str]:
+def _summarize_results(by_provider: Mapping[ProviderAddress, SourceResult]) -> tuple[Indicator, str]:
+    results = by_provider.values()
     if not results:
         return WAITING, "not queried yet"
     outcomes = Counter(result.outcome for result in results)
     worst = next(outcome for outcome in reversed(Outcome) if outcomes[outcome])
     if worst is Outcome.ANSWERED:
-        return OUTCOMES[worst], f"responded for {format_count(len(results), 'provider')} of the selected root"
+        return OUTCOMES[worst], f"has {summarize_names([format_provider_name(address) for address in by_provider], 2)}"
     parts = [f"{outcomes[outcome]} {outcome.label}" for outcome in Outcome if outcomes[outcome]]
     detail = next((result.detail for result in results if result.outcome is worst and result.detail), "")
     return OUTCOMES[worst], f"providers: {', '.join(parts)}" + (f" ({render_hint_text(detail)})" if detail else "")

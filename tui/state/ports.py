@@ -208,9 +208,14 @@ class MirrorAccess(Protocol):
     """Compares a mirror with the origin registries. Both methods may raise LockwardenError."""
 
     async def audit(
-        self, reviews: Sequence[Review], mirror: SourceSpec, platforms: PlatformChoice, report: EventCallback
+        self,
+        reviews: Sequence[Review],
+        mirror: SourceSpec,
+        platforms: PlatformChoice,
+        report: EventCallback,
+        only: ProviderAddress | None = None,
     ) -> Sequence[Review]:
-        """Return the reviews with new audits of the origin and the mirror."""
+        """Return the reviews with new audits of the origin and the mirror, for all providers or `only` one."""
 
     async def diff(
         self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: EventCallback

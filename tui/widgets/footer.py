@@ -8,8 +8,9 @@ from typing import Final, Protocol, runtime_checkable
 
 from msgspec import Struct
 from textual import events
-from textual.binding import ActiveBinding
+from textual.binding import Binding
 from textual.content import Content
+from textual.dom import DOMNode
 from textual.screen import Screen
 from textual.style import Style
 from textual.widget import Widget
@@ -17,6 +18,7 @@ from textual.widget import Widget
 _ALWAYS_SHOWN: Final = 2
 """The last two shortcuts, help and quit, are shown at any width."""
 _KEY: Final = "key"
+_Bindings = dict[str, tuple[DOMNode, Binding]]
 
 
 @runtime_checkable
@@ -52,6 +54,7 @@ class KeyFooter(Widget, can_focus=False):
         super().__init__(id="keys")
         self._hints: tuple[_Hint, ...] = ()
         self._message = Content("")
+        self._bindings_by_focus: dict[Widget | None, _Bindings] = {}
 
     def show_message(self, message: Content) -> None:
         """Show a message instead of the shortcuts. An empty message restores them."""
@@ -88,23 +91,35 @@ class KeyFooter(Widget, can_focus=False):
         return Content("  ").join([hint.render(reverse=reverse) for hint in self._hints])
 
     def _select_hints(self) -> tuple[_Hint, ...]:
-        by_action: dict[str, ActiveBinding] = {}
-        for active in self.screen.active_bindings.values():
-            by_action.setdefault(active.binding.action, active)
-        actions = [action for action, active in by_action.items() if active.binding.show]
+        bindings = self._list_bindings()
+        actions = [action for action, (_, binding) in bindings.items() if binding.show]
         screen: object = self.screen
         if isinstance(screen, OrdersFooter):
             actions = list(dict.fromkeys(screen.order_footer(actions)))
-        hints = [self._build_hint(by_action[action]) for action in actions if action in by_action]
+        hints = list(filter(None, (self._build_hint(*bindings[action]) for action in actions if action in bindings)))
         return tuple(
             hints[index] for index in select_fitting_indexes([hint.width + 2 for hint in hints], self.size.width - 1)
         )
 
-    def _build_hint(self, active: ActiveBinding) -> _Hint:
-        binding = active.binding
-        return _Hint(
-            binding.key, self.app.get_key_display(binding), binding.description, active.enabled, binding.tooltip
-        )
+    def _list_bindings(self) -> _Bindings:
+        """Return the bindings that a key would reach. `Screen.active_bindings` is too slow for every key press."""
+        focused = self.screen.focused
+        if focused not in self._bindings_by_focus:
+            by_key: _Bindings = {}
+            for node, bindings in self.screen._modal_binding_chain:
+                for key, binding in bindings:
+                    by_key.setdefault(key, (node, binding))
+            by_action = self._bindings_by_focus[focused] = {}
+            for node, binding in by_key.values():
+                by_action.setdefault(binding.action, (node, binding))
+        return self._bindings_by_focus[focused]
+
+    def _build_hint(self, node: DOMNode, binding: Binding) -> _Hint | None:
+        """Return None for a hidden action."""
+        state = self.app._check_action_state(binding.action, node)
+        if state is False:
+            return None
+        return _Hint(binding.key, self.app.get_key_display(binding), binding.description, bool(state), binding.tooltip)
 
     def on_click(self, event: events.Click) -> None:
         event.stop()

@@ -10,6 +10,7 @@ from textual.geometry import Size
 from textual.strip import Strip
 from textual.widget import Widget
 
+from lockwarden.tui.render.hints import use_keys_of
 from lockwarden.tui.render.review import render_placeholder
 from lockwarden.tui.render.text import join_lines
 from lockwarden.tui.state.placeholders import Placeholder
@@ -58,7 +59,8 @@ class ProseView(Widget):
 
     def _lay_out(self, width: int) -> Rows:
         if self._wrapped[0] != width:
-            self._wrapped = (width, _split_rows(self._prose(max(10, width))))
+            with use_keys_of(self.screen):
+                self._wrapped = (width, _split_rows(self._prose(max(10, width))))
         return self._wrapped[1]
 
     def get_content_height(self, container: Size, viewport: Size, width: int) -> int:  # noqa: ARG002

@@ -43,7 +43,6 @@ _PHRASES: Final = {
     ProblemCode.CHANGE_PROTECTION_REMOVED: "weaker protection than before",
     ProblemCode.CHANGE_HASHES_SWAPPED: "hashes replaced in the same version",
     ProblemCode.ACCEPTS_ANY_PACKAGE: "no usable hash is locked",
-    ProblemCode.OTHER_BYTES: "a copy differs from the registry's package",
     ProblemCode.MIRROR_OFFERS_NO_HASH: "mirror lists no hashes to check downloads against",
     ProblemCode.MIRROR_ONLY: "checked only against a mirror",
     ProblemCode.VERSION_NOT_ALLOWED: "version violates the constraints",
@@ -121,6 +120,8 @@ def _describe_problem(provider: ProviderReview, problem: Problem) -> Concern:
         return replace(concern, phrase="some platforms lost their hashes")
     if problem.is_relaxed:
         return replace(concern, consequence=WOULD_FAIL)
+    if problem.code is ProblemCode.OTHER_BYTES and problem.source:
+        return replace(concern, phrase=f"{problem.source}'s package differs")
     if problem.code in KEY_CODES:
         return _explain_signer(provider, concern)
     return concern

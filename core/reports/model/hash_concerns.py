@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
@@ -14,6 +15,7 @@ from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode
+from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hints import suggests
 
 _PHRASES: Final = {
@@ -193,6 +195,8 @@ def _describe_unchecked_hashes(
     # The error of a server names that server.
     if reason is not None and has_failed_source and reason.failure and reason.cause and reason.cause.host:
         sentence = f"{reason.failure}, so {phrase}"
+        if _lacks_registry_service(reason.cause):
+            sentence = f"{reason.cause.host} did not respond like a registry, so {phrase}. A proxy may be blocking it"
 
     # An outage is one row for all roots. Otherwise each unchecked hash matters, because it may be a planted one.
     is_outage = not any(row.locked and row.observations for row in provider.rows)
@@ -210,3 +214,8 @@ def _describe_unchecked_hashes(
         hashes=hashes,
         is_about_release=is_outage,
     )
+
+
+def _lacks_registry_service(cause: Cause) -> bool:
+    """Return whether a public registry's service discovery offered no registry. Any other refusal has a status."""
+    return cause.code is ProblemCode.ACCESS_REFUSED and cause.stage is Stage.DISCOVERY and cause.status is None

@@ -35,7 +35,7 @@ def suggest_key_review(
     if not signers:
         return "ask the publisher why the release has no accepted signature"
     inspect = InspectRelease(entry.address, entry.version).offer()
-    pin: str = PinKey(min(signers), entry.address, policy.file_name).offer()
+    pin: str = PinKey(min(signers), entry.address, policy.file_name, entry.version).offer()
     # A pin makes every check against a mirror alone incomplete.
     if is_behind_mirror and not policy.adds_origin(entry.address):
         block = f'sources {{ providers = ["{entry.address}"] with_origin = true }}'

@@ -10,12 +10,9 @@ from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Action, Hash, Hint, ProblemCode, Severity
+from lockwarden.core.values.remedies import ReviewMismatch
 
 _MAX_LISTED_HASHES: Final = 3
-_MISMATCH_HINT: Final = Hint(
-    "before you approve this hash, find out why the package differs from the origin registry's",
-    Action.REVIEW_MISMATCH,
-)
 
 
 def find_contradictions(evidence: Evidence, approved: Callable[[Hash], Approval | None]) -> tuple[Problem, ...]:
@@ -69,12 +66,13 @@ def _check_package_mismatch(evidence: Evidence, approved: Callable[[Hash], Appro
                 difference = f"differs from the one on {evidence.origin_name}"
                 if evidence.audit.is_unpublished(observation.platform):
                     difference = f"is not one that {evidence.origin_name} publishes"
+                review = ReviewMismatch(observation.source, observation.platform).offer()
                 yield Problem(
                     code=ProblemCode.OTHER_BYTES,
                     severity=Severity.WARNING if rule or approval else Severity.ERROR,
                     message=f"package mismatch: {evidence.release} ({observation.platform}) on {mirror} "
                     f"{difference}{trust}",
-                    hint="" if approval else suggest_reinstall(evidence, [observation.source]) or _MISMATCH_HINT,
+                    hint="" if approval else suggest_reinstall(evidence, [observation.source]) or review,
                     source=observation.source,
                 )
 

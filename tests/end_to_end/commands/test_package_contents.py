@@ -366,7 +366,7 @@ def test_tui_compares_the_builds_of_an_upgrade_on_request(project: Project) -> N
     repository.lock("billing", "new")
 
     async def scenario(d: Driver) -> None:
-        assert "1 other root on 1.0.0: network" in d.detail
+        assert "network is still on 1.0.0" in d.detail
         assert "zh:" in d.text, "the hash table is on the first screen"
         await d.press("p")
         await d.until_shown("1 module added", "example.test/net")

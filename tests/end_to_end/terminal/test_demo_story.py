@@ -34,11 +34,9 @@ async def fix_upgrade(driver: Driver) -> None:
 
 async def pin_key(driver: Driver) -> None:
     await driver.press("n")
-    await expect(driver, "Press K")
-    await driver.press("K")
     await expect(driver, "press t")
     await driver.press("t")
-    await expect(driver, "Preview (y)")
+    await expect(driver, "Old key", "New key", "Preview (y)")
     await driver.press("y")
     await write_preview(driver)
     await expect(driver, "Cannot commit: a hash")
@@ -48,13 +46,11 @@ async def pin_key(driver: Driver) -> None:
 
 async def approve_package(driver: Driver) -> None:
     await driver.press("n")
-    await expect(driver, "Press s, then a")
-    await driver.press("s", "a", "enter")  # The mirror's URL is already filled in.
-    await expect(driver, "1 mirror only")
-    await driver.press("space", "a")
+    await expect(driver, "Press C")
+    await driver.press("C")
     await expect(driver, "Reason")
     await driver.fill("our own Mac build")
-    await driver.press("enter", "enter")
+    await driver.press("enter")
     await write_preview(driver)
     await expect(driver, "Commit the policy and approvals first")
 

@@ -39,7 +39,7 @@ def test_moved_module_must_be_accepted_individually(tmp_path: Path) -> None:
         await open_modules_screen(d, "a")
         assert "has not been queried yet; press r" in d.lines[-1]
         await press_and_settle(d, "r")
-        assert "press d to see the changes and a to lock them" in d.prose
+        assert "press d to see the changes" in d.prose
         await d.press("j")
         assert "press a to lock it" in d.prose
         await d.press("k")

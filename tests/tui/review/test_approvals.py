@@ -94,7 +94,7 @@ def test_review_passes_when_all_findings_are_approved() -> None:
         await d.apply_filter("verdict:approved")
         assert set(d.listed) == {ANVIL.address, GAUGE.address}
         await d.press("l", "enter")
-        assert "unexplained, approved" in d.text
+        assert "✓ approved by Ada" in d.text
 
     drive(change_app(store, against=""), scenario)
 

@@ -7,7 +7,8 @@ import re
 import pytest
 
 from lockwarden.core.audit.user_settings import suggest_choice
-from lockwarden.tui.keymap import BINDINGS_BY_ID, KeymapError, validate_keymap
+from lockwarden.tui.keymap import KeymapError, validate_keymap
+from lockwarden.tui.screens.bindings import BINDINGS_BY_ID
 
 
 def test_keys_are_bound_by_action_id() -> None:

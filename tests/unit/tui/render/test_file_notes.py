@@ -90,7 +90,7 @@ def test_approved_hash_needs_no_decision() -> None:
     assert styles.describe_row_verdict(approved) == (styles.APPROVED, "approved")
     assert styles.describe_row_verdict(approved, waiting=True)[1] == "waiting"
     text = render_hash_detail(anvil, approved, Decision.UNDECIDED, 200, review_context=review.context).plain
-    assert "verdict             ✓ unexplained, approved\n" in text
+    assert "verdict             ✓ approved by Ada" in text
     assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31: built by us" in text
 
 

@@ -28,13 +28,13 @@ from lockwarden.core.values.errors import InputError, NoAnswerError, Stage
 from lockwarden.core.values.hints import Action, Hint, join_hints
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-from lockwarden.tui.keymap import BINDINGS_BY_ID
 from lockwarden.tui.render.hint_templates import TEMPLATES
 from lockwarden.tui.render.hints import KEYS, expand_keys, render_hint_text, set_hint_keymap
 from lockwarden.tui.render.prose import render_hint
 from lockwarden.tui.render.reasons import render_provider_problems, render_reasons
 from lockwarden.tui.render.review import render_placeholder
 from lockwarden.tui.render.text import join_lines
+from lockwarden.tui.screens.bindings import BINDINGS_BY_ID
 from lockwarden.tui.state.placeholders import build_error_placeholder
 
 ROOT: Final = Path(__file__).parents[4]

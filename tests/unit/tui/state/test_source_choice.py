@@ -88,7 +88,7 @@ def test_each_source_shows_its_last_status() -> None:
     draft = SourceChoice.from_current(SOURCES, AUTO, LINUX).with_source(FOLDER)
     direct, mirror, folder = build_source_lines(draft, SOURCES, review())
 
-    assert direct.status == "responded for 6 providers of the selected root"
+    assert direct.status == "has acme/null, acme/relay and 4 more"
     assert (
         mirror.status
         == "package mismatch: corp/edge; providers: 3 available, 2 not found, 1 unavailable (the connection was reset)"
@@ -102,7 +102,7 @@ def test_readded_source_keeps_status() -> None:
 
     assert [line.status for line in build_source_lines(draft, SOURCES, review())][
         1
-    ] == "responded for 6 providers of the selected root"
+    ] == "has acme/null, acme/relay and 4 more"
 
 
 def test_unconfigured_sources_show_no_provider_scope() -> None:

@@ -1,0 +1,362 @@
+"""Follow the hint of every kind of remedy to its result. The first key always comes from the screen."""
+
+import inspect
+import re
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS
+from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, Project, drop_zh, render_rule, require_widget
+from end_to_end.hint_following import approve, confirm, deny_version, follow, open_repository, read_approved
+from end_to_end.live_review import POLICY
+from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from fakes.conflicts import conflict_app
+from fakes.driver import Driver, drive
+from fakes.modules import configuration, get_module_lock_path, modules_app, open_modules_screen
+from msgspec.structs import replace
+
+from lockwarden.core.review.gate.hints import InspectRelease
+from lockwarden.core.values.hints import Command, Remedy
+from lockwarden.core.values.remedies import (
+    DropLeftovers,
+    FillMirror,
+    LeaveRelease,
+    LockVersion,
+    PinKey,
+    ReviewMismatch,
+    SelectVersion,
+    UpdateBranch,
+)
+from lockwarden.tui.render import hint_templates
+from lockwarden.tui.render.hints import list_hint_keys, list_keys
+from lockwarden.tui.review import steps
+from lockwarden.tui.review.fix_preview import FixScreen
+from lockwarden.tui.review.key_change import KeyChangeScreen
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.screens.version_picker import VersionPickerScreen
+from lockwarden.tui.state.review_state import Tab
+
+Walk = Callable[[Project], None]
+WALKS: dict[Walk, tuple[type[Remedy] | str, ...]] = {}
+"""Each with the remedies and the placeholders of the keys that it follows."""
+OUTSIDE_THE_TUI = (DropLeftovers(), FillMirror(), UpdateBranch("main"), Command("check"))
+
+
+def covers(*kinds: type[Remedy] | str) -> Callable[[Walk], Walk]:
+    def register(walk: Walk) -> Walk:
+        WALKS[walk] = kinds
+        return walk
+
+    return register
+
+
+@covers(PinKey, "pin", "close key tab")
+def rotated_key(project: Project) -> None:
+    repository = open_repository(project, "old", "new, other key", pinned="old")
+    repository.lock("network", "new, other key")
+    old, new = map(repository.fingerprint, ("old", "new, other key"))
+
+    async def scenario(d: Driver) -> None:
+        await d.press("n", "y")
+        assert d.app.clipboard == new
+        # With the cursor on the old key, the hint must not lead to a pin.
+        await d.press("K", "j")
+        await follow(d, "go back")
+        await follow(d, "pin it")
+        assert all(f"{key[:4]} {key[4:8]}" in d.prose for key in (old, new))
+        await d.press("y")
+        await confirm(d)
+        assert d.app.files.exit_code == 0
+        assert "to pin it" not in d.prose
+
+    repository.open(scenario, size=(80, 24))
+    assert re.findall(r'signing_key "(\w+)"', (project.directory / POLICY).read_text()) == [old, new]
+
+
+@covers("approve package")
+def locked_hash_of_a_mirror(project: Project) -> None:
+    repository = open_repository(project, "old", mirrored=["all replaced"])
+    rebuilt = project.releases["all replaced"].packages[WINDOWS]
+    repository.lock("network", "old", rebuilt.h1)
+    before = [project.read_lock(root) for root in ("network", "billing")]
+
+    async def scenario(d: Driver) -> None:
+        await d.select(d.provider.address, Path("network", LOCK_FILE))
+        await follow(d, f"compare and approve mirror.example.test's build for {WINDOWS}")
+        await approve(d)
+
+    repository.open(scenario, source=("direct", MIRROR_URL))
+    # The mirror's other packages differ too, but the problem was not about them.
+    assert read_approved(project) == {rebuilt.h1, rebuilt.zh}
+    assert [project.read_lock(root) for root in ("network", "billing")] == before
+
+
+@covers(LockVersion, "versions")
+def version_within_the_major(project: Project) -> None:
+    repository = open_repository(project, "old", "new", "newest", policy=deny_version("1.0.0"))
+
+    async def scenario(d: Driver) -> None:
+        await follow(d, "lock")
+        await d.reach(VersionPickerScreen)
+        await d.press("enter")
+        await confirm(d)
+
+    repository.open(scenario)
+    assert project.read_lock("network") == project.render("new")
+
+
+@covers(LockVersion, "versions")
+def version_behind_a_constraint(project: Project) -> None:
+    repository = open_repository(project, "old", "new", "newest", policy=deny_version("1.0.0"))
+    for root in ("network", "billing"):
+        repository.require(root, "1.0.0")
+    project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.press("i")  # The details name the same key.
+        await follow(d, "lock 1.1.0")
+        await d.reach(VersionPickerScreen)
+        await d.press("enter")
+        await confirm(d)
+
+    repository.open(scenario)
+    assert project.read_lock("network") == project.render("new", constraints="1.1.0")
+
+
+@covers(ReviewMismatch, "with origin", "approve package")
+def mismatch_that_is_not_locked(project: Project) -> None:
+    repository = open_repository(project, "old", mirrored=["linux replaced"], pinned="old")
+    rebuilt = project.releases["linux replaced"].packages[LINUX]
+
+    async def scenario(d: Driver) -> None:
+        await follow(d, "check the origin")
+        await d.settle()
+        await follow(d, "compare and approve")
+        await approve(d)
+        assert d.app.files.exit_code == 0
+
+    repository.open(scenario, source=(MIRROR_URL,))
+    assert read_approved(project) == {rebuilt.h1, rebuilt.zh}
+
+
+@covers(PinKey, "pin")
+def key_of_the_only_other_version(project: Project) -> None:
+    repository = open_repository(project, "old", "new, other key", pinned="old", policy=deny_version("1.0.0"))
+    for root in ("network", "billing"):
+        repository.require(root, "1.0.0")
+    project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await follow(d, f"pin {repository.fingerprint('new, other key')}")
+        await d.reach(KeyChangeScreen)
+        await follow(d, "pin it")
+        await confirm(d)
+        await confirm(d)
+
+    repository.open(scenario)
+    assert project.read_lock("network") == project.render("new, other key", constraints="1.1.0")
+
+
+@covers(InspectRelease, SelectVersion, "fix", "pin")
+def key_that_the_preview_refuses(project: Project) -> None:
+    repository = open_repository(project, "old", "new", "newest, other key", pinned="old")
+    repository.require("network", "2.0.0")
+    repository.require("billing", "1.1.0")
+
+    async def scenario(d: Driver) -> None:
+        await follow(d)
+        await d.reach(FixScreen)
+        await follow(d, "pin")
+        await d.reach(KeyChangeScreen)
+        assert project.read_lock("billing") == project.render("old")
+        await follow(d, "pin it")
+        await confirm(d)
+        await confirm(d)
+
+    repository.open(scenario)
+    assert project.read_lock("network") == project.render("newest, other key", constraints="2.0.0")
+
+
+async def follow_and_confirm(d: Driver) -> None:
+    await follow(d)
+    await confirm(d)
+
+
+@covers(LeaveRelease, "fix")
+def denied_version(project: Project) -> None:
+    open_repository(project, "old", "new", policy=deny_version("1.0.0")).open(follow_and_confirm)
+    assert project.read_lock("network") == project.render("new")
+
+
+@covers("fix", "restore")
+def damaged_lock_files(project: Project) -> None:
+    repository = open_repository(project, "old")
+    restored = {project.render("old"), project.render("old", platforms=[LINUX, DARWIN, WINDOWS])}
+    for text in (
+        project.render("old", PLANTED_H1),
+        project.render("old", platforms=[LINUX]),
+        project.render("old", platforms=[]),
+        project.render("old", platforms=[LINUX, WINDOWS]),
+    ):
+        project.write({f"network/{LOCK_FILE}": text})
+        repository.open(follow_and_confirm)
+        assert project.read_lock("network") in restored
+    repository.delete(f"network/{LOCK_FILE}")
+    repository.open(follow_and_confirm)
+    assert project.read_lock("network") == project.render("old")
+
+
+@covers("fix")
+def required_platform(project: Project) -> None:
+    policy = render_rule("require", f'platforms = ["{WINDOWS}"]', 'schemes = ["h1"]')
+    open_repository(project, "old", policy=policy).open(follow_and_confirm)
+    assert project.read_lock("network") == project.render("old", platforms=[LINUX, DARWIN, WINDOWS])
+
+
+@covers("fix")
+def requested_platform(project: Project) -> None:
+    open_repository(project, "old").open(follow_and_confirm, platform=(WINDOWS, "auto"))
+    assert project.read_lock("network") == project.render("old", platforms=[LINUX, DARWIN, WINDOWS])
+
+
+@covers("decide", "write")
+def bad_hash_in_a_session_without_fix(project: Project) -> None:
+    repository = open_repository(project, "old")
+    repository.lock("network", "old", PLANTED_H1)
+
+    async def scenario(d: Driver) -> None:
+        d.app.setup = replace(d.app.setup, fixes=None)
+        await d.press("n")
+        await follow(d, "drop")
+        await follow_and_confirm(d)
+
+    repository.open(scenario)
+    assert project.read_lock("network") == project.render("old")
+
+
+@covers("accept", "write")
+def lost_zh_hashes(project: Project) -> None:
+    repository = open_repository(project, "old", "new")
+
+    async def scenario(d: Driver) -> None:
+        await follow(d, "add")
+        await follow_and_confirm(d)
+
+    for release in ("old", "new"):
+        project.write({f"network/{LOCK_FILE}": drop_zh(project.render(release))})
+        repository.open(scenario)
+        assert project.read_lock("network") == project.render(release)
+
+
+@covers("sources", "rerun")
+def unchecked_platform(project: Project) -> None:
+    async def scenario(d: Driver) -> None:
+        assert d.app.files.exit_code == 3
+        await follow(d, "add")
+        d.screen.query_one("#mode").focus()
+        await d.press("home", "space", "r")
+        await d.settle()
+        assert d.app.files.exit_code == 0
+
+        d.app.audits.start()
+        d.hit("escape")
+        await d.settle()
+        await follow(d, "run the audit again")
+        await d.settle()
+        assert d.app.files.exit_code == 0
+
+    open_repository(project, "old").open(scenario, platform=(LINUX,))
+
+
+@covers("key tab")
+def required_signature(project: Project) -> None:
+    repository = open_repository(project, "old", policy=render_rule("require", 'signatures = ["sigstore"]'))
+
+    async def scenario(d: Driver) -> None:
+        await follow(d, "see the signatures")
+        assert d.shows_tab(Tab.KEY)
+        assert repository.fingerprint("old")[-16:] in d.detail
+
+    repository.open(scenario)
+
+
+@covers("base")
+def rule_that_breaks_a_root(project: Project) -> None:
+    repository = open_repository(project, "old", "new")
+    project.write({POLICY: deny_version("1.0.0")})
+
+    async def scenario(d: Driver) -> None:
+        await follow(d, "choose")
+        await d.settle()
+        await d.press("home", "enter")
+        await d.settle()
+        assert "version-denied" in d.codes
+
+    repository.open(scenario, base="HEAD")
+
+
+@covers("fetch modules")
+def unread_module(project: Project) -> None:
+    site = build_module_site({"1.0.0": {"main.tf": require_widget(">= 1.1")}}, project.directory.parent / "module")
+    repository = open_repository(project, "old", "new", sites=[site])
+    project.write({"network/call.tf": render_call(REGISTRY_MODULE, "1.0.0")})
+
+    async def scenario(d: Driver) -> None:
+        await d.press("j")
+        await follow(d, "download")
+        await d.settle()
+        assert "version-not-allowed" in d.codes
+
+    repository.open(scenario)
+
+
+@covers("query modules", "module diff", "accept module")
+def modules(project: Project) -> None:
+    directory = configuration(project.directory.parent)
+
+    async def scenario(d: Driver) -> None:
+        await open_modules_screen(d, "a")
+        await follow(d, "query")
+        await d.settle()
+        await follow(d, "see the changes")
+        await d.reach(FileDiffScreen)
+        await d.press("escape", "j")
+        await follow(d, "lock it")
+        await confirm(d)
+
+    before = get_module_lock_path(directory).read_text()
+    drive(modules_app(directory), scenario, size=(120, 50))
+    assert get_module_lock_path(directory).read_text().count("revision") == before.count("revision") + 1
+
+
+@covers("resolve", "switch version")
+def merge_conflict(_: Project) -> None:
+    app, disk = conflict_app()
+
+    async def scenario(d: Driver) -> None:
+        await d.settle()
+        await d.press("escape")
+        await follow(d, "compare both sides")
+        await d.settle()
+        await d.press("j")
+        await follow(d, "switch version")
+        await d.settle()
+        await follow(d, "preview and write")
+        await confirm(d)
+
+    drive(app, scenario, size=(120, 40))
+    assert b'"2.2.0"' in disk.saved[0]
+
+
+@pytest.mark.integration_after(3)
+@pytest.mark.parametrize("walk", WALKS)
+def test_hint_leads_to_its_result(walk: Walk, project: Project) -> None:
+    walk(project)
+
+
+def test_every_remedy_and_every_key_of_a_hint_has_a_walk() -> None:
+    keys = list_keys(inspect.getsource(hint_templates) + inspect.getsource(steps))
+    covered = {kind for kinds in WALKS.values() for kind in kinds}
+    assert covered | set(map(type, OUTSIDE_THE_TUI)) == {*Remedy.__subclasses__(), *keys}
+    assert not any(list_hint_keys(remedy.offer()) for remedy in OUTSIDE_THE_TUI)

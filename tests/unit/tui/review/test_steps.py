@@ -1,0 +1,66 @@
+"""A step names only keys that work on the current screen."""
+
+from contextvars import copy_context
+
+import pytest
+from fakes.lock_files import MADE_UP, PLANTED
+from fakes.repositories import OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
+
+from lockwarden.core.values import Action, Hint
+from lockwarden.core.values.remedies import LockVersion
+from lockwarden.tui.keymap import validate_keymap
+from lockwarden.tui.render.explanation import Refusal, Situation
+from lockwarden.tui.render.hint_templates import TEMPLATES
+from lockwarden.tui.render.hints import list_keys, render_hint_text, set_hint_keymap, use_keys_of
+from lockwarden.tui.review.steps import choose_steps
+from lockwarden.tui.screens.file_diff import FileDiffScreen
+
+
+def choose_first(root: Root, **situation):
+    view = build_view(audit_roots({"a": root}))
+    return choose_steps(view, Situation(**situation))[view.concerns[0]]
+
+
+@pytest.mark.parametrize("hash_", [PLANTED, MADE_UP])
+def test_fix_is_offered_only_if_it_will_work(hash_):
+    root = Root(entry(WIDGET, hash_))
+    assert choose_first(root, can_fix=True).keys == ("fix",)
+    assert choose_first(root).keys == ("decide",)
+    assert choose_first(root, can_fix=True, explain_key=lambda _: "disabled").keys == ()
+
+
+def test_refusal_keeps_the_version_that_it_suggests():
+    remedy = LockVersion(OLD.address, OLD.version)
+    assert choose_first(Root(entry(WIDGET, PLANTED)), refusal=Refusal("no", remedy.offer())).version == remedy
+
+
+def test_pin_is_not_offered_while_another_key_is_selected():
+    root = Root(entry(ROTATED), policy=pin(OLD.key.fingerprint))
+    assert choose_first(root).pin.fingerprint == ROTATED.key.fingerprint
+    assert choose_first(root, key_at_cursor=ROTATED.key.fingerprint).keys == ("pin",)
+    assert "pin" not in choose_first(root, key_at_cursor=OLD.key.fingerprint).keys
+
+
+def test_template_names_at_most_one_key():
+    for template in TEMPLATES.values():
+        assert len(list_keys(template)) == template.count("press ⟨") == template.count("⟩ to ") <= 1, template
+
+
+def test_hint_names_a_key_only_on_a_screen_that_has_it():
+    screen, hint = FileDiffScreen((), title=""), Hint("text", Action.ADD_ORIGIN)
+    with use_keys_of(screen):
+        assert "press" not in render_hint_text(hint)
+        screen.offer_key("with origin", print)
+        assert "press O " in render_hint_text(hint)
+
+
+def test_offered_key_does_not_replace_the_confirmation():
+    screen, context = FileDiffScreen((), title=""), copy_context()
+    context.run(set_hint_keymap, {"review.trust": "y"})
+    context.run(screen.offer_key, "pin", print)
+    assert not screen.has_key("pin")
+
+
+def test_stored_keymap_keeps_the_keys_of_the_remedies():
+    stored = {"review.browse": "t", "review.edit": "C"}
+    assert validate_keymap(stored) == stored | {"review.trust": "f2", "review.approve_package": "f3"}

@@ -1,0 +1,66 @@
+"""Find the mirror and the packages that a problem is about."""
+
+from collections.abc import Iterator, Sequence
+from collections.abc import Set as AbstractSet
+from typing import NamedTuple
+
+from lockwarden.core.evidence.source_answers import SourceRef
+from lockwarden.core.reports.model.concerns import Concern
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
+from lockwarden.core.values.hints import find_remedy
+from lockwarden.core.values.remedies import ReviewMismatch
+
+
+class MirrorSubject(NamedTuple):
+    mirror: SourceRef
+    address: ProviderAddress
+    version: Version
+    platforms: frozenset[Platform]
+    hashes: frozenset[Hash]
+    """The hashes that the packages had in the audit. The mirror may serve other packages by now."""
+
+
+class _Offer(NamedTuple):
+    """A hash that a mirror lists, or that one of its packages has."""
+
+    mirror: SourceRef
+    platform: Platform
+    hash: Hash
+
+
+def find_concern_subject(concern: Concern, provider: ProviderReview) -> MirrorSubject | None:
+    """A concern names its package by a hash, by a mirror and a platform, or by a platform alone."""
+    if concern.hashes:
+        return find_hash_subject(concern.hashes, provider)
+    offers = _iter_offers(provider)
+    if (mismatch := find_remedy(concern.hint, ReviewMismatch)) is not None:
+        meant = [offer for offer in offers if (offer.mirror.id, offer.platform) == (mismatch.source, mismatch.platform)]
+    else:
+        meant = [offer for offer in offers if str(offer.platform) == concern.subject]
+    return _build_subject(meant, provider)
+
+
+def find_hash_subject(hashes: AbstractSet[Hash], provider: ProviderReview) -> MirrorSubject | None:
+    return _build_subject([offer for offer in _iter_offers(provider) if offer.hash in hashes], provider)
+
+
+def _iter_offers(provider: ProviderReview) -> Iterator[_Offer]:
+    if provider.audit is None:
+        return
+    sources = (result.source for result in provider.audit.source_answers)
+    mirrors = {source.id: source for source in sources if source.kind.traits.is_mirror}
+    for row in provider.rows:
+        for observation in row.observations:
+            if observation.source in mirrors and observation.platform is not None:
+                yield _Offer(mirrors[observation.source], observation.platform, row.hash)
+
+
+def _build_subject(offers: Sequence[_Offer], provider: ProviderReview) -> MirrorSubject | None:
+    """An approval is for one mirror. The packages of a second mirror remain a problem until it gets its own."""
+    if not offers:
+        return None
+    mirror = offers[0].mirror
+    own = [offer for offer in offers if offer.mirror == mirror]
+    platforms, hashes = frozenset(offer.platform for offer in own), frozenset(offer.hash for offer in own)
+    return MirrorSubject(mirror, provider.address, provider.entry.version, platforms, hashes)

@@ -1,0 +1,133 @@
+"""Carry out the steps of the selected problem, each on its own subject."""
+
+from collections.abc import Sequence
+from functools import partial
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.added_sources import add_saved_sources
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.review.review import Review
+from lockwarden.core.values import Action
+from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.core.values.remedies import PinKey
+from lockwarden.tui.keys.items import ListedKey, collect_key_items
+from lockwarden.tui.keys.rotation import render_comparison
+from lockwarden.tui.keys.tab import KeyTab
+from lockwarden.tui.mirrors.subject import MirrorSubject, find_hash_subject
+from lockwarden.tui.render.explanation import Situation
+from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.review.availability import order_footer
+from lockwarden.tui.review.fixing import Fixer
+from lockwarden.tui.review.steps import Step, choose_steps
+from lockwarden.tui.screens.base_screen import BaseScreen
+from lockwarden.tui.screens.hint_keys import get_binding
+from lockwarden.tui.state.files import iter_reviews
+from lockwarden.tui.state.review_state import Pane, Tab, get_selected_row
+from lockwarden.tui.state.view import View
+
+
+class Remedies:
+    def __init__(self, screen: BaseScreen, fixer: Fixer) -> None:
+        self._screen, self._fixer = screen, fixer
+
+    @property
+    def _key_tab(self) -> KeyTab:
+        return self._screen.query_one(KeyTab)
+
+    def describe_situation(self, view: View) -> Situation:
+        key_at_cursor = None
+        if view.state.tab is Tab.KEY and view.state.pane is Pane.DETAIL:
+            key_at_cursor = self._key_tab.find_selection(view.files, view.review, view.provider)
+        return replace(self._fixer.describe_situation(view), key_at_cursor=key_at_cursor, explain_key=self._explain_key)
+
+    def _explain_key(self, key: str) -> str:
+        return self._screen.explain_disabled(get_binding(key).action)
+
+    def _list_steps(self, view: View) -> list[Step]:
+        if not view.concerns:
+            return []
+        situation = self.describe_situation(view)
+        return list(choose_steps(view, situation).values())
+
+    def order_footer(self, view: View, shown: Sequence[str]) -> list[str]:
+        """Start with the keys that the explanation names."""
+        named = [
+            get_binding(key).action for step in self._list_steps(view) for key in step.keys if key != "close key tab"
+        ]
+        if view.state.tab is Tab.KEY and self._key_tab.can_pin():
+            named.append("trust")
+        setup = self._screen.lockwarden.setup
+        return [*named, *order_footer(view, setup, shown, can_fix=self._fixer.has_repairs(view))]
+
+    def choose_version(self, view: View) -> None:
+        suggested = next((step.version for step in self._list_steps(view) if step.version), None)
+        self._fixer.choose_version(view, suggested)
+
+    def pin_key(self, view: View) -> None:
+        """Pin the key that the problem names, or else the key on screen."""
+        pin = next((step.pin for step in self._list_steps(view) if step.pin), None)
+        if pin is None and view.state.tab is Tab.KEY:
+            self._key_tab.action_trust()
+        elif pin is None:
+            self._screen.show_message(expand_keys("this row needs no pin; press ⟨keys⟩ to see its signing key"))
+        elif pin.version is None:
+            self._pin_locked_signer(view, pin)
+        elif reason := self._screen.explain_disabled("versions"):
+            self._screen.show_message(reason)
+        else:
+            # The upgrade stops at the new key, shows it beside the old one, and resumes after the pin.
+            self._fixer.preview_version(view, pin.version)
+
+    def _pin_locked_signer(self, view: View, pin: PinKey) -> None:
+        key = collect_key_items(list(iter_reviews(view.files))).get(pin.fingerprint)
+        if isinstance(key, ListedKey) and view.review is not None and view.provider is not None:
+            comparison = partial(render_comparison, view.review, view.provider, key.use.key)
+            self._screen.lockwarden.policy_controller.trust_key(key.use, only=pin.address, comparison=comparison)
+
+    def approve_package(self, view: View) -> None:
+        """Approve the mirror's package that the selection is about. Without one, ask for a mirror to compare."""
+        from lockwarden.tui.mirrors.screen import MirrorScreen
+
+        access = self._screen.lockwarden.setup.mirrors
+        if access is None or view.review is None:
+            return
+        sources = add_saved_sources(view.session.sources, view.review.context.policy)
+        mirrors = [source for source in sources if source.kind.traits.is_mirror]
+        subject = self._find_package(view)
+        if subject is None:
+            reviews, mirror = list(iter_reviews(view.files)), next(iter(mirrors), None)
+        else:
+            reviews, mirror = _list_row_reviews(view, subject), _find_spec(mirrors, subject)
+        self._screen.app.push_screen(MirrorScreen(access(), reviews, mirror, view.session.platforms, subject=subject))
+
+    def _find_package(self, view: View) -> MirrorSubject | None:
+        if named := next((step.mirror for step in self._list_steps(view) if step.mirror), None):
+            return named
+        # A hash that is not locked is no problem, but its details may have the hint.
+        if view.state.is_hash_focused and view.review is not None and view.provider is not None:
+            row = get_selected_row(view.state, view.review)
+            if row is not None and any(suggests(reason.text, Action.COMPARE_MIRROR) for reason in row.reasons):
+                return find_hash_subject({row.hash}, view.provider)
+        return None
+
+
+def _list_row_reviews(view: View, subject: MirrorSubject) -> list[Review]:
+    """Other roots may lock the same release without this package. They must not gain its hash."""
+    if view.row is None:
+        return []
+    release = (subject.address, subject.version)
+    entries = (entry for entry in view.row.entries if (entry.key.address, entry.key.version) == release)
+    sessions = (view.files.sessions[view.overview.paths[entry.path]] for entry in entries)
+    return [session.review for session in sessions if session.review is not None]
+
+
+def _find_spec(mirrors: Sequence[SourceSpec], subject: MirrorSubject) -> SourceSpec:
+    """A configured or saved mirror keeps its settings, which decide the credentials that it gets."""
+    for mirror in mirrors:
+        if mirror.location == subject.mirror.location:
+            return mirror
+    # For example an implied mirror, or one that only the base's policy names. It gets the limits of a saved mirror.
+    pattern = ProviderPattern.parse(str(subject.address))
+    return SourceSpec(kind=subject.mirror.kind, location=subject.mirror.location, saved_for=(pattern,))

@@ -1,0 +1,221 @@
+"""Choose the next step for a problem: its text, its key, and the subject that the key acts on.
+
+The explanation, the footer and the actions all read the same step, so they cannot disagree.
+"""
+
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.reports.model.concerns import Attention, Concern
+from lockwarden.core.reports.model.entry_concerns import KEY_CODES
+from lockwarden.core.reports.model.platform_concerns import name_platforms
+from lockwarden.core.reports.model.release_groups import RootEntry
+from lockwarden.core.review.checks.denials import DENIAL_CODES
+from lockwarden.core.review.decisions import Decision
+from lockwarden.core.review.repair_rules import FIXED_BY_VERSION, find_unfixable_error
+from lockwarden.core.review.rows import Moved
+from lockwarden.core.review.signers.key_use import list_signer_fingerprints
+from lockwarden.core.values import Action, ProblemCode
+from lockwarden.core.values.hashes import H1
+from lockwarden.core.values.hints import LOCK_ACTIONS, find_remedy, suggests
+from lockwarden.core.values.remedies import LockVersion, PinKey
+from lockwarden.tui.mirrors.subject import MirrorSubject, find_concern_subject
+from lockwarden.tui.render.explanation import Situation
+from lockwarden.tui.render.hints import expand_keys, list_hint_keys, list_keys, render_hint_text
+from lockwarden.tui.render.prose import format_sentence
+from lockwarden.tui.state.view import View
+
+_KEY_ID_DIGITS: Final = 16
+
+
+class Step(Struct, frozen=True):
+    text: str = ""
+    keys: tuple[str, ...] = ()
+    """The placeholders of the keys that the text names. A second key is an alternative to the first."""
+    pin: PinKey | None = None
+    version: LockVersion | None = None
+    mirror: MirrorSubject | None = None
+
+
+def _press(template: str) -> Step:
+    return Step(expand_keys(template), list_keys(template))
+
+
+def choose_steps(view: View, situation: Situation) -> dict[Concern, Step]:
+    """Return what the user can do about each problem of the selection."""
+    steps: dict[Concern, Step] = {}
+    # A key has one subject at a time. The hash at the cursor gets it first, and then the most urgent problem.
+    for concern in sorted(view.concerns, key=lambda concern: not _has_cursor(concern, view)):
+        step = _choose_step(concern, view, situation)
+        if any(_compete(step, earlier) for earlier in steps.values()):
+            step = Step()
+        steps[concern] = step
+    return steps
+
+
+def _has_cursor(concern: Concern, view: View) -> bool:
+    cursor = view.state.hash
+    return view.state.is_hash_focused and cursor is not None and cursor.hash in map(str, concern.hashes)
+
+
+def _compete(step: Step, other: Step) -> bool:
+    """Return whether both steps need the same key, but for different subjects."""
+    pairs = ((step.pin, other.pin), (step.version, other.version), (step.mirror, other.mirror))
+    return any(own is not None and others is not None and own != others for own, others in pairs)
+
+
+def _choose_step(concern: Concern, view: View, situation: Situation) -> Step:
+    """A key is named only if it is enabled."""
+    step = _choose_remedy(concern, view, situation)
+
+    # In the Key tab, the key that pins acts on the cursor.
+    if step.pin is not None and situation.key_at_cursor not in {None, step.pin.fingerprint}:
+        key_id = step.pin.fingerprint[-_KEY_ID_DIGITS:]
+        leave = _press(f"the selected key is not the new one ({key_id}). Press ⟨close key tab⟩ to go back")
+        return replace(leave, pin=step.pin)
+
+    reason = next(filter(None, map(situation.explain_key, step.keys)), "")
+    if not reason:
+        return step
+    if view.overview.unsaved:
+        return _press("press ⟨write⟩ to write your edits first")
+    # The command line can do what this session cannot, such as choose a version for a provider without an entry.
+    return Step(str(concern.hint))
+
+
+def _choose_remedy(concern: Concern, view: View, situation: Situation) -> Step:
+    if _is_dropped(concern, view):
+        return _press("you chose to drop it. Press ⟨write⟩ to write the lock file")
+    if concern.code is ProblemCode.STAGED_COPY_DIFFERS:
+        return Step(concern.hint)
+    if situation.can_restore and concern.attention.is_problem:
+        return _press("press ⟨restore⟩ to restore the lock file")
+    if concern.awaits_merge:
+        return _follow_hint(concern.hint)
+    if concern.code in KEY_CODES:
+        return _pin_signer(concern, view)
+    if suggests(concern.hint, Action.FIX, *LOCK_ACTIONS):
+        return _repair(concern, view, situation)
+    if suggests(concern.hint, Action.COMPARE_MIRROR, Action.REVIEW_MISMATCH):
+        return _approve_package(concern, view)
+    if concern.hint:
+        return _follow_hint(concern.hint)
+    if concern.code is ProblemCode.UNCHECKED:
+        return _press("press ⟨rerun⟩ to retry")
+    return _repair_by_hand(concern, situation)
+
+
+def _follow_hint(hint: str) -> Step:
+    return Step(
+        render_hint_text(hint),
+        list_hint_keys(hint),
+        pin=find_remedy(hint, PinKey),
+        version=find_remedy(hint, LockVersion),
+    )
+
+
+def _pin_signer(concern: Concern, view: View) -> Step:
+    # A pin does not make a denied release pass. The denial has its own step.
+    if any(other.code in DENIAL_CODES for other in view.concerns):
+        return Step()
+    if view.provider is None:
+        return _follow_hint(concern.hint)
+    signers = list_signer_fingerprints(view.provider.audit)
+    if len(signers) != 1:
+        return _press("press ⟨key tab⟩ to inspect the release's keys")
+    step = _press("if the publisher confirms the new fingerprint, press ⟨pin⟩ to pin it")
+    return replace(step, pin=PinKey(min(signers), view.provider.address))
+
+
+def _approve_package(concern: Concern, view: View) -> Step:
+    subject = None
+    if view.provider is not None:
+        subject = find_concern_subject(concern, view.provider)
+    if subject is None:
+        return _follow_hint(concern.hint)
+    step = _press("press ⟨approve package⟩ to compare and approve")
+    text = f"{step.text} {subject.mirror.id}'s build for {name_platforms(subject.platforms)}"
+    return replace(step, text=text, mirror=subject)
+
+
+def _repair(concern: Concern, view: View, situation: Situation) -> Step:
+    """Fixing is offered only where it is expected to work."""
+    if not situation.can_fix or _has_lost_only_zh(concern, view):
+        if view.overview.unsaved and not _is_bad_hash(concern):
+            return _press("press ⟨write⟩ to write your edits first")
+        return _repair_by_hand(concern, situation)
+    if _is_bad_hash(concern):
+        return _remove_hashes(concern, view, situation)
+    if suggests(concern.hint, Action.REVIEW_AND_LOCK):
+        return _press("press ⟨fix⟩ to verify the package and add its hashes")
+    return _follow_hint(concern.hint)
+
+
+def _remove_hashes(concern: Concern, view: View, situation: Situation) -> Step:
+    removal = _press("press ⟨fix⟩ to remove them")
+    if len(concern.hashes) == 1:
+        removal = _press("press ⟨fix⟩ to remove it")
+    # Someone may have locked a mirror's own build on purpose. A disowned hash cannot be approved.
+    approval = _approve_package(concern, view)
+    can_approve = concern.code is ProblemCode.UNEXPLAINED and not situation.explain_key("approve package")
+    if approval.mirror is None or not can_approve:
+        return removal
+    return replace(approval, text=f"{removal.text}, or {approval.text}", keys=removal.keys + approval.keys)
+
+
+def _has_lost_only_zh(concern: Concern, view: View) -> bool:
+    """`fix` restores lost `h1` hashes, but leaves an entry alone that lacks only `zh` hashes."""
+    review, provider = view.review, view.provider
+    is_loss = concern.code is ProblemCode.CHANGE_PROTECTION_REMOVED and not suggests(concern.hint, Action.FIX)
+    if review is None or provider is None or not is_loss:
+        return False
+    if any(row.moved is Moved.REMOVED and row.hash.scheme == H1 for row in provider.rows):
+        return False
+    earlier = filter(None, (side.get_previous_entry(provider.address) for side in review.context.sides))
+    return all(_count_h1(entry) <= _count_h1(provider.entry) for entry in earlier) and bool(provider.suggested)
+
+
+def _count_h1(entry: LockedProvider) -> int:
+    return sum(hash_.scheme == H1 for hash_ in entry.hash_set)
+
+
+def _repair_by_hand(concern: Concern, situation: Situation) -> Step:
+    """Say why `fix` has refused, if it has, and what is left to do."""
+    by_hand = Step()
+    # What keeps `fix` from adding the hashes also speaks against adding them by hand.
+    has_objection = situation.refusal is not None and bool(situation.refusal.hint)
+    if _is_bad_hash(concern) and not situation.explain_key("decide"):
+        by_hand = _press("press ⟨decide⟩ to drop the selected hash")
+    elif suggests(concern.hint, *LOCK_ACTIONS) and not has_objection and not situation.explain_key("accept"):
+        by_hand = _press("press ⟨accept⟩ to add the verified hashes")
+    if situation.refusal is None:
+        return by_hand
+    advice = _follow_hint(situation.refusal.hint)
+    sentences = filter(None, (situation.refusal.message, advice.text, by_hand.text))
+    return replace(advice, text=" ".join(map(format_sentence, sentences)), keys=advice.keys + by_hand.keys)
+
+
+def _is_bad_hash(concern: Concern) -> bool:
+    return bool(concern.hashes) and concern.attention is Attention.FAILED
+
+
+def _is_dropped(concern: Concern, view: View) -> bool:
+    """Return whether the user has decided to drop all the hashes at fault."""
+    review, provider = view.review, view.provider
+    if review is None or provider is None:
+        return False
+    rows = [row for row in provider.rows if row.hash in concern.hashes]
+    return bool(rows) and all(review.get_decision(provider, row) is Decision.DROP for row in rows)
+
+
+def expects_repair(entry: RootEntry) -> bool:
+    """Return whether `fix` should solve one of the entry's problems. In the TUI, it also does the job of `lock`."""
+    if entry.summary.is_fixable:
+        return True
+    provider = entry.provider
+    if provider is None or not any(suggests(concern.hint, *LOCK_ACTIONS) for concern in entry.summary.concerns):
+        return False
+    return not provider.incomplete and find_unfixable_error(provider, FIXED_BY_VERSION) is None
