@@ -32,7 +32,6 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.broken_releases import may_be_republished
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.exit_codes import ExitCode, get_lock_exit_code
 from lockwarden.core.review.gate.additions import report_withheld_hashes
@@ -41,12 +40,12 @@ from lockwarden.core.review.gate.decision import decide_write, propose_additions
 from lockwarden.core.review.gate.model import PermittedContent, Ruling
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.replaced_releases import find_replaced_releases
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client, reinterpret_for_client
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -119,7 +118,8 @@ async def add_hashes(
     run = await audit_files(loaded, verifying, runtime, report)
     reject_misspelled_platforms(options.platforms, collect_audits(*run.reviews).values())
     audits = await _complete_audits([file.review for file in run.files if file.review], verifying, runtime, report)
-    replaced = _find_replaced_releases(run.reviews, create_context_loader(options, runtime))
+    finder = create_context_loader(options, runtime)
+    replaced = find_replaced_releases(run.reviews, lambda review: finder.read_committed(review.lock_file))
     files = []
     written_paths: set[str] = set()
     for result in run.files:
@@ -139,21 +139,6 @@ async def add_hashes(
         if file.written:
             written_paths.add(real_path)
     return LockResult(run=replace(run, files=tuple(file.result for file in files)), files=tuple(files))
-
-
-def _find_replaced_releases(reviews: Iterable[Review], finder: ContextFinder) -> dict[LockedRelease, str]:
-    """Return the releases whose checksums a lock file contradicts, each with that file's name."""
-    replaced = {}
-    for review in reviews:
-        for provider in review.providers:
-            entry, name = provider.entry, review.lock_file.path
-            # Deleting the hashes must not make it possible to lock a replaced release afresh.
-            if not entry.protects and (committed := finder.read_committed(review.lock_file)):
-                entry, name = committed.provider(entry.address) or entry, f"{name} at HEAD"
-            is_same_release = entry.version == provider.entry.version
-            if is_same_release and provider.audit is not None and may_be_republished(entry, provider.audit):
-                replaced[entry.address, entry.version] = name
-    return replaced
 
 
 async def _complete_audits(

@@ -11,6 +11,7 @@ from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested, decide_next
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
+from lockwarden.core.review.replaced_releases import ReplacedReleases, find_replaced_releases
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.reasons import format_provider_name
@@ -18,7 +19,7 @@ from lockwarden.tui.render.text import shorten_hash
 from lockwarden.tui.review.stale_input_guard import JUST_CHANGED, StaleInputGuard
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
-from lockwarden.tui.state.files import set_decisions
+from lockwarden.tui.state.files import iter_reviews, set_decisions
 from lockwarden.tui.state.listing import Row
 from lockwarden.tui.state.review_state import ReviewState
 from lockwarden.tui.state.view import View
@@ -43,7 +44,11 @@ class DecisionActions:
             return
         marked = transitions.get_marked_keys(state, review)
         if self._input_guard.has_seen(review, *marked, state.hash):
-            step = decide_next(review, provider, marked, state.hash)
+            # A decision on a single hash is the user's own, so only a range needs the other lock files.
+            replaced: ReplacedReleases = {}
+            if marked:
+                replaced = find_replaced_releases(iter_reviews(self._app.files))
+            step = decide_next(review, provider, marked, state.hash, replaced)
             after = review.decisions.decide(step.decisions)
             self.apply(after, step.summary or describe_decision_step(review.decisions, after, review))
         else:
@@ -54,6 +59,7 @@ class DecisionActions:
         changed: dict[Path, Decisions] = {}
         added: set[HashKey] = set()
         summary = ""
+        replaced = find_replaced_releases(iter_reviews(view.files))
         for path, addresses in view.list_members(rows).items():
             review = view.files.sessions[path].review
             assert review is not None  # noqa: S101 - the rows were built from these reviews
@@ -62,7 +68,7 @@ class DecisionActions:
             visible = {
                 key for item in providers for key in build_hash_keys(item, transitions.get_visible_rows(state, item))
             }
-            step = accept_suggested(review, providers, self._input_guard.get_seen_review(path), visible)
+            step = accept_suggested(review, providers, self._input_guard.get_seen_review(path), visible, replaced)
             if step.decisions:
                 changed[path] = review.decisions.decide(step.decisions)
                 added.update(key for key, _ in step.decisions)

@@ -5,19 +5,26 @@ Hashes excluded by `bulk_exclusions` are never suggested. In a range they are sk
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from types import MappingProxyType
+from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.review.bulk_exclusions import find_range_exclusion
 from lockwarden.core.review.decisions import Decision, HashKey, cycle_decision, list_allowed_decisions
 from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.gate.additions import find_possible_replacements
+from lockwarden.core.review.gate.decision import decide_write, propose_additions
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.replaced_releases import ReplacedReleases
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.values import Hash
 from lockwarden.core.values.amounts import format_count
 
 Choice = tuple[HashKey, Decision]
+_NONE_REPLACED: Final[ReplacedReleases] = MappingProxyType({})
 
 
 class BulkDecision(Struct, frozen=True, kw_only=True):
@@ -26,7 +33,13 @@ class BulkDecision(Struct, frozen=True, kw_only=True):
     """Status message. Contains no untrusted text."""
 
 
-def decide_next(review: Review, provider: ProviderReview, keys: Sequence[HashKey], focused: HashKey) -> BulkDecision:
+def decide_next(
+    review: Review,
+    provider: ProviderReview,
+    keys: Sequence[HashKey],
+    focused: HashKey,
+    replaced: ReplacedReleases = _NONE_REPLACED,
+) -> BulkDecision:
     """Cycle the decision of `focused` and apply it to all `keys` that allow it.
 
     In a range, decisions that would change nothing are skipped, so that an excluded hash cannot stall the cycle.
@@ -37,24 +50,25 @@ def decide_next(review: Review, provider: ProviderReview, keys: Sequence[HashKey
     allowed = list_allowed_decisions(row.verdict, usable=row.hash.usable)
     first_choice = cycle_decision(review.get_decision(provider, row), allowed)
     rows = {key: hash_row for key in keys or (focused,) if (hash_row := find_hash_row(provider, key)) is not None}
+    replacements = find_possible_replacements(provider, review.context, _name_witness(provider, replaced))
     if len(keys) < 2:
         return BulkDecision(
             decisions=tuple(
                 (key, first_choice)
-                for key in _partition_eligible(first_choice, review, provider, rows, is_range=False)[0]
+                for key in _partition_eligible(first_choice, replacements, provider, rows, is_range=False)[0]
             ),
             summary="",
         )
     skipped_note = ""
     start = allowed.index(first_choice)
     for decision in (*allowed[start:], *allowed[:start]):
-        eligible, skipped = _partition_eligible(decision, review, provider, rows, is_range=True)
+        eligible, skipped = _partition_eligible(decision, replacements, provider, rows, is_range=True)
         if any(review.get_decision(provider, rows[key]) is not decision for key in eligible):
             decided = tuple((key, decision) for key in eligible)
             return BulkDecision(decisions=decided, summary=_summarize(decision, len(eligible), skipped) + skipped_note)
         if not eligible:
             skipped_note += f"; “{decision}” skipped: {', '.join(skipped)}"
-    eligible, skipped = _partition_eligible(first_choice, review, provider, rows, is_range=True)
+    eligible, skipped = _partition_eligible(first_choice, replacements, provider, rows, is_range=True)
     return BulkDecision(
         decisions=tuple((key, first_choice) for key in eligible),
         summary=_summarize(first_choice, len(eligible), skipped),
@@ -62,12 +76,16 @@ def decide_next(review: Review, provider: ProviderReview, keys: Sequence[HashKey
 
 
 def _partition_eligible(
-    decision: Decision, review: Review, provider: ProviderReview, rows: Mapping[HashKey, HashRow], *, is_range: bool
+    decision: Decision,
+    replacements: Collection[Hash],
+    provider: ProviderReview,
+    rows: Mapping[HashKey, HashRow],
+    *,
+    is_range: bool,
 ) -> tuple[list[HashKey], Counter[str]]:
     """Return the hashes that allow the decision, and the number skipped for each reason."""
     eligible: list[HashKey] = []
     skipped = Counter[str]()
-    replacements = find_possible_replacements(provider, review.context)
     for key, row in rows.items():
         exclusion = find_range_exclusion(row, decision, key_changed=provider.key_changed) if is_range else ""
         if exclusion:
@@ -88,14 +106,19 @@ def _summarize(decision: Decision, total: int, skipped: Counter[str]) -> str:
 
 
 def accept_suggested(
-    review: Review, providers: Iterable[ProviderReview], displayed: Review | None, visible: Collection[HashKey]
+    review: Review,
+    providers: Iterable[ProviderReview],
+    displayed: Review | None,
+    visible: Collection[HashKey],
+    replaced: ReplacedReleases = _NONE_REPLACED,
 ) -> BulkDecision:
     """Accept the suggestions for `providers` and summarise what was skipped.
 
     Only suggestions that were in the `displayed` review and are `visible` in the list are accepted.
     """
     selected = tuple(providers)
-    suggested = review.list_suggestions(selected)
+    withheld = {key for provider in selected for key in _list_withheld(review, provider, replaced)}
+    suggested = tuple((key, decision) for key, decision in review.list_suggestions(selected) if key not in withheld)
     displayed_suggestions = frozenset(
         (HashKey.from_hash(provider.address, row.hash), decision)
         for provider in (() if displayed is None else displayed.providers)
@@ -104,7 +127,7 @@ def accept_suggested(
     reviewed = tuple(choice for choice in suggested if choice in displayed_suggestions)
     accepted = tuple(choice for choice in reviewed if choice[0] in visible)
     late, hidden = len(suggested) - len(reviewed), len(reviewed) - len(accepted)
-    notes = _describe_skipped(review, selected)
+    notes = _describe_skipped(selected, len(withheld))
     notes += f"; skipped {format_count(late, 'suggestion')} that just appeared" if late else ""
     notes += f"; skipped {format_count(hidden, 'hidden hash', 'hidden hashes')}" if hidden else ""
     if not accepted:
@@ -117,7 +140,18 @@ def accept_suggested(
     )
 
 
-def _describe_skipped(review: Review, providers: Sequence[ProviderReview]) -> str:
+def _name_witness(provider: ProviderReview, replaced: ReplacedReleases) -> str:
+    return replaced.get((provider.address, provider.entry.version), "")
+
+
+def _list_withheld(review: Review, provider: ProviderReview, replaced: ReplacedReleases) -> list[HashKey]:
+    if not provider.suggested:
+        return []
+    proposal = replace(propose_additions(provider, review.context), replaced_in=_name_witness(provider, replaced))
+    return [HashKey.from_hash(provider.address, hash_) for hash_ in decide_write(proposal).withheld]
+
+
+def _describe_skipped(providers: Sequence[ProviderReview], withheld: int) -> str:
     rows = [row for provider in providers if not provider.is_pending for row in provider.rows]
     findings = sum(row.is_blocking for row in rows)
     waiting = sum(provider.is_pending for provider in providers)
@@ -125,7 +159,7 @@ def _describe_skipped(review: Review, providers: Sequence[ProviderReview]) -> st
     parts = []
     if key_changes:
         parts.append(f"skipped {format_count(key_changes, 'provider')} whose signing key changed")
-    if withheld := sum(len(review.find_withheld_suggestions(provider)) for provider in providers):
+    if withheld:
         parts.append(f"skipped {format_count(withheld, 'hash', 'hashes')} that may replace a locked package")
     if findings:
         parts.append(f"{format_count(findings, 'finding')} to review individually")
