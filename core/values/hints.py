@@ -81,6 +81,7 @@ class Action(Enum):
     USE_NEW_RULES = auto()
     TAKE_SIDE = auto()
     UPGRADE = auto()
+    RETRY_AFTER_PIN = auto()
 
     # Aliases for backward compatibility.
     CREATE_LOCK_FILE = FIX

@@ -85,6 +85,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.RESOLVE_CONFLICT: "press ⟨resolve⟩ to compare both sides and resolve the conflict",
     Action.RESTART_WRITABLE: "restart without `--read-only`, or restart `lockwarden serve` with `--write`",
     Action.RESTORE_PLATFORMS: "unless this is intended, press ⟨fix⟩ to lock the same platforms as before",
+    Action.RETRY_AFTER_PIN: "merge the pin before the change that needs it",
     Action.REVIEW_AND_LOCK: "press ⟨sources⟩ to add {platform} to the check, so that {hashes} can be locked",
     Action.REVIEW_ENTRY: "review the provider's hashes, and press ⟨key tab⟩ to see its signing keys",
     Action.SEARCH_RECURSIVELY: "found {path} in a subdirectory; restart with `--recursive`, or {alternative}",

@@ -196,7 +196,7 @@ def _describe_unchecked_hashes(
     if reason is not None and has_failed_source and reason.failure and reason.cause and reason.cause.host:
         sentence = f"{reason.failure}, so {phrase}"
         if _lacks_registry_service(reason.cause):
-            sentence = f"{reason.cause.host} did not respond like a registry, so {phrase}. A proxy may be blocking it"
+            sentence = f"{reason.cause.host} did not respond like a registry, so {phrase}"
 
     # An outage is one row for all roots. Otherwise each unchecked hash matters, because it may be a planted one.
     is_outage = not any(row.locked and row.observations for row in provider.rows)

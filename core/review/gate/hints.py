@@ -24,7 +24,7 @@ class InspectRelease(Remedy, frozen=True):
         return Hint(
             "run " + quote_command("keys", "--release", release) + " to see the new key",
             Action.INSPECT_RELEASE,
-            release=release,
+            release=f"{self.address.namespace}/{self.address.type} {self.version}",
         )
 
 
@@ -40,7 +40,8 @@ def suggest_key_review(
     if is_behind_mirror and not policy.adds_origin(entry.address):
         block = f'sources {{ providers = ["{entry.address}"] with_origin = true }}'
         pin += f". Add `{block}` with it, because your mirror serves no signatures"
-    hint = inspect + ". If the publisher confirms it, " + pin + ". Then update this branch, and try again"
+    retry = Hint("Then update this branch, and try again", Action.RETRY_AFTER_PIN)
+    hint = inspect + ". If the publisher confirms it, " + pin + ". " + retry
     if policy.keys_for(entry.address):
         return hint
     return hint + ". A provider that has a pin accepts only pinned keys, so check the other roots that use it"

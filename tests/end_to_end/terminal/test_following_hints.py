@@ -178,6 +178,25 @@ def key_that_the_preview_refuses(project: Project) -> None:
     assert project.read_lock("network") == project.render("newest, other key", constraints="2.0.0")
 
 
+@covers(LockVersion, "versions")
+def version_that_a_refusal_suggests(project: Project) -> None:
+    repository = open_repository(project, "old", "new", "newest, other key", pinned="old", policy=deny_version("1.0.0"))
+    repository.lock("billing", "new", PLANTED_H1)
+    project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.press("f")
+        await d.reach(FixScreen)
+        await follow(d, "lock 1.1.0")
+        await d.reach(VersionPickerScreen)
+        await d.press("enter")
+        await confirm(d)
+
+    repository.open(scenario, size=(120, 60))
+    assert project.read_lock("network") == project.render("new")
+    assert project.read_lock("billing") == project.render("new", PLANTED_H1)
+
+
 async def follow_and_confirm(d: Driver) -> None:
     await follow(d)
     await confirm(d)
