@@ -39,6 +39,7 @@ class FixesOnDisk:
             options,
             self._runtime,
             recursive=selection.recursive,
+            includes=selection.includes,
             upgrade=upgrade,
             edits_constraints=names_version,
             dry_run=True,

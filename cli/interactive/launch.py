@@ -83,12 +83,15 @@ def _print_result(app: LockwardenApp) -> None:
     from lockwarden.tui.render.text import format_relative_path
 
     lines = [Line(f"Wrote {format_relative_path(path)}") for path in app.written]
-    verdict, is_objection = state_commit_verdict(app.files)
+    verdict = state_commit_verdict(app.files)
     # "Passed" above an objection to the commit would be two verdicts.
-    if app.files.exit_code or not is_objection:
+    if app.files.exit_code or not verdict.is_objection:
         lines.append(render_conclusion(conclude_session(app.files, app.setup)))
-    if verdict:
-        lines.append(Line(label=verdict, styles=(Style.BOLD,)))
+    if verdict.has_passed:
+        lines.append(Line(label=verdict.text, styles=(Style.BOLD, Style.GREEN)))
+    elif verdict.text:
+        lines.append(Line(label=verdict.text, styles=(Style.BOLD,)))
+    lines += map(Line, verdict.steps)
     print_styled(StyledText.from_blocks(lines))
 
 

@@ -135,8 +135,9 @@ class _Load:
             if runtime.evidence is not None:
                 runtime.evidence.check_lock_files(files)
             # A bundle has no evidence for the versions at HEAD.
-            state = describe_change(state, self._finder, shows_uncommitted=runtime.evidence is None)
-            commit = describe_commit(state, self._finder)
+            is_live = runtime.evidence is None
+            state = describe_change(state, self._finder, shows_uncommitted=is_live)
+            commit = describe_commit(state, self._finder, runtime.get_client_settings, has_verdict=is_live)
             heads = _read_heads(state, self._finder)
 
         readable = ((file.lock_file, file.context) for file in state.files if file.lock_file is not None)

@@ -1,18 +1,20 @@
 """Answer "can I commit this?" as the commit hook would. The answer never decides the exit code."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from enum import Enum, auto
+from enum import IntEnum, auto
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.policy.model import Policy, Rule, SavedSources
 from lockwarden.core.reports.model.commit_concerns import is_rejection, may_block_commit, name_edited_rules
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
-from lockwarden.core.reports.model.release_groups import RootEntry
+from lockwarden.core.reports.model.release_groups import RootEntry, format_root
 from lockwarden.core.review.applied_rules import Rules
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import ReviewContext
@@ -21,19 +23,26 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.skipped_entries import find_skipped_providers, is_skipped_as_unreachable
 from lockwarden.core.values import ClientSettings
-from lockwarden.core.workspace.uncommitted import PendingCommit
+from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.uncommitted import HookInput, PendingCommit
 
 
-class Answer(Enum):
-    READY = auto()
+class Answer(IntEnum):
+    """The first one that applies is the verdict, so that `git add` is advised only for what was reviewed and passes."""
+
     REJECTED = auto()
+    UNSTAGED_ERROR = auto()
+    """A root is partly staged, and the hook would reject it if the rest were staged too."""
+    OTHER_CLIENT = auto()
+    """The hook reads a lock file for another client, and so checks an entry that the review has not audited."""
+    PARTLY_REVIEWED = auto()
     RULES_FIRST = auto()
     """The lock files pass only under the uncommitted rules."""
     OTHER_SOURCES = auto()
     """The review has queried other sources than the hook would, so its result does not predict the hook's."""
     UNMERGED = auto()
     PARTLY_STAGED = auto()
-    PARTLY_REVIEWED = auto()
+    READY = auto()
 
 
 class CommitVerdict(NamedTuple):
@@ -52,13 +61,11 @@ class ReviewedFile(NamedTuple):
     """None if the lock file is unreadable or deleted."""
     entries: Sequence[RootEntry] = ()
     """Its results, with the warnings that `CommitChecker` adds."""
-    load_problems: Sequence[Problem] = ()
-    is_deleted: bool = False
 
 
 class _Known(NamedTuple):
     providers: tuple[ProviderReview, ...]
-    head: ReviewContext
+    hook_input: HookInput
     has_hook_sources: bool
     objections: list[CommitVerdict]
 
@@ -75,74 +82,106 @@ class CommitJudge:
     def decide(
         self, commit: PendingCommit, files: Mapping[Path, ReviewedFile], *, has_hook_sources: bool
     ) -> CommitVerdict | None:
-        """`files` has the finished review of each of `commit.contexts`. Return None if there is nothing to commit."""
+        """`files` has the finished review of each of `commit.files`. Return None if there is nothing to commit."""
         if not commit.has_changes and not commit.files_to_add:
             return None
+        if commit.invalid_rules:
+            return CommitVerdict(Answer.REJECTED, Attention.FAILED, (f"{commit.invalid_rules} is invalid",))
 
-        # 1. The hook would reject a root. An error comes before the advice to make two commits.
         self._evaluators, self._summarizer, self._has_hook_sources = {}, EntrySummarizer(), has_hook_sources
-        objections = [objection for root in commit.unlocked_roots for objection in _reject_all(root.problems)]
-        for path, head in commit.contexts.items():
-            objections += self._judge_file(path, files[path], head)
-        if objections:
-            return min(objections, key=lambda objection: objection.attention)
+        verdicts = [CommitVerdict(Answer.READY, Attention.PASSED), *self._judge_roots(commit, files)]
+        # Git would commit something else than what was reviewed, or more.
+        for answer, subjects in (
+            (Answer.PARTLY_REVIEWED, tuple(map(str, commit.unopened))),
+            (Answer.UNMERGED, commit.unmerged),
+            (Answer.PARTLY_STAGED, commit.files_to_add),
+        ):
+            if subjects:
+                verdicts.append(CommitVerdict(answer, subjects=subjects))
+        return min(verdicts, key=lambda verdict: (verdict.answer, verdict.attention))
 
-        # 2. What was reviewed passes, but Git would commit something else, or more.
-        if commit.unmerged:
-            return CommitVerdict(Answer.UNMERGED, subjects=commit.unmerged)
-        if commit.files_to_add:
-            return CommitVerdict(Answer.PARTLY_STAGED, subjects=commit.files_to_add)
-        if commit.unopened:
-            return CommitVerdict(Answer.PARTLY_REVIEWED, subjects=tuple(map(str, commit.unopened)))
-        return CommitVerdict(Answer.READY, Attention.PASSED)
+    def _judge_roots(self, commit: PendingCommit, files: Mapping[Path, ReviewedFile]) -> Iterator[CommitVerdict]:
+        by_root = [(path, _reject_all(root.problems)) for path, root in commit.unlocked_roots.items()]
+        for path, hook_input in commit.files.items():
+            if path not in commit.unstaged:
+                by_root.append((path, self._judge_file(path, files[path], hook_input)))
+        for path, objections in by_root:
+            for objection in objections:
+                # The hook would see the staged version, which was not reviewed.
+                if path in commit.partly_staged and objection.answer is Answer.REJECTED:
+                    yield objection._replace(answer=Answer.UNSTAGED_ERROR)
+                else:
+                    yield objection
 
-    def _judge_file(self, path: Path, file: ReviewedFile, head: ReviewContext) -> list[CommitVerdict]:
-        if file.is_deleted:
-            return [objection._replace(subjects=("lock file deleted",)) for objection in _reject_all(head.problems)]
-        review = file.review
+    def _judge_file(self, path: Path, file: ReviewedFile, hook_input: HookInput) -> list[CommitVerdict]:
+        loaded, review = hook_input.file, file.review
+        rejections = _reject_all((*loaded.problems, *loaded.context.problems))
+        if loaded.is_deleted:
+            return [rejection._replace(subjects=("lock file deleted",)) for rejection in rejections]
+        if loaded.lock_file is None or hook_input.settings is None:
+            return [CommitVerdict(Answer.REJECTED, Attention.FAILED, (_describe_unreadable(loaded),))]
         if review is None:
-            return _reject_all(file.load_problems)
+            return [*rejections, CommitVerdict(Answer.OTHER_CLIENT)]
 
         known = self._known.get(path)
-        has_same_results = known is not None and known.providers is review.providers and known.head is head
+        has_same_results = known is not None and known.providers is review.providers and known.hook_input is hook_input
         if known is None or not has_same_results or known.has_hook_sources != self._has_hook_sources:
-            objections = [*_reject_all(head.problems), *self._judge_entries(review, head, file.entries)]
-            known = self._known[path] = _Known(review.providers, head, self._has_hook_sources, objections)
+            for_hook = replace(review, lock_file=loaded.lock_file, settings=hook_input.settings)
+            is_suspect = for_hook.settings != review.settings
+            is_suspect = is_suspect or any(may_block_commit(entry.summary) for entry in file.entries)
+            objections = [*rejections, *self._judge_entries(for_hook, loaded.context, is_suspect=is_suspect)]
+            known = self._known[path] = _Known(review.providers, hook_input, self._has_hook_sources, objections)
         return known.objections
 
-    def _judge_entries(
-        self, review: Review, head: ReviewContext, entries: Sequence[RootEntry]
-    ) -> Iterator[CommitVerdict]:
+    def _judge_entries(self, review: Review, head: ReviewContext, *, is_suspect: bool) -> Iterator[CommitVerdict]:
         context = review.context
         on_disk = Rules(policy=context.rules.editable_policy, approvals=context.rules.editable_approvals)
         edited_rules = name_edited_rules(context.with_rules(on_disk), head)
 
-        # 1. Under the same rules and sources, the summaries already mark each entry that the hook could reject.
+        # 1. Under the same client, rules and sources, the summaries mark each entry that the hook could reject.
         has_same_rules = not edited_rules and not head.policy.also and head.policy.data == context.policy.data
-        is_marked = any(may_block_commit(entry.summary) for entry in entries)
-        if has_same_rules and self._has_hook_sources and not is_marked:
+        if has_same_rules and self._has_hook_sources and not is_suspect:
             return
 
         # 2. Review the entries that the hook does not skip, under HEAD's rules.
         evaluator = self._evaluators.setdefault(review.settings, BatchEvaluator(review.settings))
-        head = replace(head.with_audits_from(context).with_run(context.in_run), proposed_rules=None)
+        head = head.with_audits_from(context).with_run(context.in_run)
+        head, with_new_rules = replace(head, proposed_rules=None), head.proposed
         skipped = find_skipped_providers(review.lock_file, head, evaluator)
         # The hook would query the sources that HEAD's policy names.
         has_edited_sources = bool(edited_rules) and _list_sources(head.policy) != _list_sources(context.policy)
 
-        for provider in review.providers:
-            if provider.address in skipped:
+        audits = {provider.address: provider.audit for provider in review.providers}
+        for entry in review.lock_file.entries:
+            if entry.address in skipped:
                 continue
-            at_head = evaluator.review(provider.entry, provider.audit, platforms=review.platforms, context=head)
+            if entry.address not in audits:
+                yield CommitVerdict(Answer.OTHER_CLIENT)
+                continue
+            evaluate = partial(evaluator.review, entry, audits[entry.address], platforms=review.platforms)
+            at_head = evaluate(context=head)
             passes_at_head = at_head.exit_code is ExitCode.OK or is_skipped_as_unreachable(at_head, head)
-            passes_under_new_rules = bool(edited_rules) and (provider.proposed or provider).exit_code is ExitCode.OK
+            # A problem that remains once the rules are committed comes before the advice to commit them.
+            final, final_context = at_head, head
+            if not passes_at_head and edited_rules and with_new_rules is not None:
+                final, final_context = evaluate(context=with_new_rules), with_new_rules
 
-            if not passes_at_head and not passes_under_new_rules:
-                yield _reject(self._summarizer.summarize(replace(review, context=head), at_head).concerns[0])
+            if not passes_at_head and final.exit_code is not ExitCode.OK:
+                yield _reject(self._summarizer.summarize(replace(review, context=final_context), final).concerns[0])
             elif not passes_at_head or has_edited_sources:
                 yield CommitVerdict(Answer.RULES_FIRST, subjects=(edited_rules,))
             elif not self._has_hook_sources:
                 yield CommitVerdict(Answer.OTHER_SOURCES)
+
+
+def _describe_unreadable(file: LoadedLockFile) -> str:
+    subject = "the lock file"
+    if (root := format_root(file.path)) != ".":
+        subject += f" of {root}"
+    conflict_codes = {summary.code for summary in IN_CONFLICT}
+    if any(problem.code in conflict_codes for problem in file.problems):
+        return f"{subject} has a merge conflict"
+    return f"{subject} is invalid"
 
 
 def _list_sources(policy: Policy) -> list[SavedSources]:

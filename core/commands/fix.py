@@ -5,7 +5,7 @@ A fresh `init` may get a newer version of a module than the installed one, and t
 """
 
 import os
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -65,6 +65,7 @@ async def fix_lock_files(
     *,
     recursive: bool = False,
     changed_only: bool = False,
+    includes: Callable[[Path], bool] | None = None,
     upgrade: Sequence[str] = (),
     upgrade_all: bool = False,
     only_upgrades: bool = False,
@@ -79,6 +80,7 @@ async def fix_lock_files(
     """Repair or create the lock files at `paths`. An entry or file that cannot be fixed does not stop the others.
 
     `changed_only` selects the roots that the change since `options.base`, or else HEAD, affects.
+    `includes` selects roots by their directory instead.
     With `only_upgrades`, no other provider is changed or verified, and no lock file is created.
     With `requires_modules`, any failed module download makes the result incomplete, not only that of a changed call.
     Raises InputError for an unusable policy, base or `upgrade`, and ToolError if gpg is missing.
@@ -106,7 +108,7 @@ async def fix_lock_files(
 
     def is_selected(lock_file: Path) -> bool:
         if not changed_only:
-            return True
+            return includes is None or includes(lock_file.parent)
         return affected.select_for_repair(lock_file) and (requests_changes or not unchanged.skip(lock_file))
 
     load = partial(load_targets, paths, finder, recursive=recursive, is_selected=is_selected)

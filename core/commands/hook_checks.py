@@ -16,12 +16,13 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.system.project_files import read_project_file
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import InputError, PolicyError
+from lockwarden.core.workspace.affected_roots import AffectedRoots
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.approvals_files import read_approvals_file
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
 from lockwarden.core.workspace.files.policy_named_files import create_disk_reader
-from lockwarden.core.workspace.files.tracked_lock_files import search_tree
+from lockwarden.core.workspace.files.tracked_lock_files import TrackedLockFiles, search_tree
 from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 
 _TOP = Path()
@@ -29,19 +30,19 @@ _MERGE_WARNINGS = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.MERGED_RULES
 
 
 def open_changed_paths(names: Sequence[str], finder: ContextFinder) -> ChangedPaths:
-    return _compare_with_base(finder, list_edited_files(names))
+    return compare_with_base(finder, list_edited_files(names))
 
 
 def names_only_changes(names: Sequence[str], finder: ContextFinder) -> bool:
     """Return False for `pre-commit run --all-files` and for a directory in `args`. Both ask for a full check."""
     if any(map(is_directory, names)):
         return False
-    changed = _compare_with_base(finder, None)
+    changed = compare_with_base(finder, None)
     return all(map(changed.touches, list_edited_files(names)))
 
 
-def _compare_with_base(finder: ContextFinder, edited_files: Sequence[Path] | None) -> ChangedPaths:
-    lock_file = _TOP / LOCK_FILE_NAME
+def compare_with_base(finder: ContextFinder, edited_files: Sequence[Path] | None, top: Path = _TOP) -> ChangedPaths:
+    lock_file = top / LOCK_FILE_NAME
     repository = finder.require_repository(lock_file)
     commits = []
     if finder.base:
@@ -54,7 +55,7 @@ def validate_edited_rules(changed: ChangedPaths, finder: ContextFinder) -> None:
     """Raise InputError if the change makes a policy or the approvals invalid, even if no root uses them yet."""
     repository = changed.repository
     for policy in _iter_policies(repository, finder):
-        _validate_policy(policy, changed)
+        validate_policy(policy, changed)
     approvals = repository.root / APPROVALS_FILE
     if os.path.lexists(approvals) and changed.touches(approvals):
         read_approvals_file(_TOP / LOCK_FILE_NAME, root=repository.root)
@@ -72,8 +73,8 @@ def _iter_policies(repository: Repository, finder: ContextFinder) -> Iterator[Pa
             yield repository.root / os.fsdecode(file.path)
 
 
-def _validate_policy(policy: Path, changed: ChangedPaths) -> None:
-    """The keys and trusted roots that a policy names are part of it."""
+def validate_policy(policy: Path, changed: ChangedPaths) -> list[str]:
+    """Return the policy's files. The keys and trusted roots that it names are part of it."""
     name = str(policy.relative_to(changed.repository.root))
     read_from_disk = create_disk_reader(policy.parent, follow_links=False)
     parts = [str(policy)]
@@ -90,6 +91,7 @@ def _validate_policy(policy: Path, changed: ChangedPaths) -> None:
         # A policy that was already invalid must not block unrelated commits.
         if any(map(changed.touches, parts)):
             raise
+    return parts
 
 
 def find_missing_lock_files(names: Sequence[str], finder: ContextFinder, *, policy_base: str) -> tuple[FileResult, ...]:
@@ -99,11 +101,7 @@ def find_missing_lock_files(names: Sequence[str], finder: ContextFinder, *, poli
     """
     affected = open_commit(names, finder)
     tree = search_tree(_TOP, finder.open_repository)
-    tracked = list(iter_tracked(tree))
-    untracked = {Path(path) for path in set(tree.selected.values()).difference(tracked)}
-    roots = check_unlocked_roots(
-        (), tracked, finder.with_base(policy_base), is_selected=affected.affects_root, untracked=untracked
-    )
+    roots = check_required_lock_files(tree, list(iter_tracked(tree)), affected, finder.with_base(policy_base))
     reported = {root.path: root for root in roots if _is_news(root)}
     in_scope = filter_in_scope(reported, names)
     return tuple(reported[path] for path in in_scope if not is_draft(Path(path), names, finder))
@@ -113,3 +111,13 @@ def _is_news(root: FileResult) -> bool:
     """A root that has never had a lock file, and needs none, is not worth a warning at every commit."""
     has_merge_warning = any(problem.code in _MERGE_WARNINGS for problem in root.problems)
     return has_merge_warning or root.exit_code is not ExitCode.OK
+
+
+def check_required_lock_files(
+    tree: TrackedLockFiles, tracked: Sequence[str], affected: AffectedRoots, finder: ContextFinder
+) -> tuple[FileResult, ...]:
+    """Report the affected roots that use none of the `tracked` lock files. The TUI also calls this."""
+    untracked = {Path(path) for path in set(tree.selected.values()).difference(tracked)}
+    return check_unlocked_roots(
+        [str(tree.top)], tracked, finder, is_selected=affected.affects_root, untracked=untracked
+    )

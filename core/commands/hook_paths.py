@@ -36,14 +36,22 @@ def select_for_check(names: Sequence[str], finder: ContextFinder, *, with_module
     other_files = [name for name in names if os.path.isfile(name) and not _is_lock_file(name)]  # noqa: PTH113
     is_other_file = set(other_files).__contains__
     selected = list(filterfalse(is_other_file, names))
-    if finder.base:
-        selected += (removed.path for removed in BaseFiles(finder).find_removed(tree))
-    if finder.model is not None and finder.base:
-        affected = open_commit(names, finder)
-        selected += (path for path in iter_tracked(tree) if _has_new_requirements(path, affected, finder))
+    selected += iter_unnamed_lock_files(tree, names, open_commit(names, finder), finder)
     if with_modules:
         selected += _list_module_arguments(other_files, finder.get_model())
     return _deduplicate(selected)
+
+
+def iter_unnamed_lock_files(
+    tree: TrackedLockFiles, names: Iterable[str], affected: AffectedRoots, finder: ContextFinder
+) -> Iterator[str]:
+    """Yield the lock files that the commit deletes or gives other requirements. The TUI also calls this."""
+    if not finder.base:
+        return
+    yield from (removed.path for removed in BaseFiles(finder).find_removed(tree))
+    if finder.model is not None:
+        unnamed = filterfalse(set(names).__contains__, iter_tracked(tree))
+        yield from (path for path in unnamed if _has_new_requirements(path, affected, finder))
 
 
 def select_for_fix(names: Sequence[str], finder: ContextFinder) -> tuple[str, ...]:

@@ -1,38 +1,47 @@
-"""Load what the commit hook would check, so that the TUI can give the hook's answer."""
+"""Load what the commit hook would check, so that the TUI can give the hook's answer.
+
+The hook's own code selects and loads the roots, as if the whole working tree were staged. This module only adds what
+pre-commit and Git would do before: hide the unstaged edits, or refuse an unmerged index.
+"""
 
 import os
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.commands.loading import (
-    LoadedState,
-    Selection,
-    load_state,
-    mark_other_registries,
-    may_change_result,
-)
+from lockwarden.core.commands.commit_steps import find_unstaged_work
+from lockwarden.core.commands.hook_checks import check_required_lock_files, compare_with_base, validate_edited_rules
+from lockwarden.core.commands.hook_paths import iter_tracked, iter_unnamed_lock_files
+from lockwarden.core.commands.loading import LoadedState, Selection, load_state, mark_other_registries
+from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.revisions import is_head_unborn
-from lockwarden.core.git.staging import list_staged_paths
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.git.staging import StagedPaths, list_staged_paths
+from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.values.errors import InputError, LockwardenError
+from lockwarden.core.values import ClientSettings
+from lockwarden.core.values.errors import ApprovalsError, LockwardenError, PolicyError
 from lockwarden.core.workspace.affected_roots import AffectedRoots
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.files.tracked_lock_files import search_tree
+from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 from lockwarden.core.workspace.roots import format_path_from, resolve_path
 from lockwarden.core.workspace.staged_files import find_staged_copies
 from lockwarden.core.workspace.staged_roots import Staged, StagedRoots
-from lockwarden.core.workspace.uncommitted import PendingCommit
-from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots, find_ignored
+from lockwarden.core.workspace.uncommitted import HookInput, PendingCommit
+from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+
+SettingsFor = Callable[[LockFile], ClientSettings]
 
 
-def describe_commit(state: LoadedState, finder: ContextFinder) -> PendingCommit:
+def describe_commit(
+    state: LoadedState, finder: ContextFinder, settings_for: SettingsFor, *, has_verdict: bool
+) -> PendingCommit:
     """`state` comes from `describe_change`. If Git cannot compare with HEAD, the commit gets no verdict."""
     commit = PendingCommit()
     with suppress(LockwardenError):
@@ -42,143 +51,153 @@ def describe_commit(state: LoadedState, finder: ContextFinder) -> PendingCommit:
         commit = PendingCommit(staged=tuple(staged))
 
         # With another base, the user asks about the pull request and not about the next commit.
-        if repositories and finder.base in {"", HEAD}:
-            commit = _add_hook_inputs(commit, state, repositories, finder)
+        if repositories and finder.base in {"", HEAD} and has_verdict:
+            commit = _CommitLoader(state, finder, repositories, settings_for).load(commit)
     return commit
 
 
 def _list_open_paths(state: LoadedState) -> list[Path]:
     """Return the lock files under review, including the deleted and the missing ones."""
     paths = [Path(file.path) for file in (*state.files, *state.uncommitted_deletions)]
-    return [*paths, *map(_locate_lock_file, state.unlocked_roots)]
+    return [*paths, *(Path(root.lock_path) for root in state.unlocked_roots)]
 
 
-def _locate_lock_file(root: FileResult) -> Path:
-    return Path(root.path).with_name(LOCK_FILE_NAME)
+class _CommitLoader:
+    def __init__(
+        self, state: LoadedState, finder: ContextFinder, repositories: Sequence[Repository], settings_for: SettingsFor
+    ) -> None:
+        # Before the first commit, the hook runs without a base.
+        if not any(is_head_unborn(repository.git) for repository in repositories):
+            finder = replace(finder.with_base(HEAD), judges_commit=True)
+        self._state = state
+        self._finder = finder
+        self._repositories = repositories
+        self._settings_for = settings_for
+        self._affected = AffectedRoots(finder, finder.base)
+        self._open = frozenset(_list_open_paths(state))
+        self._open_by_real_path = {resolve_parent(path): path for path in self._open}
 
+    def load(self, commit: PendingCommit) -> PendingCommit:
+        has_changes = bool(self._state.edited_files) or any(map(self._affected.affects_lock_file, self._open))
+        commit = replace(commit, has_changes=has_changes, touched=frozenset(self._find_broken_unlocked_roots()))
+        for repository in self._repositories:
+            commit = self._add_repository(commit, repository)
+        return commit
 
-def _add_hook_inputs(
-    commit: PendingCommit, state: LoadedState, repositories: Sequence[Repository], finder: ContextFinder
-) -> PendingCommit:
-    # Before the first commit, the hook runs without a base.
-    if not any(is_head_unborn(repository.git) for repository in repositories):
-        finder = replace(finder.with_base(HEAD), judges_commit=True)
+    def _add_repository(self, commit: PendingCommit, repository: Repository) -> PendingCommit:
+        top = Path(format_path_from(Path(), repository.root))
+        index = list_staged_paths(repository)
+        changed = compare_with_base(self._finder, None, top)
+        if invalid := self._name_invalid_rules(top, index):
+            return replace(commit, has_changes=True, invalid_rules=invalid)
 
-    # 1. Select what the hook would check if the whole working tree were staged.
-    affected = AffectedRoots(finder, finder.base)
-    edited = [file for file in state.files if file.is_deleted or affected.affects_lock_file(Path(file.path))]
-    # A user can open a lock file that Git ignores. To the hook, its root has none.
-    ignored = _find_ignored_files(edited, finder)
-    edited = [file for file in edited if file.path not in ignored]
-    selected = list(_select_for_hook((*edited, *state.uncommitted_deletions), affected, finder))
-    marked = mark_other_registries(replace(state, files=tuple(selected), affected=affected), finder)
-    roots = _check_without_lock_files(ignored, finder)
-    if state.selection.recursive:
-        lock_paths = [*state.list_lock_paths(), *(file.path for file in state.uncommitted_deletions)]
-        roots += check_unlocked_roots(
-            state.selection.paths,
-            lock_paths,
-            finder,
-            is_selected=lambda root: state.is_selected(root) and affected.affects_root(root),
+        # 1. Ask the hook which roots it would check.
+        files, unlocked = self._run_selection(top, changed)
+        failing = {path: root for path, root in unlocked.items() if root.exit_code is not ExitCode.OK}
+        selected = [*files, *failing]
+        commit = replace(
+            commit,
+            has_changes=commit.has_changes or bool(selected),
+            touched=commit.touched.union(files, unlocked),
+            unmerged=(*commit.unmerged, *map(_format_path, index.unmerged)),
         )
-    commit = replace(
-        commit,
-        has_changes=bool(edited or selected or roots or state.edited_files),
-        contexts={Path(file.path): file.context for file in marked.files},
-        unlocked_roots=tuple(root for root in roots if root.exit_code is not ExitCode.OK),
-    )
 
-    # 2. Add what the commit reaches outside the review, and apply what is staged.
-    opened = _list_open_paths(state)
-    for repository in repositories:
-        others = []
-        if commit.has_changes and not _covers(state.selection, repository):
-            others = _find_unopened(repository, opened, finder)
-        own = [path for path in opened if len(repositories) == 1 or finder.find_repository(path) is repository]
-        commit = _apply_index(commit, repository, own, others, finder)
-    return commit
+        # 2. Apply what is staged. The index may also have an edit that the working tree has taken back.
+        own = (path for path in self._open if self._is_in(repository, path))
+        left_out, partly_staged = self._compare_with_index(repository, index, sorted({*selected, *own}))
 
+        # 3. Only the open roots have results.
+        unopened = {path.parent for path in selected if path not in self._open and path not in left_out}
+        judged = self._open - left_out
+        commit = replace(
+            commit,
+            files={**commit.files, **{path: file for path, file in files.items() if path in self._open}},
+            unlocked_roots={**commit.unlocked_roots, **{path: failing[path] for path in failing if path in judged}},
+            unstaged=commit.unstaged | left_out.intersection(selected),
+            partly_staged={**commit.partly_staged, **partly_staged},
+            unopened=(*commit.unopened, *sorted(unopened)),
+        )
+        if len(self._repositories) == 1 and (commit.has_changes or commit.files_to_add):
+            return replace(commit, work=find_unstaged_work(self._state, changed, index))
+        return commit
 
-def _find_ignored_files(files: Iterable[LoadedLockFile], finder: ContextFinder) -> set[str]:
-    """Return the lock files that Git ignores. One that HEAD has is left out, because the commit deletes it."""
-    new = {}
-    for file in files:
-        sides = (file.context.committed or file.context).sides
-        is_in_head = any(side.lock_file is not None and not side.renamed_from for side in sides)
-        if not is_in_head:
-            new[Path(file.path)] = file.path
-    return {new[path] for path in find_ignored(new, finder=finder)}
+    def _name_invalid_rules(self, top: Path, index: StagedPaths) -> str:
+        try:
+            validate_edited_rules(compare_with_base(self._finder, index.changed or None, top), self._finder)
+        except PolicyError:
+            return "an edited policy"
+        except ApprovalsError:
+            return "the approvals file"
+        return ""
 
+    def _run_selection(self, top: Path, changed: ChangedPaths) -> tuple[dict[Path, HookInput], dict[Path, FileResult]]:
+        """Return the lock files that the hook would check, and the affected roots that have none."""
+        finder, repository = self._finder, changed.repository
+        tree = search_tree(top, finder.open_repository)
+        present = list(tree.selected.values())
 
-def _check_without_lock_files(lock_files: Collection[str], finder: ContextFinder) -> tuple[FileResult, ...]:
-    if not lock_files:
-        return ()
-    directories = [Path(path).parent for path in sorted(lock_files)]
-    real_paths = set(map(resolve_path, directories))
-    return check_unlocked_roots(map(str, directories), (), finder, is_selected=lambda root: root in real_paths)
+        # pre-commit names the lock files that the commit edits, but none in another repository.
+        edited = present
+        if finder.base:
+            by_real_path = ((repository.root_prefix + os.fsdecode(name), path) for name, path in tree.selected.items())
+            edited = [path for real_path, path in by_real_path if changed.touches(real_path)]
+        named = [path for path in edited if finder.find_repository(Path(path)) is repository]
+        paths = (*named, *iter_unnamed_lock_files(tree, named, self._affected, finder))
 
+        roots = check_required_lock_files(tree, present, self._affected, finder)
+        files = dict(self._load_files(paths, untracked=set(named).difference(iter_tracked(tree))))
+        return files, {self._spell(Path(root.lock_path)): root for root in roots}
 
-def _select_for_hook(
-    files: Iterable[LoadedLockFile], affected: AffectedRoots, finder: ContextFinder
-) -> Iterator[LoadedLockFile]:
-    for file in files:
-        at_head = replace(file, context=file.context.committed or file.context)
-        if file.lock_file is None or file.is_deleted or not finder.base:
-            yield at_head
-        elif file.context.committed is None:
-            raise InputError("HEAD could not be read")
-        elif may_change_result(at_head, affected, finder):
-            yield replace(file, context=finder.compare_with_configuration(file.lock_file, at_head.context))
+    def _load_files(self, paths: Iterable[str], untracked: Iterable[str]) -> Iterator[tuple[Path, HookInput]]:
+        names = sorted({str(self._spell(Path(path))) for path in paths})
+        if not names:
+            return
+        finder = self._finder
+        state = load_state(Selection(paths=tuple(names), base=finder.base), finder)
 
+        # After `git rm --cached`, the hook would miss a file that `git add` brings back.
+        files = {file.path: file for file in state.files}
+        for name in (str(self._spell(Path(path))) for path in untracked):
+            files[name] = attach_context(load_lock_file(name, finder.second_reader, client=finder.client), finder)
+        for file in mark_other_registries(replace(state, files=tuple(files.values())), finder).files:
+            settings = None
+            if file.lock_file is not None:
+                settings = self._settings_for(file.lock_file)
+            yield Path(file.path), HookInput(file, settings)
 
-def _covers(selection: Selection, repository: Repository) -> bool:
-    tops = (resolve_path(Path(path)) for path in selection.searched_paths)
-    return selection.includes is None and any(map(repository.root.is_relative_to, tops))
+    def _compare_with_index(
+        self, repository: Repository, index: StagedPaths, paths: Iterable[Path]
+    ) -> tuple[set[Path], dict[Path, tuple[str, ...]]]:
+        """Return the roots that the commit leaves out, and the files that the partly staged ones lack."""
+        left_out: set[Path] = set()
+        partly_staged: dict[Path, tuple[str, ...]] = {}
+        if index.changed and not index.unmerged:
+            roots = StagedRoots(self._finder, repository, index.changed)
+            for path in paths:
+                staged, missing = roots.compare(path)
+                if staged is Staged.NOTHING:
+                    left_out.add(path)
+                elif staged is Staged.PART:
+                    partly_staged[path] = tuple(map(_format_path, missing))
+        return left_out, partly_staged
 
+    def _find_broken_unlocked_roots(self) -> Iterator[Path]:
+        """Yield the roots without a lock file that fail only under the edited rules."""
+        state = self._state
+        failing = {root.path for root in state.unlocked_roots if root.exit_code is not ExitCode.OK}
+        if state.rules is None or not failing:
+            return
+        for root in check_unlocked_roots(state.selection.paths, state.list_lock_paths(), self._finder.with_old_rules()):
+            if root.path in failing and root.exit_code is ExitCode.OK:
+                yield Path(root.lock_path)
 
-def _find_unopened(repository: Repository, opened: Iterable[Path], finder: ContextFinder) -> list[Path]:
-    """Return the lock files outside the review that the hook would check, or would miss."""
-    top = format_path_from(Path(), repository.root)
-    selection = Selection(paths=(top,), recursive=True, base=finder.base, affected_only=bool(finder.base))
-    whole = load_state(selection, finder)
-    affected = AffectedRoots(finder, finder.base)
-    paths = [Path(file.path) for file in whole.files if not finder.base or may_change_result(file, affected, finder)]
-    paths += (_locate_lock_file(root) for root in whole.unlocked_roots if root.exit_code is not ExitCode.OK)
-    real_paths = set(map(resolve_path, opened))
-    return [path for path in paths if resolve_path(path) not in real_paths]
+    def _is_in(self, repository: Repository, path: Path) -> bool:
+        return len(self._repositories) == 1 or self._finder.find_repository(path) is repository
 
-
-def _apply_index(
-    commit: PendingCommit, repository: Repository, opened: Sequence[Path], others: Sequence[Path], finder: ContextFinder
-) -> PendingCommit:
-    """If something is staged, keep only the roots that the hook sees as they are on disk."""
-    index = list_staged_paths(repository)
-    unmerged = (*commit.unmerged, *map(_format_path, index.unmerged))
-    excluded = set()
-    partly_staged = dict(commit.partly_staged)
-    unstaged_roots = commit.unstaged_roots
-
-    if index.changed and not index.unmerged:
-        roots = StagedRoots(finder, repository, index.changed)
-        for path in (*opened, *others):
-            staged, missing = roots.compare(path)
-            if staged is not Staged.ALL:
-                excluded.add(path)
-            if staged is Staged.NOTHING and path in commit.contexts:
-                unstaged_roots += 1
-            if staged is Staged.PART:
-                partly_staged[path] = tuple(map(_format_path, missing))
-
-    unopened = (path.parent for path in others if path not in excluded)
-    return replace(
-        commit,
-        contexts={path: context for path, context in commit.contexts.items() if path not in excluded},
-        unlocked_roots=tuple(root for root in commit.unlocked_roots if _locate_lock_file(root) not in excluded),
-        partly_staged=partly_staged,
-        unstaged_roots=unstaged_roots,
-        unmerged=unmerged,
-        unopened=(*commit.unopened, *(Path(_format_path(resolve_path(path))) for path in unopened)),
-    )
+    def _spell(self, path: Path) -> Path:
+        """Return the path under which a lock file is open, or else its shortest relative path."""
+        real_path = resolve_parent(path)
+        return self._open_by_real_path.get(real_path) or Path(_format_path(real_path))
 
 
 def _format_path(path: Path) -> str:

@@ -48,6 +48,8 @@ class EditedFile(Struct, frozen=True, kw_only=True):
     new_pins: tuple[TrustedKey, ...] = ()
     """For a policy, the keys that it now pins for more providers."""
     new_bans: tuple[DenyRule, ...] = ()
+    new_mirrors: tuple[str, ...] = ()
+    """The locations of the mirrors that it adds to the sources."""
 
 
 def find_edited_files(lock_files: Iterable[Path], finder: ContextFinder) -> tuple[EditedFile, ...]:
@@ -108,7 +110,9 @@ def _add_new_rules(edit: EditedFile, directory: Path) -> EditedFile:
     pins = (key for key in after.keys if any((key.fingerprint, pattern) not in old_pins for pattern in key.providers))
     old_bans = {ban.without_location() for ban in before.denials}
     bans = (ban for ban in after.denials if ban.without_location() not in old_bans)
-    return replace(edit, new_pins=tuple(pins), new_bans=tuple(bans))
+    old_mirrors = {mirror for block in before.sources for mirror in block.mirrors}
+    mirrors = {mirror for block in after.sources for mirror in block.mirrors} - old_mirrors
+    return replace(edit, new_pins=tuple(pins), new_bans=tuple(bans), new_mirrors=tuple(sorted(mirrors)))
 
 
 def _read_policy(data: bytes | None, directory: Path) -> Policy:

@@ -15,6 +15,7 @@ from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.edited_files import EditedFile
@@ -31,24 +32,49 @@ class BranchAhead(Struct, frozen=True, kw_only=True):
     commits: int
 
 
+class HookInput(Struct, frozen=True):
+    """A lock file as the hook loads it: with HEAD as its base, and for the client that HEAD names."""
+
+    file: LoadedLockFile
+    settings: ClientSettings | None
+    """None if the file is unreadable."""
+
+
+class UnstagedWork(Struct, frozen=True, kw_only=True):
+    """The facts that decide which Git commands commit the change. Paths are relative to the current directory."""
+
+    rules: tuple[str, ...] = ()
+    """The edited policies and approvals, with the files that belong to them."""
+    unstaged_rules: tuple[str, ...] = ()
+    untracked: tuple[str, ...] = ()
+    """The new lock files and configuration files."""
+    has_staged: bool = False
+    is_merging: bool = False
+
+
 class PendingCommit(Struct, frozen=True, kw_only=True):
     """The inputs of the commit hook. If nothing is staged, they describe a commit of the whole working tree."""
 
     has_changes: bool = False
-    """Whether an uncommitted change affects an open root or its rules."""
-    contexts: Mapping[Path, ReviewContext] = {}
-    """The lock files that the hook would check as they are on disk, each with HEAD as its base."""
-    unlocked_roots: tuple[FileResult, ...] = ()
-    """The roots without a lock file that the hook would reject."""
+    """Whether an uncommitted change affects an open root or its rules, or gives the hook something to check."""
+    files: Mapping[Path, HookInput] = {}
+    """The open lock files that the hook would check if they were staged as they are on disk."""
+    unlocked_roots: Mapping[Path, FileResult] = {}
+    """The open roots without a lock file that the hook would reject."""
+    touched: frozenset[Path] = frozenset()
+    """The lock files of all roots that belong to the change, whether or not they exist."""
+    invalid_rules: str = ""
+    """Names the edited rules that the hook could not read."""
     staged: tuple[EditedFile, ...] = ()
     """The files whose staged copy differs from both HEAD and the working tree."""
     partly_staged: Mapping[Path, tuple[str, ...]] = {}
     """The lock files of the roots that the hook would see in another state, each with the files to add."""
-    unstaged_roots: int = 0
-    """The number of changed roots that the commit leaves out."""
+    unstaged: frozenset[Path] = frozenset()
+    """The lock files of the changed roots that the commit leaves out."""
     unmerged: tuple[str, ...] = ()
     unopened: tuple[Path, ...] = ()
     """The directories outside the review in which the hook would check something."""
+    work: UnstagedWork | None = None
 
     @property
     def files_to_add(self) -> tuple[str, ...]:

@@ -27,10 +27,12 @@ class Header:
             raise BrokenPromiseError(5, f"the TUI disagrees with Git, which {outcome} the commit", self.text)
 
     def _is_right(self, *, is_accepted: bool) -> bool:
-        # These two headers make no claim about the hook. They must have their reason.
+        # These three headers make no claim about the hook. They must have their reason.
         if self.text.startswith("Partly staged: git add "):
             named = self.text.split()[4]
             return any(path.endswith(named.rpartition("../")[2]) for path in self.unstaged)
+        if self.text.startswith("Do not stage yet"):
+            return bool(self.unstaged)
         if self.text.startswith("Not reviewed"):
             return self.is_in_one_root
         # A root that the change leaves alone has no verdict. Without any lock file, the TUI does not open.

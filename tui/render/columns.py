@@ -42,11 +42,12 @@ _HEADERS: Final = {
 _PLATFORM: Final = Column(ColumnName.PLATFORM, 13)
 _KEY_ID: Final = Column(ColumnName.SIGNED_BY, 17)
 _SHORT_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 10)
-_FLAGS: Final = (Column(ColumnName.REGISTRY, 6), Column(ColumnName.LOCAL, 10))
+_FLAGS: Final = (Column(ColumnName.REGISTRY, 6), Column(ColumnName.LOCAL, 9))
 _SHORT_FLAGS: Final = (Column(ColumnName.REGISTRY, 6), Column(ColumnName.LOCAL, 8))
 _NOTE: Final = Column(ColumnName.NOTE, 10)
 _SHORT_NOTE: Final = Column(ColumnName.NOTE, 4)
 _LONG_NOTE_WIDTH: Final = 34
+_READABLE_HASH_WIDTH: Final = 24
 _MAX_HASH_WIDTH: Final = 67
 
 _LAYOUTS: Final = (
@@ -82,12 +83,12 @@ def choose_hash_columns(
 
 
 def _share_spare_width(columns: tuple[Column, ...], spare: int) -> tuple[Column, ...]:
-    """Widen the gaps first, then the note, then the hash."""
+    """Widen the gaps first, then the hash. The note gets its long form only beside a readable hash."""
     widths = {column.name: column.width for column in columns}
     for column in columns[1:-1][:spare]:
         widths[column.name] += 1
         spare -= 1
-    if spare >= _LONG_NOTE_WIDTH - widths[ColumnName.NOTE]:
+    if spare - (_READABLE_HASH_WIDTH - widths[ColumnName.HASH]) >= _LONG_NOTE_WIDTH - widths[ColumnName.NOTE]:
         spare -= _LONG_NOTE_WIDTH - widths[ColumnName.NOTE]
         widths[ColumnName.NOTE] = _LONG_NOTE_WIDTH
     widths[ColumnName.HASH] = min(widths[ColumnName.HASH] + spare, _MAX_HASH_WIDTH + 1)

@@ -16,6 +16,7 @@ from lockwarden.tui.render.hint_templates import TEMPLATES
 KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
     {
         "accept": ("review.accept", "a"),
+        "accept all": ("review.accept_all", "A"),
         "decide": ("review.decide", "space"),
         "fetch modules": ("review.fetch_modules", "F"),
         "fix": ("review.fix", "f"),

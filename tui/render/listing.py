@@ -7,7 +7,6 @@ from typing import Final, NamedTuple
 
 from lockwarden.core.reports.model.concerns import Attention, list_phrases
 from lockwarden.core.reports.model.release_groups import Edit
-from lockwarden.core.reports.model.summary import OLD_PROBLEM
 from lockwarden.core.reports.model.upgrades import MAJOR
 from lockwarden.core.review.bumps import SignerChange
 from lockwarden.core.values import ProblemCode, Severity
@@ -28,6 +27,7 @@ from lockwarden.tui.render.styles import ATTENTION, EDITED, MAJOR_STYLE, REMOVED
 from lockwarden.tui.render.text import escape_and_limit, measure_width, shorten, shorten_middle
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.overview import Overview
+from lockwarden.tui.state.sections import Section
 
 _INDENT: Final = 2
 _GAP: Final = 2
@@ -72,9 +72,8 @@ class RowLayout:
         column = max((width for name in shortened if (width := measure_width(name)) <= _MAX_ALIGNED_NAME), default=0)
         overview = self._overview
         self._measure_releases(rows, previous)
-        unaffected = [path for path, root in overview.roots.items() if root.problems.is_unaffected]
         shown_names = (names, overview.names, overview.root_paths)
-        self._shared_inputs = (self._width, self._columns, self._drifting, shown_names, overview.is_stopped, unaffected)
+        self._shared_inputs = (self._width, self._columns, self._drifting, shown_names, overview.is_stopped)
         if previous is not None and previous._scope_names.lock_files == overview.root_paths:
             self._scope_names = previous._scope_names
         known = previous._laid_out if previous and previous._shared_inputs == self._shared_inputs else {}
@@ -187,7 +186,8 @@ class RowLayout:
 
     def _name_row(self, row: Row, parts: _Parts, available: int) -> str:
         if row.kind is RowKind.RELEASES:
-            return format_count(len({entry.key for entry in row.entries}), "unchanged release")
+            noun = "other release" if row.section is Section.OTHER else "unchanged release"
+            return format_count(len({entry.key for entry in row.entries}), noun)
         if row.kind is RowKind.OTHER_ROOTS:
             return format_count(len(row.paths), "other root")
         if not row.concerns:
@@ -249,12 +249,12 @@ class RowLayout:
         if row.attention is Attention.PENDING:
             return ["not checked" if self._overview.is_stopped else _CHECKING]
         caveats = []
-        if self._overview.is_old_problem(row.attention, row.paths):
-            caveats.append(OLD_PROBLEM)
         if any(entry.summary.counts.reported for entry in row.entries):
             caveats.append("some hashes only registry-reported")
-        if any(entry.summary.counts.approved for entry in row.entries):
-            caveats.append("some hashes accepted by approval")
+        # The roots of a release share their approvals.
+        approved = {entry.key: entry.summary.counts.approved for entry in row.entries if entry.summary.counts.approved}
+        if approved:
+            caveats.append(format_count(sum(approved.values()), "approved hash", "approved hashes"))
         return caveats
 
 

@@ -5,24 +5,56 @@ from lockwarden.core.reports.model.concerns import Attention, list_phrases
 from lockwarden.core.reports.model.summary import Summary
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.tui.state.overview import Overview
+from lockwarden.tui.state.sections import Section
 
 
 def rate_result(overview: Overview) -> Attention:
-    if overview.verdict is None:
+    """With a verdict, this rates the commit. Problems that do not stop it are at most a warning."""
+    verdict = overview.verdict
+    if verdict is None:
         return overview.summary.attention
-    return min(overview.summary.attention, overview.verdict.attention)
+    if overview.finish is not None and overview.finish.is_solved:
+        return Attention.PASSED
+    if verdict.is_ready:
+        return max(overview.summarize_section(Section.CHANGE).attention, Attention.WARNING)
+    return verdict.attention
+
+
+def describe_older_problems(overview: Overview) -> str:
+    """Return the text that follows a favourable verdict, such as ", 1 older problem"."""
+    is_favourable = overview.finish is not None or (overview.verdict is not None and overview.verdict.is_ready)
+    if not is_favourable:
+        return ""
+    problems = overview.summarize_section(Section.OTHER).problems
+    if not problems:
+        return ""
+    # An outage is no problem of an earlier commit.
+    if any(problem.concern.attention is Attention.INCOMPLETE for problem in problems):
+        return f", {format_count(len(problems), 'other problem')}"
+    return f", {format_count(len(problems), 'older problem')}"
+
+
+def introduce_commands(overview: Overview) -> str:
+    """Return the line above the Git commands of `overview.finish`."""
+    if overview.verdict is not None and overview.verdict.answer is Answer.RULES_FIRST:
+        return "The hook uses the committed rules, so commit them before the lock files:"
+    return "To finish, run:"
 
 
 def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
     """Return ways to state the result, longest first. Even the shortest one names a limit of a pass."""
     summary, verdict = overview.summary, overview.verdict
+    if verdict is not None:
+        summary = overview.summarize_section(Section.CHANGE)
     has_passed = summary.attention in {Attention.WARNING, Attention.PASSED} and not summary.is_pending
     label = summary.label
     counts = _list_counts(summary)
 
     if verdict is not None and not verdict.is_ready:
-        return _state_objection(verdict)
-    if verdict is not None:
+        if overview.finish is None or not overview.finish.is_solved:
+            return _state_objection(verdict)
+        label = "All solved"
+    elif verdict is not None:
         label = "Ready to commit"
         if overview.unstaged_roots:
             label = "Ready to commit what is staged"
@@ -58,6 +90,10 @@ def _state_objection(verdict: CommitVerdict) -> tuple[str, ...]:
             return (f"Commit the {subject} first",)
         case Answer.OTHER_SOURCES:
             return "Cannot tell: the hook does not use the sources that you chose", "Cannot tell: sources changed"
+        case Answer.OTHER_CLIENT:
+            return "Cannot tell: the hook uses the client that HEAD names", "Cannot tell: client changed"
+        case Answer.UNSTAGED_ERROR:
+            return f"Do not stage yet: {subject}", "Do not stage yet"
         case Answer.UNMERGED:
             return f"Finish the merge: git add {subject}", "Finish the merge with git add"
         case Answer.PARTLY_STAGED:

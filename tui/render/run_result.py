@@ -1,11 +1,12 @@
 """Convert the TUI's state to the result that `check` would report."""
 
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE
+from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
 from lockwarden.core.reports.model.report import Conclusion
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.summary import summarize_run
@@ -13,7 +14,7 @@ from lockwarden.core.reports.text.conclusion import build_conclusion, conclude
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.tui.render.checked_sources import list_sources
-from lockwarden.tui.render.result_line import list_results
+from lockwarden.tui.render.result_line import describe_older_problems, introduce_commands, list_results, rate_result
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
 from lockwarden.tui.state.overview import OverviewBuilder
 from lockwarden.tui.state.ports import ReviewSetup
@@ -64,11 +65,28 @@ def conclude_session(files: Files, setup: ReviewSetup) -> Conclusion:
     return build_conclusion(result, summarize_run(result), files.exit_code)
 
 
-def state_commit_verdict(files: Files) -> tuple[str, bool]:
-    """Return the header's answer about the uncommitted changes, which may be empty, and whether it objects to them."""
+class CommitStatement(NamedTuple):
+    """The header's answer about the uncommitted changes."""
+
+    text: str = ""
+    is_objection: bool = False
+    has_passed: bool = False
+    steps: tuple[str, ...] = ()
+    """The remaining Git commands, after a line that introduces them."""
+
+
+def state_commit_verdict(files: Files) -> CommitStatement:
     if files.freshness is not Freshness.CURRENT or not (files.commit.has_changes or files.commit.files_to_add):
-        return "", False
+        return CommitStatement()
     overview = OverviewBuilder().build(files)
     if overview.verdict is None:
-        return "", False
-    return list_results(overview)[0], not overview.verdict.is_ready
+        return CommitStatement()
+    steps: tuple[str, ...] = ()
+    if overview.finish is not None:
+        steps = (introduce_commands(overview), *(f"  {command}" for command in overview.finish.commands))
+    return CommitStatement(
+        text=list_results(overview)[0] + describe_older_problems(overview),
+        is_objection=not overview.verdict.is_ready,
+        has_passed=rate_result(overview) is Attention.PASSED,
+        steps=steps,
+    )

@@ -83,7 +83,8 @@ class ReviewRenderer:
         headline = build_headline(view.files, view.overview, title=setup.title, note=setup.title_note)
         self._screen.query_one(Header).headline = headline
 
-        banner, content = self._screen.query_one("#banner", Static), render_banner(view, situation.activity)
+        banner = self._screen.query_one("#banner", Static)
+        content = render_banner(view, situation.activity, self._screen.app.size.width - banner.gutter.width)
         update_if_changed(banner, content)
         banner.display = bool(content)
         needs_room = state.tab is not Tab.HASHES or self._screen.app.size.height < _MIN_HEIGHT_FOR_BOTH

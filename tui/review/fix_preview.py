@@ -26,6 +26,7 @@ from lockwarden.tui.render.styles import ATTENTION, SEVERITIES
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.lock_preview import LockPreviewScreen
 from lockwarden.tui.state.previews import Preview
+from lockwarden.tui.state.sections import Section
 
 _MAX_REMAINING: Final = 3
 _MAX_NAMES: Final = 3
@@ -45,6 +46,10 @@ class FixPlan(Struct, frozen=True, kw_only=True):
     notes: tuple[str, ...] = ()
     refusals: tuple[tuple[str, str], ...] = ()
     """The refused repairs, as (message, hint) pairs."""
+    section: Section | None = None
+    """The section of the list that the repairs are limited to."""
+    roots_left_out: int = 0
+    """The number of roots that need a repair outside `section`."""
     has_several_roots: bool = False
 
 
@@ -52,9 +57,8 @@ class FixScreen(LockPreviewScreen):
     """Returns True if the user confirms writing `files`."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding(
-            "f", "narrow", "Fix one row or all", id="review.fix", tooltip="Fix only the selected row, or everything"
-        )
+        Binding("f", "narrow", "One row", id="review.fix", tooltip="Fix only the selected row, or the other rows too"),
+        Binding("A", "widen", "Fix all", id="review.accept_all", tooltip="Fix the change and the older problems"),
     ]
 
     def __init__(self, plan: FixPlan) -> None:
@@ -63,6 +67,8 @@ class FixScreen(LockPreviewScreen):
         super().__init__(plan.preview, (*_diff_files(plan.files), *constraints), rule_edits=constraints)
         self._plan = plan
         self.files = plan.files
+        self.wants_everything = False
+        """Whether the user has left in order to preview the repairs of both sections."""
 
     @property
     def _is_narrowed(self) -> bool:
@@ -71,7 +77,13 @@ class FixScreen(LockPreviewScreen):
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         if action == "narrow":
             return bool(self._plan.row_files)
+        if action == "widen":
+            return bool(self._plan.roots_left_out)
         return super().check_action(action, parameters)
+
+    def action_widen(self) -> None:
+        self.wants_everything = True
+        self.dismiss(result=False)
 
     def action_narrow(self) -> None:
         if self._is_narrowed:
@@ -83,9 +95,11 @@ class FixScreen(LockPreviewScreen):
     def render_summary(self, width: int) -> Iterator[Content]:
         title = render_plain(self._build_title(), "bold")
         if self._plan.row_files:
-            choice = "include all repairs" if self._is_narrowed else f"fix only {self._name_row()}"
+            choice = "include the other rows" if self._is_narrowed else f"fix only {self._name_row()}"
             title += Content.styled(expand_keys(". Press ⟨fix⟩ to "), QUIET) + render_plain(choice, QUIET)
         yield from wrap_hanging(Content(""), title, width)
+        if self._plan.roots_left_out:
+            yield from wrap_hanging(Content(""), Content.styled(self._offer_everything(), QUIET), width)
 
         # On a short terminal the end of the header scrolls away, so the problems come first.
         if not self._is_narrowed:
@@ -105,7 +119,18 @@ class FixScreen(LockPreviewScreen):
             text = f"rewrite the file in the standard format{self._name_roots(reformatted, ' in ')}"
             yield from render_message(_BULLET, text, width)
 
+    def _offer_everything(self) -> str:
+        subject = "This change also needs"
+        if self._plan.section is Section.CHANGE:
+            subject = "Older problems also need"
+        roots = format_count(self._plan.roots_left_out, "root")
+        return expand_keys(f"{subject} a fix in {roots}. Press ⟨accept all⟩ to fix everything")
+
     def _build_title(self) -> str:
+        if all(file.fixes and all(map(_only_removes_hashes, file.fixes)) for file in self.files):
+            count = sum(len(fix.removed) for file in self.files for fix in file.fixes)
+            roots = self._name_roots([file.result.path for file in self.files], " in ")
+            return f"Remove {format_count(count, 'hash', 'hashes')}{roots}"
         verb = "Fix"
         if only_upgrades(self.files):
             verb = "Upgrade"
@@ -163,6 +188,16 @@ class FixScreen(LockPreviewScreen):
 def only_upgrades(files: Sequence[FixedFile]) -> bool:
     fixes = [fix for file in files for fix in file.fixes]
     return bool(fixes) and all(fix.before is not None and fix.before.version < fix.after.version for fix in fixes)
+
+
+def _only_removes_hashes(fix: EntryFix) -> bool:
+    before, after = fix.before, fix.after
+    if before is None or fix.replaces or not fix.removed:
+        return False
+    return (before.version, before.constraints) == (
+        after.version,
+        after.constraints,
+    ) and after.hash_set < before.hash_set
 
 
 def _list_warnings(file: FixedFile) -> list[str]:

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.editing import write_entries
 from lockwarden.core.fix.groups import group_by_shared_files
-from lockwarden.core.fix.model import FixedFile, FixResult, Upgrade, list_configuration_edits
+from lockwarden.core.fix.model import EntryFix, FixedFile, FixResult, Upgrade, list_configuration_edits
 from lockwarden.core.fix.summary import describe_skipped_versions
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.findings import iter_file_level_findings
@@ -29,6 +29,7 @@ from lockwarden.core.values.remedies import LockVersion, PinKey
 from lockwarden.tui.file_edits import add_written_files
 from lockwarden.tui.render.explanation import Refusal, Situation
 from lockwarden.tui.review.fix_preview import FixPlan, FixScreen, only_upgrades
+from lockwarden.tui.review.fix_scope import iter_fixable_roots, select_fixes, select_roots
 from lockwarden.tui.review.key_change import KeyChange, KeyChangeScreen, KeyChoice, find_key_change
 from lockwarden.tui.review.refusal_keys import find_only_remedy, offer_review_keys
 from lockwarden.tui.review.restoring import list_restorable
@@ -41,6 +42,7 @@ from lockwarden.tui.state.history import Write, WrittenFile
 from lockwarden.tui.state.listing import RowKind
 from lockwarden.tui.state.ports import Fixes
 from lockwarden.tui.state.previews import Preview, ProposedFile, build_preview
+from lockwarden.tui.state.sections import Section
 from lockwarden.tui.state.view import View
 
 _REFUSAL_CODES: Final = frozenset({ProblemCode.FIX_REFUSED, ProblemCode.FIX_INCOMPLETE})
@@ -84,16 +86,14 @@ class Fixer:
         return expects_repair(entry) and not self._find_refusal(entry)
 
     def has_repairs(self, view: View) -> bool:
-        """Return whether `fix` is expected to repair anything."""
-        if not self._can_write_fixes(view):
-            return False
-        # A problem without a release, such as a missing entry, has only its hint to say that `fix` solves it.
-        root_problems = (problem for problem in view.overview.summary.problems if problem.release is None)
-        if any(suggests(problem.concern.hint, Action.FIX) for problem in root_problems):
-            return True
-        variants = (variant for group in view.overview.groups for variant in group.variants)
+        """Return whether `fix` is expected to repair anything in the cursor's section."""
+        return self._can_write_fixes(view) and any(self._iter_roots_to_fix(view, view.section))
+
+    def _iter_roots_to_fix(self, view: View, section: Section | None) -> Iterator[str]:
+        yield from iter_fixable_roots(view.overview, section)
+        variants = (variant for group in view.overview.list_groups(section) for variant in group.variants)
         fixable = (variant for variant in variants if variant.summary.is_fixable)
-        return any(self._is_fixable(entry) for variant in fixable for entry in variant.entries)
+        yield from (entry.path for variant in fixable for entry in variant.entries if self._is_fixable(entry))
 
     def describe_situation(self, view: View) -> Situation:
         entry = view.entry
@@ -105,14 +105,10 @@ class Fixer:
             activity=self._activity,
         )
 
-    def preview(self, view: View) -> None:
-        """Compute the fixes in the background, then show them for confirmation."""
-        selection = view.files.selection
-        # `fix` takes only paths, so name the roots that are open.
-        if selection.includes is not None:
-            roots = (path for path, session in view.files.sessions.items() if session.is_root and path.parent.is_dir())
-            selection = Selection(paths=tuple(map(str, roots)))
-        run_in_worker(self._screen.app, partial(self._preview, view, selection), group="fix")
+    def preview(self, view: View, section: Section | None) -> None:
+        """Compute the fixes of a section, or all of them, in the background. Then show them for confirmation."""
+        preview = partial(self._preview, view, select_roots(view, section), section=section)
+        run_in_worker(self._screen.app, preview, group="fix")
 
     def choose_version(self, view: View, suggested: LockVersion | None) -> None:
         """List the versions of the selected provider, and preview `fix --upgrade` for the roots of its release."""
@@ -172,7 +168,9 @@ class Fixer:
             self._activity = ""
             self._redraw()
 
-    async def _preview(self, view: View, selection: Selection, upgrade: Sequence[str] = ()) -> None:
+    async def _preview(
+        self, view: View, selection: Selection, upgrade: Sequence[str] = (), section: Section | None = None
+    ) -> None:
         screen, app = self._screen, self._screen.lockwarden
         fixes = app.setup.fixes
         assert fixes is not None  # noqa: S101 - the action is disabled otherwise
@@ -183,7 +181,7 @@ class Fixer:
                 while upgrade and (sharing := _list_sharing_lock_files(view, result, selection)):
                     selection = replace(selection, paths=(*selection.paths, *sharing))
                     result = await fixes.preview(selection, view.session.sources, view.session.platforms, upgrade)
-                plan = await asyncio.to_thread(self._build_plan, view, result)
+                plan = await asyncio.to_thread(self._build_plan, view, result, section)
         except LockwardenError as error:
             screen.app.push_screen(build_error_dialog("Cannot fix the lock file", error))
             return
@@ -191,7 +189,7 @@ class Fixer:
         if not upgrade:
             self._remember_refusals(view, result)
 
-        resume = partial(self._preview, view, selection, upgrade)
+        resume = partial(self._preview, view, selection, upgrade, section)
         if not screen.is_on_top or app.files.unwritten:
             app.show_message("the fix was cancelled because you switched screens or have unsaved changes")
         elif plan.files:
@@ -202,6 +200,8 @@ class Fixer:
             def on_dismiss(confirmed: bool | None) -> None:
                 if confirmed:
                     run_in_worker(screen.app, partial(self._save, fixes, preview.files), group="write")
+                elif preview.wants_everything:
+                    self.preview(view, None)
 
             screen.app.push_screen(preview, on_dismiss)
         elif change := find_key_change(result):
@@ -214,6 +214,10 @@ class Fixer:
             screen.app.push_screen(dialog)
         elif upgrade:
             app.show_message("; ".join(("this version is already locked", *_describe_lags(result))))
+        elif plan.roots_left_out and section is Section.CHANGE:
+            app.show_message("nothing to fix in this change. To fix an older problem, select its row")
+        elif plan.roots_left_out:
+            app.show_message("nothing to fix outside this change. To fix the change, select one of its rows")
         else:
             app.show_message("nothing to fix automatically")
 
@@ -258,13 +262,19 @@ class Fixer:
 
         app.push_screen(KeyChangeScreen(change), on_dismiss)
 
-    def _build_plan(self, view: View, result: FixResult) -> FixPlan:
+    def _build_plan(self, view: View, result: FixResult, section: Section | None) -> FixPlan:
+        changed = list(result.changed)
+        left_out: set[str] = set()
+        if section is not None:
+            narrowed = (self._narrow(view, file, select_fixes(view.overview, file, section)) for file in changed)
+            changed = [file for file in narrowed if file is not None]
+            left_out.update(*(self._iter_roots_to_fix(view, other) for other in Section if other is not section))
         address = _get_selected_provider(view)
-        row_files = self._list_row_repairs(view, result, address)
+        row_files = self._list_row_repairs(view, changed, address)
 
         # The preview starts with what the user was looking at.
         row_paths = {file.result.path for file in row_files}
-        files = sorted(result.changed, key=lambda file: file.result.path not in row_paths)
+        files = sorted(changed, key=lambda file: file.result.path not in row_paths)
 
         # Narrowing to the row is offered only if that leaves something out. Edited constraints may tie the roots.
         is_everything = [file.after for file in row_files] == [file.after for file in files]
@@ -281,6 +291,8 @@ class Fixer:
             afterwards=_summarize_remaining(result),
             notes=(*describe_skipped_versions(result.files, names), *_describe_lags(result)),
             refusals=_list_refusals(result),
+            roots_left_out=len(left_out),
+            section=section,
             has_several_roots=view.files.has_multiple,
         )
 
@@ -293,24 +305,29 @@ class Fixer:
         preview = build_preview(proposed, view.files, self._screen.lockwarden.setup.second_reader)
         return preview._replace(entries=sorted(preview.entries, key=lambda group: group[0].key.address != first))
 
-    def _list_row_repairs(self, view: View, result: FixResult, address: ProviderAddress | None) -> list[FixedFile]:
+    def _list_row_repairs(
+        self, view: View, changed: Sequence[FixedFile], address: ProviderAddress | None
+    ) -> list[FixedFile]:
         """Return the repairs of the selected row. A row of folded releases has none of its own."""
         if view.row is None or view.row.kind is RowKind.RELEASES:
             return []
         paths = set(view.row.paths)
-        files = [file for file in result.changed if Path(file.result.path) in paths]
+        files = [file for file in changed if Path(file.result.path) in paths]
         if address is None:
             return files
-        narrowed = (self._narrow(view, file, address) for file in files)
+        narrowed = []
+        for file in files:
+            own = tuple(fix for fix in file.fixes if address in {fix.after.address, fix.replaces})
+            if own:
+                narrowed.append(self._narrow(view, file, own))
         return [file for file in narrowed if file is not None]
 
-    def _narrow(self, view: View, file: FixedFile, address: ProviderAddress) -> FixedFile | None:
-        """Return the file with only this provider's repair, or None if it has none. Raises LockwardenError."""
-        own = tuple(fix for fix in file.fixes if address in {fix.after.address, fix.replaces})
-        if not own:
-            return None
+    def _narrow(self, view: View, file: FixedFile, own: tuple[EntryFix, ...]) -> FixedFile | None:
+        """Return the file with only these repairs, or None if that leaves nothing to write. Raises LockwardenError."""
         if own == file.fixes:
             return file
+        if not own:
+            return None
 
         # The repair is applied to the reviewed text, so that must be the text that `fix` read.
         review = view.files.sessions.get(Path(file.result.path), view.session).review

@@ -120,13 +120,21 @@ class HashTable(LineList[HashKey]):
     def render_entry(self, key: HashKey, width: int) -> Content:
         line, cached = self._lines[key], self._row_cache.get(key)
         if cached is None or cached[1:3] != (width, self._compared) or cached[0] != line:
-            columns = self._get_columns(width)
+            columns = _merge_empty_note(line, self._get_columns(width))
             content = _render_row([_build_cell(line, column) for column in columns], columns)
             self._row_cache[key] = cached = (line, width, self._compared, content)
         return cached[3]
 
     def post_selection(self, key: HashKey, *, opened: bool) -> None:
         self.post_message(self.HashOpened(key) if opened else self.HashMoved(key))
+
+
+def _merge_empty_note(line: HashLine, columns: tuple[Column, ...]) -> tuple[Column, ...]:
+    """Let "not downloaded" run into the note's column, so that it takes no room from the hash."""
+    *others, local, note = columns
+    if local.name is not ColumnName.LOCAL or _build_note_cell(line, note.width)[0]:
+        return columns
+    return (*others, Column(local.name, local.width + GAP + note.width))
 
 
 def _render_row(cells: Sequence[_Cell], columns: Sequence[Column]) -> Content:
@@ -225,7 +233,7 @@ def _build_local_cell(line: HashLine, width: int) -> _Cell:
         return "n/a", _MUTED  # It is not the hash of a package.
     # The hash was confirmed without a download. Beside its tick, a "no" would read as a failure.
     if line.result is HashResult.CONFIRMED:
-        return next(text for text in ("not needed", "no need") if len(text) <= width), _MUTED
+        return next(text for text in ("not downloaded", "skipped") if len(text) <= width), _MUTED
     return "no", _MUTED
 
 

@@ -14,7 +14,8 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.workspace.edited_files import FileKind
-from lockwarden.tui.render.result_line import list_results, rate_result
+from lockwarden.tui.render.prose import QUIET
+from lockwarden.tui.render.result_line import describe_older_problems, list_results, rate_result
 from lockwarden.tui.render.styles import ATTENTION
 from lockwarden.tui.render.text import measure_width, render_plain, shorten, shorten_middle
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
@@ -37,6 +38,8 @@ class Headline(Struct, frozen=True, kw_only=True):
     """The same without the revision. It makes room for the result."""
     results: tuple[str, ...] = ("",)
     """Ways to state the result, longest first."""
+    remark: str = ""
+    """Follows the result in a quiet colour, if there is room."""
     attention: Attention = Attention.PENDING
     is_verdict: bool = False
     """Whether the result says if the change can be committed."""
@@ -75,6 +78,7 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
         comparison=comparison + note,
         short_comparison=short_comparison + note,
         results=list_results(overview, progress.summary if progress.running else ""),
+        remark=describe_older_problems(overview),
         attention=rate_result(overview),
         is_verdict=overview.verdict is not None,
         done=progress.done / max(1, progress.total) if progress.running else None,
@@ -118,6 +122,8 @@ class Header(Widget):
         fitting = (text for text in headline.results if measure_width(text) + wanted <= available)
         text = next(fitting, headline.results[-1])
         result = render_plain(text, f"bold {ATTENTION[headline.attention].style}")
+        if result.cell_length + measure_width(headline.remark) + wanted <= available:
+            result += render_plain(headline.remark, QUIET)
         if result.cell_length > available:
             available += brand.cell_length
             brand = Content("")

@@ -13,9 +13,11 @@ from lockwarden.tui.render.listing import RowLayout
 from lockwarden.tui.render.release_columns import Line, measure_line
 from lockwarden.tui.state.listing import Listing
 from lockwarden.tui.state.overview import Overview
+from lockwarden.tui.state.sections import Section
 from lockwarden.tui.widgets.line_list import LineList
 
 _CURSOR = "▸"
+_HEADING_STYLE = "bold $text-muted"
 _FRAME_WIDTH = 3
 """The border and the scroll bar."""
 _measure_line = lru_cache(maxsize=10_000)(measure_line)
@@ -74,7 +76,11 @@ class ReviewList(LineList[LineKey]):
             self._laid_out = (listing, width)
             previous, self._layout = self._layout, RowLayout(overview, width - len(_CURSOR), drifting)
             rows = self._layout.lay_out(listing.rows, previous)
-            self._lines = {LineKey(row.key, number): line for row, lines in rows for number, line in enumerate(lines)}
+            self._lines = {}
+            for row, lines in rows:
+                if row.section is not None and listing.has_headings:
+                    self._lines.setdefault(LineKey(row.section), ((row.section.value, _HEADING_STYLE),))
+                self._lines.update((LineKey(row.key, number), line) for number, line in enumerate(lines))
             self._fit_to_content()
         self.show_entries(tuple(self._lines), None if self._selected is None else LineKey(self._selected))
 
@@ -116,7 +122,9 @@ class ReviewList(LineList[LineKey]):
         return 1
 
     def can_select(self, key: LineKey) -> bool:
-        return key.number == 0 and self._inputs is not None and not self._inputs[0].by_key[key.row].is_heading
+        if key.number or self._inputs is None or isinstance(key.row, Section):
+            return False
+        return not self._inputs[0].by_key[key.row].is_heading
 
     def get_owner(self, key: LineKey) -> LineKey:
         return LineKey(key.row)

@@ -51,7 +51,8 @@ from lockwarden.tui.widgets.notice import Notice
 
 _SIDE_BY_SIDE_WIDTH: Final = 116
 """The narrowest terminal on which the hash table keeps all its columns beside the list."""
-_DETAIL_WIDTH: Final = 75
+_MIN_LIST_WIDTH: Final = 41
+_MAX_LIST_SHARE: Final = 0.36
 
 
 class ReviewScreen(BaseScreen):
@@ -187,8 +188,8 @@ class ReviewScreen(BaseScreen):
         if width < _SIDE_BY_SIDE_WIDTH:
             self._list.limit_width(None)
             return
-        # The evidence gets its width first. A long row may take the rest.
-        self._list.limit_width((_SIDE_BY_SIDE_WIDTH - _DETAIL_WIDTH, width - _DETAIL_WIDTH))
+        # The hashes get their width first, because a long row can take a second line.
+        self._list.limit_width((_MIN_LIST_WIDTH, max(_MIN_LIST_WIDTH, int(width * _MAX_LIST_SHARE))))
 
     @on(ReviewList.Scrolled)
     def _count_hidden_problems(self) -> None:
@@ -412,7 +413,7 @@ class ReviewScreen(BaseScreen):
         open_write_preview(self)
 
     def action_fix(self) -> None:
-        self.fixer.preview(self.view)
+        self.fixer.preview(self.view, self.view.section)
 
     def action_versions(self) -> None:
         self.remedies.choose_version(self.view)

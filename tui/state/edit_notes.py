@@ -50,6 +50,10 @@ def describe_edit(edit: EditedFile, *, has_base: bool, own_pins: Collection[str]
     if pins:
         phrases.append(f"pins key {summarize_names(dict.fromkeys(map(_get_key_id, pins)), 1)}")
         clauses.append(f"pins {summarize_names(map(_describe_pin, pins), _MAX_NAMES)}")
+    if edit.new_mirrors:
+        names = [mirror.removeprefix("https://").rstrip("/") for mirror in edit.new_mirrors]
+        phrases.append(f"adds {summarize_names(names, 1)}")
+        clauses.append(f"adds {summarize_names(names, _MAX_NAMES)} to the sources")
     if phrases:
         phrase, sentence, details = ", ".join(phrases), f"this change {', and '.join(clauses)}", edit.path
     # A pin makes a new signer pass. If it came with the change, the reviewer has not confirmed it yet.

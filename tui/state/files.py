@@ -84,6 +84,10 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
         return self.root_count > 1
 
     @property
+    def has_hook_sources(self) -> bool:
+        return self.hook_sources is None or self.hook_sources == self.sessions[self.current].sources
+
+    @property
     def session(self) -> Session:
         """The selected file's session, with its audit progress."""
         session = self.sessions[self.current]

@@ -1,4 +1,4 @@
-"""The rows of the review's list. Problems come first, and what passed is folded."""
+"""The rows of the review's list. The change comes first, then problems, and what passed is folded."""
 
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator, Sequence
@@ -15,6 +15,7 @@ from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup, Roo
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.tui.state.filters import NO_FILTER, Filter, apply_root_terms, matches_provider
 from lockwarden.tui.state.overview import Overview, RootResult
+from lockwarden.tui.state.sections import Section
 
 _MAX_UNFOLDED_WARNINGS: Final = 3
 """More unchanged releases than this share one row if they have the same warnings."""
@@ -58,6 +59,8 @@ class Row(Struct, frozen=True, kw_only=True, eq=False):
     is_heading: bool = False
     """A heading cannot be selected. Its roots are in the rows below it."""
     is_foldable: bool = False
+    section: Section | None = None
+    """None if there is no change."""
 
     def find(self, path: Path | None, address: ProviderAddress | None) -> int | None:
         """Return the index of the member for this lock file and provider, if the row has it."""
@@ -84,11 +87,29 @@ class Listing(Struct, frozen=True, eq=False, dict=True):
     def has_problems(self) -> bool:
         return any(row.attention.is_problem for row in self.rows)
 
+    @cached_property
+    def has_headings(self) -> bool:
+        """Whether to name the sections. One on its own needs that only if its problems could pass for the change's."""
+        sections = {row.section for row in self.rows}
+        return Section.OTHER in sections and (Section.CHANGE in sections or self.has_problems)
+
 
 def build_listing(overview: Overview, options: ListOptions) -> Listing:
-    builder = _ListingBuilder(overview, options)
-    blocks = builder.list_lock_files() if options.by_root else builder.list_releases()
-    return Listing(tuple(row for block in blocks for row in block))
+    sections: Iterable[Section | None] = [None]
+    if overview.has_change:
+        sections = Section
+    rows: list[Row] = []
+    for section in sections:
+        builder = _ListingBuilder(overview, options, section)
+        blocks = builder.list_lock_files() if options.by_root else builder.list_releases()
+        rows += (replace(row, section=section) for block in blocks for row in block)
+    return Listing(tuple(rows))
+
+
+class _OtherKey(Struct, frozen=True):
+    """Keeps the keys distinct if a release or a problem has a row in both sections."""
+
+    key: Hashable
 
 
 _Block = list[Row]
@@ -96,12 +117,12 @@ _Block = list[Row]
 
 
 class _ListingBuilder:
-    def __init__(self, overview: Overview, options: ListOptions) -> None:
-        self._overview, self._options = overview, options
+    def __init__(self, overview: Overview, options: ListOptions, section: Section | None) -> None:
+        self._overview, self._options, self._section = overview, options, section
         self._has_several_roots = overview.has_several_roots
 
     def list_releases(self) -> list[_Block]:
-        groups = self._overview.groups
+        groups = self._overview.list_groups(self._section)
         if self._options.filter.active:
             groups = group_entries(self._filter_entries(_iter_entries(groups)))
         groups = [group for group in groups if not _is_reported_as_unlocked(group)]
@@ -111,21 +132,24 @@ class _ListingBuilder:
         return sorted(blocks, key=self._rank_block)
 
     def list_lock_files(self) -> list[_Block]:
-        blocks = (self._list_lock_file(path, root) for path, root in self._overview.roots.items())
+        roots = self._overview.roots.items()
+        blocks = (self._list_lock_file(path, root) for path, root in roots if self._has_root(root))
         return sorted(filter(None, blocks), key=self._rank_block)
 
-    def _rank_block(self, block: _Block) -> tuple[int, Attention]:
-        """The change and its problems come first, then the problems that the base already had, then the rest."""
+    def _has_root(self, root: RootResult) -> bool:
+        """A row for a whole root is part of the change if any of its results is."""
+        return self._section is None or any(root.changed_part) == (self._section is Section.CHANGE)
+
+    def _make_key(self, key: Hashable) -> Hashable:
+        if self._section is Section.OTHER:
+            return _OtherKey(key)
+        return key
+
+    def _rank_block(self, block: _Block) -> tuple[Attention, bool]:
+        """Problems come first, then edits, then the rest."""
         row = block[0]
         # A pending row keeps its place, so that rows do not jump when it passes.
-        attention = min(row.attention, Attention.PENDING)
-        problem_rows = [member for member in block if member.concerns] or [row]
-        problem_paths = (path for member in problem_rows for path in member.paths)
-        if self._overview.is_old_problem(row.attention, problem_paths):
-            return 1, attention
-        if row.attention.is_problem or self._is_change(row):
-            return 0, attention
-        return 2, attention
+        return min(row.attention, Attention.PENDING), not (row.attention.is_problem or self._is_change(row))
 
     def _is_change(self, row: Row) -> bool:
         if row.group is not None:
@@ -168,13 +192,14 @@ class _ListingBuilder:
             key = tuple(concern.kind for concern in row.concerns) if may_fold and is_quiet else group.key
             alike[key].append(block)
 
-        has_changes = any(group.key.edit is not Edit.NONE for group in groups)
+        roots = self._overview.roots.values()
+        has_changes = self._section is not Section.CHANGE and any(any(root.changed_part) for root in roots)
         for key, blocks in alike.items():
             has_problem = bool(blocks[0][0].concerns)
             # Without a change to review, the releases that passed are all there is to look at.
             is_folded = len(blocks) > _MAX_UNFOLDED_WARNINGS if has_problem else has_changes and len(blocks) > 1
             if is_folded:
-                yield self._fold_releases((RowKind.RELEASES, key), blocks)
+                yield self._fold_releases(self._make_key((RowKind.RELEASES, key)), blocks)
             else:
                 yield from blocks
 
@@ -202,25 +227,22 @@ class _ListingBuilder:
             identities = (concern.identity for concern in variant.summary.concerns)
             by_problems[tuple(identity for identity in identities if identity not in shared_identities)].append(variant)
 
-        release = self._build_row(group.key, RowKind.RELEASE, group, group.variants, shared)
+        release = self._build_row(self._make_key(group.key), RowKind.RELEASE, group, group.variants, shared)
         if not any(by_problems):
             return self._expand(release)
         block = [replace(release, is_heading=True, is_foldable=False)]
-        for problems, variants in sorted(by_problems.items(), key=lambda item: self._rank_roots(*item)):
+        for problems, variants in sorted(by_problems.items(), key=lambda item: not item[0]):
             own = tuple(item for item in variants[0].summary.concerns if item.identity not in shared_identities)
             kind = RowKind.ROOTS if problems else RowKind.OTHER_ROOTS
-            block += self._expand(replace(self._build_row((group.key, problems), kind, group, variants, own), depth=1))
+            block += self._expand(
+                replace(self._build_row((release.key, problems), kind, group, variants, own), depth=1)
+            )
         return block
-
-    def _rank_roots(self, problems: tuple[Hashable, ...], variants: Sequence[Variant]) -> tuple[bool, bool]:
-        """The roots with a problem of this change come first, then those with an older one, then the rest."""
-        attention = min(variant.summary.attention for variant in variants)
-        paths = (self._overview.paths[entry.path] for variant in variants for entry in variant.entries)
-        return not problems, self._overview.is_old_problem(attention, paths)
 
     def _find_shared_concerns(self, group: ReleaseGroup) -> tuple[Concern, ...]:
         first, *others = group.variants
-        if not self._has_several_roots:
+        # An older problem of a single root gets only one row.
+        if not self._has_several_roots or (self._section is Section.OTHER and group.root_count == 1):
             return first.summary.concerns
         shared = [concern for concern in first.summary.concerns if concern.is_about_release]
         for variant in others:
@@ -290,8 +312,8 @@ class _ListingBuilder:
         """Yield a row for each distinct concern, with the lock files that have it and match the filter."""
         by_identity: defaultdict[Hashable, dict[Path, Concern]] = defaultdict(dict)
         for path, concern in concerns:
-            if self._matches_path(path):
-                by_identity[concern.identity].setdefault(path, concern)
+            if self._overview.get_section(path) is self._section and self._matches_path(path):
+                by_identity[self._make_key(concern.identity)].setdefault(path, concern)
         for key, by_path in by_identity.items():
             concern = next(iter(by_path.values()))
             row = Row(
@@ -309,14 +331,24 @@ class _ListingBuilder:
         roots = {
             path: root
             for path, root in self._overview.roots.items()
-            if not (root.entries or root.concerns or root.edit_note)
+            if not (root.entries or root.concerns or root.edit_note) and self._has_root(root)
         }
         reading = [path for path, root in roots.items() if root.is_reading]
         empty = [path for path, root in roots.items() if not root.is_reading and self._matches_path(path)]
         if reading:
-            yield [Row(key=Attention.PENDING, kind=RowKind.ROOTS, attention=Attention.PENDING, paths=reading)]
-        if empty and not groups:
-            yield [Row(key=Attention.PASSED, kind=RowKind.ROOTS, attention=Attention.PASSED, paths=empty)]
+            yield [
+                Row(
+                    key=self._make_key(Attention.PENDING),
+                    kind=RowKind.ROOTS,
+                    attention=Attention.PENDING,
+                    paths=reading,
+                )
+            ]
+        is_beside_change = self._section is Section.OTHER and bool(self._overview.groups)
+        if empty and not groups and not is_beside_change:
+            yield [
+                Row(key=self._make_key(Attention.PASSED), kind=RowKind.ROOTS, attention=Attention.PASSED, paths=empty)
+            ]
 
     def _list_lock_file(self, path: Path, root: RootResult) -> _Block:
         entries = list(self._filter_entries(root.entries)) if self._options.filter.active else list(root.entries)

@@ -11,6 +11,7 @@ from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.review_state import Pane, ReviewState, Tab, without_marks
+from lockwarden.tui.state.sections import Section
 from lockwarden.tui.state.view import View
 
 
@@ -48,7 +49,9 @@ def select_news(view: View, known: Known) -> ReviewState | None:
         return None
 
     # Among equally urgent rows the selected one wins, so that the cursor moves only if it must.
-    rows = sorted(view.listing.selectable, key=lambda row: (row.attention, row is not view.row))
+    rows = sorted(
+        view.listing.selectable, key=lambda row: (row.section is Section.OTHER, row.attention, row is not view.row)
+    )
     for iter_items in kinds:
         for row in rows:
             for path, entry in _iter_members(view, row):

@@ -1,6 +1,6 @@
 """The results of all lock files, grouped by release and summarised. The review screen draws from this."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from functools import cached_property
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -11,8 +11,13 @@ from msgspec.structs import replace
 
 from lockwarden.core.commands.commit_verdict import CommitJudge, CommitVerdict, ReviewedFile
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.reports.model.commit_concerns import CommitChecker, describe_commit_problems
-from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem, sort_concerns
+from lockwarden.core.reports.model.commit_concerns import (
+    CommitChecker,
+    describe_commit_problems,
+    is_rejection,
+    may_block_commit,
+)
+from lockwarden.core.reports.model.concerns import WOULD_FAIL, Attention, Concern, sort_concerns
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, EntrySummary
 from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_addresses
 from lockwarden.core.reports.model.problems import ProblemKey
@@ -25,16 +30,19 @@ from lockwarden.core.reports.model.release_groups import (
     list_root_entries,
 )
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.reports.model.summary import RootProblems, Summary, is_old_problem, list_root_problems, summarize
+from lockwarden.core.reports.model.summary import RootProblems, Summary, list_root_problems, summarize
 from lockwarden.core.reports.model.upgrades import LockedVersions, Upgrade, index_locked_versions, summarize_upgrade
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.hints import Action, suggests
 from lockwarden.core.workspace.edited_files import FileKind
+from lockwarden.core.workspace.uncommitted import NO_COMMIT, PendingCommit
 from lockwarden.tui.state.edit_notes import describe_edit, describe_rule_problem
 from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.finish import Finish, find_finish, is_git_step, without_git_steps
+from lockwarden.tui.state.module_notes import describe_unread_modules, name_unread_modules
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
+from lockwarden.tui.state.sections import ChangedPart, ChangeFinder, Section, split_groups
 from lockwarden.tui.state.session import Session, count_unsaved_decisions
 
 _RULE_KINDS: Final = frozenset({FileKind.POLICY, FileKind.APPROVALS, FileKind.MODULE_LOCK})
@@ -57,6 +65,7 @@ class RootResult(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     """Whether one error has stopped the review of every lock file. Its `subject` names the file at fault, if any."""
     is_changed: bool = False
     unsaved: int = 0
+    changed_part: ChangedPart = ChangedPart()
 
     @property
     def concerns(self) -> tuple[Concern, ...]:
@@ -69,7 +78,7 @@ class RootResult(Struct, frozen=True, kw_only=True, eq=False, dict=True):
         return min(statuses, default=Attention.PENDING if self.is_reading else Attention.PASSED)
 
 
-class Overview(Struct, frozen=True, kw_only=True, eq=False):
+class Overview(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     roots: Mapping[Path, RootResult]
     groups: Sequence[ReleaseGroup]
     """Most urgent first."""
@@ -95,6 +104,10 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
     """None if nothing is uncommitted, or the audit has not finished."""
     unstaged_roots: int = 0
     """The number of changed roots that the verdict does not cover, because the commit leaves them out."""
+    has_change: bool = False
+    """Whether there is a change to review, which splits the results into sections."""
+    finish: Finish | None = None
+    """Set if every problem of the change is solved, and only Git commands remain."""
     _locked: dict[ProviderAddress, LockedVersions] = msgspec.field(default_factory=dict)
 
     def get_upgrade(self, entry: RootEntry) -> Upgrade | None:
@@ -109,10 +122,34 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
         (own,) = group_entries([entry])
         return summarize_upgrade(own, self._locked[address])
 
-    def is_old_problem(self, attention: Attention, paths: Iterable[Path]) -> bool:
-        """Return whether only roots that the change does not affect have a problem."""
-        is_unaffected = attention.is_problem and all(self.roots[path].problems.is_unaffected for path in paths)
-        return is_old_problem(attention, is_unaffected=is_unaffected)
+    def get_section(self, path: Path, address: ProviderAddress | None = None) -> Section | None:
+        """Return the section of an entry, or of a root's own problems. Return None if there is no change."""
+        if not self.has_change:
+            return None
+        return self.roots[path].changed_part.get_section(address)
+
+    def list_groups(self, section: Section | None) -> Sequence[ReleaseGroup]:
+        if section is None:
+            return self.groups
+        return self._groups_by_section[section]
+
+    def summarize_section(self, section: Section | None) -> Summary:
+        if section is None:
+            return self.summary
+        return self._summaries_by_section[section]
+
+    @cached_property
+    def _groups_by_section(self) -> dict[Section, list[ReleaseGroup]]:
+        parts = {root.entries[0].path: root.changed_part for root in self.roots.values() if root.entries}
+        return split_groups(self.groups, parts)
+
+    @cached_property
+    def _summaries_by_section(self) -> dict[Section, Summary]:
+        summaries = {}
+        for section, groups in self._groups_by_section.items():
+            roots = [root.problems for root in self.roots.values() if root.changed_part.get_section() is section]
+            summaries[section] = summarize(groups, roots)
+        return summaries
 
     def name_provider(self, address: ProviderAddress) -> str:
         """Return the shortest clear name. The ASCII form of a host name exposes look-alike letters."""
@@ -122,6 +159,7 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False):
 
 class _CachedRoot(NamedTuple):
     session: Session
+    commit: PendingCommit
     result: RootResult
 
 
@@ -135,11 +173,13 @@ class OverviewBuilder:
         self._keys: dict[ReleaseKey, ReleaseKey] = {}
         self._summaries: dict[EntrySummary, EntrySummary] = {}
         self._commit_checker = CommitChecker()
+        self._change_finder = ChangeFinder(NO_COMMIT)
 
     def build(self, files: Files) -> Overview:
         if self._latest is not None:
             old, overview = self._latest
             has_same_inputs = old.sessions is files.sessions and old.commit is files.commit
+            has_same_inputs = has_same_inputs and old.history is files.history
             if has_same_inputs and old.progress.phase is files.progress.phase:
                 return overview
         self._latest = (files, self._build(files))
@@ -148,7 +188,22 @@ class OverviewBuilder:
     def _build(self, files: Files) -> Overview:
         summarizer = EntrySummarizer()
         self._commit_checker = CommitChecker()
+        self._change_finder = ChangeFinder(files.commit)
         roots = {path: self._get_root(files, path, summarizer) for path in files.sessions}
+        overview = self._summarize(files, roots)
+        if overview.summary.is_pending or not all(session.is_loaded for session in files.sessions.values()):
+            return overview
+
+        verdict = self._decide_commit(files, roots)
+        finish = None
+        if verdict is not None and not overview.unsaved:
+            finish = find_finish(files, verdict, overview.summarize_section(Section.CHANGE))
+        # The Git commands replace the warnings that ask for them.
+        if finish is not None and finish.is_solved:
+            overview = self._summarize(files, {path: _drop_git_steps(root) for path, root in roots.items()})
+        return replace(overview, verdict=verdict, finish=finish)
+
+    def _summarize(self, files: Files, roots: Mapping[Path, RootResult]) -> Overview:
         groups = group_entries(entry for root in roots.values() for entry in root.entries)
         summary = summarize(groups, [root.problems for root in roots.values()])
 
@@ -158,9 +213,8 @@ class OverviewBuilder:
         elif is_stopped and summary.is_pending:
             summary = replace(summary, attention=min(summary.attention, Attention.INCOMPLETE))
 
-        verdict = None
-        if not summary.is_pending and all(session.is_loaded for session in files.sessions.values()):
-            verdict = self._decide_commit(files, roots)
+        has_change = files.commit.has_changes or any(session.base for session in files.sessions.values())
+        has_change = has_change or bool(files.commit.files_to_add)
         edits = (session.edit for session in files.sessions.values() if session.edit is not None)
         return Overview(
             roots=roots,
@@ -176,22 +230,25 @@ class OverviewBuilder:
             unsaved=sum(root.unsaved for root in roots.values()),
             has_several_roots=files.has_multiple,
             edited_kinds=tuple(dict.fromkeys(edit.kind for edit in edits if edit.kind in _RULE_KINDS)),
-            verdict=verdict,
-            unstaged_roots=files.commit.unstaged_roots,
+            has_change=has_change and not any(root.is_stopped for root in roots.values()),
+            unstaged_roots=len(files.commit.unstaged),
         )
 
     def _decide_commit(self, files: Files, roots: Mapping[Path, RootResult]) -> CommitVerdict | None:
-        reviewed = {path: _describe_file(files.sessions[path], roots[path]) for path in files.commit.contexts}
-        has_hook_sources = files.hook_sources is None or files.hook_sources == files.session.sources
-        return self._judge.decide(files.commit, reviewed, has_hook_sources=has_hook_sources)
+        if files.commit is NO_COMMIT:
+            return None
+        reviewed = {path: _describe_file(files.sessions[path], roots[path]) for path in files.commit.files}
+        return self._judge.decide(files.commit, reviewed, has_hook_sources=files.has_hook_sources)
 
     def _get_root(self, files: Files, path: Path, summarizer: EntrySummarizer) -> RootResult:
         cached, session = self._roots.get(path), files.sessions[path]
-        if cached is None or cached.session is not session:
+        if cached is None or cached.session is not session or cached.commit is not files.commit:
             result = _summarize_file(path, session, files.own_pins)
             if session.review is not None and not session.failed and session.edit is None:
                 result = self._add_entries(result, session.review, cached, summarizer)
-            cached = self._roots[path] = _CachedRoot(session, result)
+            part = self._change_finder.find(path, session, result.entries, result.concerns)
+            result = _postpone_staging(replace(result, changed_part=part))
+            cached = self._roots[path] = _CachedRoot(session, files.commit, result)
         return cached.result
 
     def _add_entries(
@@ -210,7 +267,7 @@ class OverviewBuilder:
             entry if id(entry) in known_ids else self._finish_entry(entry)
             for entry in list_root_entries(review, known, summarizer)
         ]
-        return replace(result, entries=entries, unread_modules=_describe_unread_modules(review))
+        return replace(result, entries=entries, unread_modules=describe_unread_modules(review))
 
     def _finish_entry(self, entry: RootEntry) -> RootEntry:
         summary = entry.summary
@@ -223,11 +280,29 @@ class OverviewBuilder:
 
 
 def _describe_file(session: Session, root: RootResult) -> ReviewedFile:
-    if session.edit is not None:
-        return ReviewedFile(None, is_deleted=True)
-    if session.failed:
-        return ReviewedFile(None, load_problems=session.load_problems)
-    return ReviewedFile(session.review, root.entries, session.load_problems)
+    if session.edit is not None or session.failed:
+        return ReviewedFile(None)
+    return ReviewedFile(session.review, root.entries)
+
+
+def _drop_git_steps(root: RootResult) -> RootResult:
+    concerns = tuple(concern for concern in root.concerns if not is_git_step(concern))
+    entries = list(map(without_git_steps, root.entries))
+    return replace(root, entries=entries, problems=root.problems._replace(concerns=concerns))
+
+
+def _postpone_staging(root: RootResult) -> RootResult:
+    """Do not advise `git add` for a root that the hook would then reject."""
+    staging = [concern for concern in root.concerns if concern.code is ProblemCode.STAGED_COPY_DIFFERS]
+    if not staging:
+        return root
+    others = [concern for concern in root.concerns if concern not in staging]
+    changed = (entry for entry in root.entries if entry.key.address in root.changed_part.providers)
+    has_error = any(is_rejection(concern) or concern.consequence == WOULD_FAIL for concern in others)
+    if not has_error and not any(may_block_commit(entry.summary) for entry in changed):
+        return root
+    postponed = (replace(concern, hint="solve this root's other problems before you stage it") for concern in staging)
+    return replace(root, problems=root.problems._replace(concerns=(*others, *postponed)))
 
 
 def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> RootResult:
@@ -245,6 +320,8 @@ def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> R
         files.insert(0, FileResult(path=str(path), review=session.review))
     parts = [list_root_problems(file) for file in files if file is not None]
     concerns = [concern for part in parts for concern in part.concerns]
+    if concerns and session.review is not None:
+        concerns = name_unread_modules(concerns, session.review.problems)
 
     if placeholder is not None and placeholder.kind is PlaceholderKind.UNREADABLE:
         # One row is enough for a file with many syntax errors. The detail pane lists them.
@@ -285,17 +362,6 @@ def _find_evidence(groups: Sequence[ReleaseGroup]) -> RecordedEvidence | None:
     providers = (group.variants[0].entries[0].provider for group in groups)
     audits = (provider.audit for provider in providers if provider is not None)
     return next((audit.recorded for audit in audits if audit is not None and audit.recorded is not None), None)
-
-
-def _describe_unread_modules(review: Review) -> Concern | None:
-    for problem in review.context.problems:
-        if problem.code is ProblemCode.REQUIREMENTS_INCOMPLETE and problem.severity is Severity.NOTE:
-            note = convert_problem(problem)
-            if suggests(problem.hint, Action.FETCH_MODULES):
-                phrase = "modules not downloaded, so their constraints are unchecked"
-                return replace(note, phrase=phrase, subject=Action.FETCH_MODULES.name)
-            return replace(note, phrase="some provider requirements could not be read")
-    return None
 
 
 def _describe_failure(placeholder: Placeholder) -> Concern:

@@ -162,10 +162,11 @@ class _SessionBuilder:
             sessions[path] = replace(session, commit_problems=(*session.commit_problems, *problems))
 
         if not self._blank.base:  # With a base, these are findings of the review itself.
-            for root in commit.unlocked_roots:
-                add(Path(root.path).with_name(LOCK_FILE_NAME), root.problems, self._blank)
-            for path, context in commit.contexts.items():
-                unread = (item for item in context.problems if item.code is ProblemCode.MODULE_CHANGE_UNCHECKED)
+            for path, root in commit.unlocked_roots.items():
+                add(path, root.problems, self._blank)
+            for path in commit.files.keys() - commit.unstaged:
+                problems = commit.files[path].file.context.problems
+                unread = (item for item in problems if item.code is ProblemCode.MODULE_CHANGE_UNCHECKED)
                 add(path, unread, self._blank)
         third_versions = {copy.path for copy in commit.staged}
         for path, names in commit.partly_staged.items():
@@ -175,6 +176,8 @@ class _SessionBuilder:
             keys = {path.absolute(): path for path in sessions}
             for copy in commit.staged:
                 path = Path(copy.path)
+                if path.parent in commit.unopened:
+                    continue  # It must be reviewed before the user is told to stage it.
                 add(keys.get(path.absolute(), path), [report_staged_copy(copy)], replace(self._blank, edit=copy))
 
     def _add_rule_problems(self, sessions: dict[Path, Session], rules: RuleComparison) -> None:

@@ -19,6 +19,7 @@ from lockwarden.tui.state.files import Files, select_file
 from lockwarden.tui.state.listing import Listing, ListOptions, Row, RowKind, build_listing
 from lockwarden.tui.state.overview import Overview, OverviewBuilder
 from lockwarden.tui.state.review_state import ReviewState
+from lockwarden.tui.state.sections import Section
 from lockwarden.tui.state.session import Session
 
 
@@ -35,6 +36,15 @@ class View(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     @property
     def row(self) -> Row | None:
         return self.listing.by_key.get(self.state.row)
+
+    @property
+    def section(self) -> Section | None:
+        """The section of the selected problem. In the list by root, a changed root can also show an older one."""
+        if self.entry is not None and self.concerns and self.concerns[0] in self.entry.summary.concerns:
+            return self.overview.get_section(self.files.current, self.entry.key.address)
+        if self.row is None:
+            return None
+        return self.row.section
 
     @property
     def review(self) -> Review | None:
@@ -78,8 +88,8 @@ class View(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     @property
     def unreviewed_branch(self) -> BranchAhead | None:
         """The commits of the current branch, if there is no uncommitted change to review instead."""
-        has_change = bool(self.overview.changed or self.overview.edited_kinds)
-        if has_change or self.session.base:
+        has_change = bool(self.overview.changed or self.overview.edited_kinds or self.files.commit.touched)
+        if has_change or self.files.commit.unmerged or self.session.base:
             return None
         return self.files.branch_ahead
 

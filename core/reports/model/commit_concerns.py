@@ -19,6 +19,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
 
 _MAY_NOT_PASS: Final = "`lockwarden check --base HEAD` may not pass"
+_USES_COMMITTED_RULES: Final = "the hook uses the committed rules"
 
 
 def find_head_context(context: ReviewContext) -> ReviewContext | None:
@@ -119,7 +120,9 @@ def may_block_commit(summary: EntrySummary) -> bool:
     """Return whether a summary from `CommitChecker` has an error, or warns of one under HEAD's rules."""
     if summary.attention <= Attention.INCOMPLETE:
         return True
-    return any(concern.consequence in {WOULD_FAIL, _MAY_NOT_PASS} for concern in summary.concerns)
+    return any(
+        concern.consequence in {WOULD_FAIL, _MAY_NOT_PASS, _USES_COMMITTED_RULES} for concern in summary.concerns
+    )
 
 
 def name_edited_rules(context: ReviewContext, head: ReviewContext) -> str:
@@ -148,8 +151,9 @@ def _advise_two_commits(concern: Concern, edited_rules: str) -> Concern:
         # The keys of a warning that `check` counts would hide this one from the changes to review.
         keys=frozenset(replace(key, details=(edited_rules, key.details)) for key in concern.keys),
         phrase=f"commit the {edited_rules} first",
-        sentence=f"this passes only with your uncommitted {edited_rules}, which the commit hook does not apply",
-        hint=f"commit the {edited_rules} first, and the lock files after that",
+        sentence=f"this passes only with your uncommitted {edited_rules}",
+        consequence=_USES_COMMITTED_RULES,
+        hint=f"commit the {edited_rules} separately, then the lock files",
         hashes=frozenset(),
         awaits_merge=True,
     )

@@ -386,7 +386,7 @@ def test_leaked_key_is_replaced_without_leaving(repository: LiveRepository, clie
         await d.until_shown("pinned, a new key since 1.0.0")
         assert "had a problem" not in d.prose
         await confirm(d)
-        assert "Commit the policy first" in d.lines[0]
+        assert "All solved" in d.lines[0]
 
     repository.open(scenario)
     assert project.read_lock("billing") == project.read_lock("network") == project.render("new, other key")

@@ -1,11 +1,13 @@
 """The header's answer to "can I commit this?". The hook is the reference."""
 
+import dataclasses
 import re
 import subprocess
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
+from builders.versioned_releases import LOCK_FILE, list_hashes, render_entry, render_header
 from end_to_end.fix_project import (
+    LOCKED,
     MIRROR_URL,
     PLANTED_ZH,
     drop_zh,
@@ -107,11 +109,25 @@ def move_out_of_ban(team: Team) -> None:
     team.git("mv", "prod/app", "app")
 
 
-@pytest.mark.integration_after(14)
+def move_to_opentofu(team: Team, **changes) -> None:
+    project = team.project
+    release = dataclasses.replace(project.releases["new for tofu"], **changes)
+    project.releases = {**project.releases, "tofu": release}
+    project.publish("old", "tofu")
+    project.write({f"dev/{LOCK_FILE}": render_header("tofu") + render_entry(release, list_hashes(release, LOCKED))})
+
+
+def move_to_unsigned_release(team: Team) -> None:
+    """OpenTofu accepts this, but the hook applies the rules of HEAD's client."""
+    move_to_opentofu(team, offered=())
+
+
+@pytest.mark.integration_after(15)
 @pytest.mark.parametrize(
     ("change", "verdict", "hook"),
     [
         (upgrade, "Ready to commit", 0),
+        (move_to_unsigned_release, "Cannot commit", 1),
         (ban, "Ready to commit", 0),
         (upgrade_beside_old_problem, "Ready to commit", 0),
         (pin_and_upgrade, "Commit the policy first", 1),
@@ -126,6 +142,7 @@ def move_out_of_ban(team: Team) -> None:
         (delete, "Cannot commit", 1),
         (corrupt, "Cannot commit", 2),
         (move_without_lock_file, "Cannot commit", 1),
+        (move_to_opentofu, "Ready to commit", 0),
         (tighten_constraint, "Cannot commit", 1),
     ],
 )

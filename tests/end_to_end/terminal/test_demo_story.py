@@ -52,7 +52,7 @@ async def approve_package(driver: Driver) -> None:
     await driver.fill("our own Mac build")
     await driver.press("enter")
     await write_preview(driver)
-    await expect(driver, "Commit the policy and approvals first")
+    await expect(driver, "All solved")
 
 
 @pytest.mark.integration
@@ -68,7 +68,7 @@ def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
             await step(driver)
             await driver.settle()
         assert "warning" not in driver.prose
-        await expect(driver, "commit the policy and approvals first")
+        await expect(driver, "git add .lockwarden.hcl .lockwarden/approvals.hcl && git commit", "git commit -a")
         await driver.press("q")
 
     assert drive(app, scenario, size=(80, 24)) == 0

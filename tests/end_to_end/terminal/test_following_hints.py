@@ -322,7 +322,6 @@ def unread_module(project: Project) -> None:
     project.write({"network/call.tf": render_call(REGISTRY_MODULE, "1.0.0")})
 
     async def scenario(d: Driver) -> None:
-        await d.press("j")
         await follow(d, "download")
         await d.settle()
         assert "version-not-allowed" in d.codes

@@ -9,7 +9,7 @@ from end_to_end.live_review import BACKEND, POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
 from fakes.repositories import build_view
 
-from lockwarden.core.reports.model.concerns import WOULD_FAIL, Attention
+from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values import ProblemCode
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.tui.review.screen import ReviewScreen
@@ -17,6 +17,7 @@ from lockwarden.tui.screens.base_picker import BasePickerScreen
 from lockwarden.tui.screens.choice import ChoiceScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.state.files import Freshness, iter_reviews, restart_audit
+from lockwarden.tui.state.sections import Section
 
 BILLING = Path("billing", LOCK_FILE)
 NETWORK = Path("network", LOCK_FILE)
@@ -149,6 +150,7 @@ def test_commits_of_the_branch_are_offered_when_nothing_is_uncommitted(repositor
 def test_undo_reverts_every_file_of_a_fix(repository: LiveRepository) -> None:
     repository.delete(str(BILLING))
     repository.project.commit()
+    repository.require("billing", "1.0.0")
     repository.lock("network", "old", PLANTED_H1)
     planted = repository.project.read_lock("network")
 
@@ -198,10 +200,10 @@ def test_problem_of_the_change_comes_before_an_older_error(repository: LiveRepos
     async def scenario(d: Driver) -> None:
         assert d.app.files.current == NETWORK
         assert d.view.concerns[0].code is ProblemCode.PROVIDER_NOT_REQUIRED
-        assert "already at the base" not in d.detail
+        assert d.view.section is Section.CHANGE
         await d.press("n")
         assert d.view.concerns[0].code is ProblemCode.VERSION_NOT_ALLOWED
-        assert "already at the base" in d.prose
+        assert d.view.section is Section.OTHER
 
     repository.open(scenario, base="HEAD")
 
@@ -229,19 +231,18 @@ async def pin_selected_key(d: Driver) -> None:
 
 
 @pytest.mark.integration
-def test_pin_that_head_lacks_is_marked_until_it_is_committed(repository: LiveRepository) -> None:
+def test_pin_that_head_lacks_needs_its_own_commit(repository: LiveRepository) -> None:
     repository.pin("old")
     repository.project.commit()
     repository.lock("billing", "new, other key")
 
     async def scenario(d: Driver) -> None:
         await pin_selected_key(d)
-        (concern,) = d.view.concerns
-        assert (d.state.root, concern.attention, concern.consequence) == (BILLING, Attention.WARNING, WOULD_FAIL)
-        assert "commit the policy first, and the lock files after that" in d.detail.lower()
+        assert (d.state.root, d.view.overview.verdict.is_ready) == (BILLING, False)
+        await d.until_shown(f"git add {POLICY} && git commit")
         assert (d.app.files.exit_code, await repository.list_rejected("HEAD")) == (0, {str(BILLING)})
         await d.pilot.resize_terminal(40, 24)
-        await d.until(lambda: "Commit the policy first" in d.lines[0])
+        await d.until(lambda: "All solved" in d.lines[0])
 
         repository.git("commit", "--message", "Pin", POLICY)
         await follow_disk(d)
