@@ -367,7 +367,7 @@ def merge_conflict(_: Project) -> None:
     assert b'"2.2.0"' in disk.saved[0]
 
 
-@pytest.mark.integration_after(3)
+@pytest.mark.integration_after(2)
 @pytest.mark.parametrize("walk", WALKS)
 def test_hint_leads_to_its_result(walk: Walk, project: Project) -> None:
     walk(project)

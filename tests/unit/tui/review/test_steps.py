@@ -4,8 +4,10 @@ from contextvars import copy_context
 
 import pytest
 from fakes.lock_files import MADE_UP, PLANTED
-from fakes.repositories import OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
+from fakes.repositories import AMD, OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
+from msgspec.structs import replace
 
+from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.remedies import LockVersion
 from lockwarden.tui.keymap import validate_keymap
@@ -14,6 +16,7 @@ from lockwarden.tui.render.hint_templates import TEMPLATES
 from lockwarden.tui.render.hints import list_keys, render_hint_text, set_hint_keymap, use_keys_of
 from lockwarden.tui.review.steps import choose_steps
 from lockwarden.tui.screens.file_diff import FileDiffScreen
+from lockwarden.tui.state.review_state import Pane
 
 
 def choose_first(root: Root, **situation):
@@ -39,6 +42,20 @@ def test_pin_is_not_offered_while_another_key_is_selected():
     assert choose_first(root).pin.fingerprint == ROTATED.key.fingerprint
     assert choose_first(root, key_at_cursor=ROTATED.key.fingerprint).keys == ("pin",)
     assert "pin" not in choose_first(root, key_at_cursor=OLD.key.fingerprint).keys
+
+
+def test_hash_at_the_cursor_has_the_first_claim_on_a_key():
+    view = build_view(audit_roots({"a": Root(entry(WIDGET, PLANTED, MADE_UP))}))
+    for hash_ in (PLANTED, MADE_UP):
+        state = replace(view.state, pane=Pane.DETAIL, hash=HashKey.from_hash(WIDGET.address, hash_), touched=True)
+        first, _ = choose_steps(build_view(view.files, state), Situation())
+        assert first.hashes == {hash_}
+
+
+def test_adding_by_hand_is_not_offered_against_an_objection():
+    root = Root(entry(WIDGET, h1=[AMD]), before=entry(WIDGET))
+    assert choose_first(root, refusal=Refusal("no automatic fix")).keys == ("accept",)
+    assert choose_first(root, refusal=Refusal("republished", "ask the publisher")).keys == ()
 
 
 def test_template_names_at_most_one_key():
