@@ -86,7 +86,9 @@ async def approve_mirror(
         # Written first, so that a failure cannot leave a mismatch locked without its reason.
         edits = [*await asyncio.to_thread(_edit_approvals, setup, mismatches, draft), *edits]
     if save_source:
-        edits += await asyncio.to_thread(edit_policies, setup.store, reviews, partial(_add_source, mirror, by_file))
+        policies = await asyncio.to_thread(edit_policies, setup.store, reviews, partial(_add_source, mirror, by_file))
+        edits += policies
+        save_source = any(edit.before != edit.after for edit in policies)  # The mirror may be saved already.
     edits = [edit for edit in edits if (edit.before or b"") != edit.after]
     if not edits:
         return "nothing to write: these packages are already approved"
