@@ -24,6 +24,8 @@ from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.checks.official_signers import find_unofficial_signers
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.signers.platform_proposal import propose_platforms
+from lockwarden.core.review.signers.policy_evidence import summarize_entries
 from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
 from lockwarden.core.system.project_files import save_project_file
@@ -63,6 +65,7 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
     if options.with_origin or _installs_from_mirrors(runtime):
         content = _save_origin_check(content, audits.values())
     _warn_about_unofficial_keys(audits.values())
+    _warn_about_missing_platforms(audits.values(), lock_files)
     if target is None:
         write_stdout(join_escaped(content.decode().splitlines()))
         return int(result.exit_code)
@@ -103,6 +106,15 @@ def _warn_about_unofficial_keys(audits: Iterable[Audit]) -> None:
             "publisher's official key",
             hint="if the publisher's website lists this fingerprint, or your own proxy signs with it, "
             f'add `signing_key "{fingerprint}" {{ providers = [{quoted}] }}` to the policy',
+            prefix="lockwarden: warning: ",
+        )
+
+
+def _warn_about_missing_platforms(audits: Iterable[Audit], lock_files: Iterable[LockFile]) -> None:
+    for requirement in propose_platforms(summarize_entries(audits, lock_files)).partial:
+        print_diagnostic(
+            f"a `require` block of the policy leaves out {requirement.describe()}",
+            hint="when you add a provider, make sure that the block's `providers` list matches it",
             prefix="lockwarden: warning: ",
         )
 

@@ -12,6 +12,7 @@ from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.evidence.platform_names import suggest_platform, translate_platform
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult, format_source
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.version_advice import explain_failing_platform
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.errors import InvalidPlatformError
 from lockwarden.core.values.hints import join_hints
@@ -92,13 +93,16 @@ def find_unlocked_platforms(review: Review, platforms: Iterable[Platform]) -> It
                     if result.detail
                 ]
             hints = dict.fromkeys(result.hint for result in results if result.hint)
-            suggestion = suggest_platform(platform, provider.audit)
+            hint = join_hints(hints) or _RETRY_HINT
+            if has_response:
+                other_version = explain_failing_platform(platform, provider, review.context)
+                hint = other_version or _build_hint(platform, available, suggest_platform(platform, provider.audit))
             yield UnlockedPlatform(
                 address=provider.address,
                 platform=platform,
                 has_response=has_response,
                 reason="; ".join(dict.fromkeys(detail for detail in details if detail)),
-                hint=_build_hint(platform, available, suggestion) if has_response else join_hints(hints) or _RETRY_HINT,
+                hint=hint,
             )
 
 

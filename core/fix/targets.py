@@ -30,7 +30,7 @@ from lockwarden.core.workspace.lock_files import (
     search_lock_files,
 )
 from lockwarden.core.workspace.roots import LockFileUse, RepositoryModel, resolve_path
-from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
+from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots, should_create_lock_file
 
 
 def load_targets(
@@ -46,7 +46,7 @@ def load_targets(
     finder = replace(finder, configurations=None)  # The files are checked after the fix.
     if recursive:
         roots = tuple(find_unlocked_roots(paths, map(str, files), finder, checker.model))
-        files += [root.file.with_name(LOCK_FILE_NAME) for root in roots if root.may_get_lock_file]
+        files += [root.file.with_name(LOCK_FILE_NAME) for root in roots if should_create_lock_file(root, finder)]
         # The search may have reported that a tree has no lock files, where `fix` is about to create some.
         errors = [error for error in errors if not any(Path(error.path) in file.parents for file in files)]
 

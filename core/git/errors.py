@@ -18,9 +18,11 @@ _NO_REPOSITORY: Final = "not a git repository"
 _BAD_SETTING: Final = "bad config"
 _NOT_FETCHED: Final = ("could not fetch", "lazy fetching disabled", "promisor", "fatal: transport '")
 """Git's messages for an object it may not fetch. The last is from versions without GIT_NO_LAZY_FETCH."""
+_UNREADABLE_OBJECT: Final = ("not a tree object", "bad tree object", "bad object", "unable to read", "Could not read")
+"""Newer versions of Git use the same messages for an object that was not fetched as for one that was lost."""
 
 
-def build_git_error(result: GitOutput, *, operation: str, directory: Path) -> GitError:
+def build_git_error(result: GitOutput, *, operation: str, directory: Path, is_partial: bool = False) -> GitError:
     """Build the error for a failed command. `operation` completes the phrase "git could not ..."."""
     stderr = result.stderr
     display_path = escape_controls(str(directory))
@@ -45,8 +47,9 @@ def build_git_error(result: GitOutput, *, operation: str, directory: Path) -> Gi
             f"{escape_controls(quote_word(str(directory)))} "
             "config --list`",
         )
-    if any(marker in stderr for marker in _NOT_FETCHED):
-        return build_missing_object_error(operation)
+    lacks_object = is_partial and any(marker in stderr for marker in _UNREADABLE_OBJECT)
+    if lacks_object or any(marker in stderr for marker in _NOT_FETCHED):
+        return build_missing_object_error(operation, is_partial=True)
     return GitError(
         f"git could not {operation} in {display_path}: {extract_git_message(result)}",
         code="damaged",
@@ -58,12 +61,18 @@ def is_open_failure(result: GitOutput) -> bool:
     return any(marker in result.stderr for marker in (*_UNTRUSTED, _NO_REPOSITORY))
 
 
-def build_missing_object_error(operation: str) -> GitError:
+def build_missing_object_error(operation: str, *, is_partial: bool) -> GitError:
     """Build the error for an object that the clone lacks. Lockwarden never fetches objects."""
+    if is_partial:
+        return GitError(
+            f"git could not {operation}: required objects are missing from this partial clone",
+            code="missing-object",
+            hint="run `git fetch --refetch --no-filter`, or clone without `--filter`",
+        )
     return GitError(
         f"git could not {operation}: required objects are missing from this clone",
         code="missing-object",
-        hint="in a partial clone, run `git fetch --refetch --no-filter`. Otherwise, run `git fsck`",
+        hint="run `git fsck` to check the repository for corruption",
     )
 
 

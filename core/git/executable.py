@@ -167,8 +167,15 @@ class Git(Struct, frozen=True, kw_only=True):
 
     def _require_success(self, result: GitOutput, operation: str) -> bytes:
         if result.exit_code != 0:
-            raise build_git_error(result, operation=operation, directory=self.directory)
+            raise build_git_error(
+                result, operation=operation, directory=self.directory, is_partial=self.is_partial_clone()
+            )
         return result.stdout
+
+    def is_partial_clone(self) -> bool:
+        """Return whether the clone was made with `--filter`, so that it lacks objects by design."""
+        settings = r"^(remote\..*\.partialclonefilter|extensions\.partialclone)$"
+        return self.run_shared("config", "--get-regexp", settings, operation="read the configuration").exit_code == 0
 
     def check_output_once(self, *arguments: str, operation: str) -> bytes:
         """Like `check_output`, but once each time that the repository is opened."""

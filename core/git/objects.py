@@ -70,7 +70,7 @@ def read_object(git: Git, id_: str, kind: str, *, limit: int, operation: str) ->
         return cached
     (header,) = read_object_sizes(git, [id_], operation=operation)
     if header is None:
-        raise build_missing_object_error(operation)
+        raise build_missing_object_error(operation, is_partial=git.is_partial_clone())
     if header[0] != kind:
         raise GitError(
             f"git could not {operation}: {id_} is a {header[0]}, not a {kind}", code="damaged", hint=_CORRUPTION_HINT

@@ -125,7 +125,7 @@ def _find_most_similar(git: Git, candidates: list[_Candidate], current_data: byt
     headers = read_object_sizes(git, [file.id for file in candidates], operation=operation) if candidates else []
     for candidate, size in zip(candidates, headers, strict=True):
         if size is None:
-            raise build_missing_object_error(operation)
+            raise build_missing_object_error(operation, is_partial=git.is_partial_clone())
         if not _are_sizes_comparable(size[1], len(current_data)) or size[1] > budget:
             continue
         budget -= size[1]

@@ -64,10 +64,22 @@ def explain_missing_platform(problem: Problem, provider: ProviderReview, context
     """If the problem is a platform that the release was not built for, name a version that was."""
     # With other sources, `init` may fail for another reason than the origin's missing package.
     fails_at_origin = problem.code is ProblemCode.INSTALL_FAILS and not problem.source
-    if provider.audit is None or not (fails_at_origin or problem.code is ProblemCode.PLATFORM_MISSING):
+    if not (fails_at_origin or problem.code is ProblemCode.PLATFORM_MISSING):
         return ""
+    return _explain_unpublished(problem.subject, provider, context)
+
+
+def explain_failing_platform(platform: Platform, provider: ProviderReview, context: ReviewContext) -> str:
+    """Like `explain_missing_platform`, for a platform on which `init` is predicted to fail."""
+    # If a mirror has the team's own build, `init` fails for another reason.
+    if provider.audit is None or any(platform in (result.platforms or ()) for result in provider.audit.source_answers):
+        return ""
+    return _explain_unpublished(str(platform), provider, context)
+
+
+def _explain_unpublished(platform: str, provider: ProviderReview, context: ReviewContext) -> str:
     names = {other.subject for other in provider.problems if other.code is ProblemCode.PLATFORM_MISSING} - {""}
-    if problem.subject not in names:
+    if provider.audit is None or platform not in names:
         return ""
     # One version must serve them all, so they share a hint.
     return suggest_version_for(frozenset(map(Platform.parse, names)), provider.entry, provider.audit, context)

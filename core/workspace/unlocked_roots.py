@@ -189,7 +189,7 @@ def suggest_first_lock_files(top: Path, finder: ContextFinder) -> str:
     model = finder.get_model()
     roots = list(find_unlocked_roots([str(top)], (), finder, model))
     create = suggest_fix("create the lock file of each root module", "-r")
-    if any(root.may_get_lock_file for root in roots):
+    if any(should_create_lock_file(root, finder) for root in roots):
         return create
     for root in roots:
         if root.ignore_rule is not None:
@@ -263,6 +263,15 @@ def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult
         others = (problem for problem in result.problems if problem.code is not ProblemCode.LOCK_FILE_MISSING)
         return replace(result, problems=(*losses, *others))
     return replace(result, problems=(*losses, *result.problems))
+
+
+def should_create_lock_file(root: UnlockedRoot, finder: ContextFinder) -> bool:
+    """Return whether a search by `fix` creates this root's lock file. Raises InputError for an unusable policy."""
+    if not root.may_get_lock_file:
+        return False
+    # A team that ignores the finding wants no lock file here. If the policy requires one, nothing is ignored.
+    problems = check_unlocked_root(root, finder).problems
+    return not any(problem.code is ProblemCode.LOCK_FILE_MISSING and problem.ignored_by for problem in problems)
 
 
 def _apply_rules(root: UnlockedRoot, scope: Scope, context: ReviewContext, model: RepositoryModel) -> FileResult:

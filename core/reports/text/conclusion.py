@@ -2,7 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
@@ -26,6 +26,12 @@ if TYPE_CHECKING:
     from lockwarden.core.reports.model.edits import Edits
     from lockwarden.core.review.rule_comparison import RuleComparison
 
+_STATUS_OF_ROOTS: Final = {
+    Attention.FAILED: "fail",
+    Attention.INCOMPLETE: "were not fully checked",
+    Attention.WARNING: "have warnings",
+}
+
 
 def conclude(attention: Attention, text: str) -> Conclusion:
     return Conclusion(attention.mark, Summary(attention=attention).label, text)
@@ -43,7 +49,7 @@ def build_conclusion(result: RunResult, summary: Summary, exit_code: ExitCode) -
 def build_headline(result: RunResult, summary: Summary, diagnostics: Sequence[ReportDiagnostic]) -> str:
     """Name the most urgent problem. The result line counts the others."""
     if summary.problems and summary.problems[0].concern.attention is summary.attention:
-        return summary.problems[0].describe()
+        return summary.problems[0].describe() + _count_roots(result, summary)
     # The summary names no module problems, so a failure must not be followed by "all hashes confirmed".
     problems = [diagnostic for diagnostic in diagnostics if diagnostic.severity is not Severity.NOTE]
     if problems:
@@ -53,6 +59,17 @@ def build_headline(result: RunResult, summary: Summary, diagnostics: Sequence[Re
     if result.skipped_entries:
         return f"{summary.sentence}; {describe_skipped_entries(result.skipped_entries)}"
     return summary.sentence
+
+
+def _count_roots(result: RunResult, summary: Summary) -> str:
+    """Return the end of the headline if more roots have its status than have its problem."""
+    roots = {file.path for file in (*result.files, *result.unlocked_roots)}
+    alike = (problem for problem in summary.problems if problem.concern.attention is summary.attention)
+    affected = roots.intersection(path for problem in alike for path in problem.paths)
+    status = _STATUS_OF_ROOTS.get(summary.attention)
+    if status is None or len(affected) == 1 or affected.issubset(summary.problems[0].paths):
+        return ""
+    return f"; in total, {len(affected):,} roots {status}"
 
 
 def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
@@ -80,6 +97,8 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         yield "No hashes were verified"
     elif result.skipped_entries:
         yield "No providers were added or changed"
+    elif result.reviews and _is_about_change(result):
+        yield "The change has no hashes to verify"
     elif result.reviews:
         yield "No providers are locked"
     elif not result.files and not result.skipped_roots and not _list_compared(result):
@@ -102,6 +121,11 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         live = " and ".join(result.evidence.live_sources)
         queries = f" and live queries to {live}" if live else ", without querying any source"
         yield f"Based on an evidence bundle{queries}"
+
+
+def _is_about_change(result: RunResult) -> bool:
+    """Such a run says nothing about the providers of the roots that the change leaves alone."""
+    return result.is_partial or bool(result.skipped_roots) or any(review.changed for review in result.reviews)
 
 
 def _count_findings(result: RunResult, summary: Summary) -> str:

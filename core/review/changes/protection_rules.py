@@ -6,6 +6,8 @@ the old `h1` hashes may be unknown.
 """
 
 from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Set as AbstractSet
+from typing import Final
 
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.kinds import Change, ChangeContext, ChangeKind
@@ -17,10 +19,13 @@ from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES, ZH
 from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.platforms import by_popularity
 
+_MAX_NAMED_PLATFORMS: Final = 4
+"""With more, a hint says `--platform all` if that selects the same packages."""
+
 
 def suggest_lock_command(hashes: Iterable[Hash], evidence: Evidence | None) -> Hint:
     """Suggest the command that locks the platforms of these h1 hashes, naming them if all are known."""
-    return _build_lock_hint(_identify_h1_platforms(hashes, evidence))
+    return _build_lock_hint(_identify_h1_platforms(hashes, evidence), evidence)
 
 
 def _identify_h1_platforms(hashes: Iterable[Hash], evidence: Evidence | None) -> set[Platform]:
@@ -29,8 +34,15 @@ def _identify_h1_platforms(hashes: Iterable[Hash], evidence: Evidence | None) ->
     return set[Platform]().union(*known) if all(known) else set()
 
 
-def _build_lock_hint(platforms: Iterable[Platform]) -> Hint:
-    if ordered := sorted(platforms, key=by_popularity):
+def _build_lock_hint(
+    platforms: AbstractSet[Platform], evidence: Evidence | None, kept: AbstractSet[Platform] = frozenset()
+) -> Hint:
+    """Suggest locking the platforms. Those in `kept` still have their hashes, so the command need not name them."""
+    ordered = sorted(platforms - kept, key=by_popularity)
+    published = _get_published_platforms(evidence)
+    if len(ordered) > _MAX_NAMED_PLATFORMS and published and published <= platforms | kept:
+        return Hint("run " + quote_command("lock", platforms=["all"]), Action.LOCK_PLATFORMS)
+    if ordered:
         return Hint("run " + quote_command("lock", platforms=ordered), Action.LOCK_PLATFORMS)
     return Hint(
         "add hashes for each platform you use, for example with "
@@ -39,13 +51,19 @@ def _build_lock_hint(platforms: Iterable[Platform]) -> Hint:
     )
 
 
+def _get_published_platforms(evidence: Evidence | None) -> frozenset[Platform] | None:
+    if evidence is None or evidence.origin is None:
+        return None
+    return evidence.origin.platforms
+
+
 def find_removed_protection(
     before: LockedProvider, after: LockedProvider, change: EntryChange, context: ChangeContext
 ) -> Iterator[Change]:
     """Yield losses of all hashes, then of a scheme, then of platforms."""
     old_audit = None if change.same_packages else context.side.find_audit(before)
     old_platforms = _identify_h1_platforms(before.hash_set, Evidence(old_audit) if old_audit else context.evidence)
-    lock_hint = _build_lock_hint(old_platforms)
+    lock_hint = _build_lock_hint(old_platforms, context.evidence)
     if before.protects and not after.protects:
         yield Change(
             kind=ChangeKind.PROTECTION_REMOVED,
@@ -74,15 +92,17 @@ def find_removed_protection(
                 hint=lock_hint,
             )
     lost, lost_h1 = (_find_lost_platforms(change, context.evidence, schemes) for schemes in (PREFERRED_SCHEMES, {H1}))
+    kept = _identify_h1_platforms(after.hash_set, context.evidence)
     if lost:
         yield _report_lost_platforms(
-            f"`init` may fail on {_format_platforms(lost)}, whose confirmed hashes were all removed", lost
+            f"`init` may fail on {_format_platforms(lost)}, whose confirmed hashes were all removed",
+            _build_lock_hint(lost, context.evidence, kept - lost),
         )
     if lost_h1 - lost and _filter_by_scheme(after, H1):
         yield _report_lost_platforms(
             f"`init` may fail or modify the lock file on {_format_platforms(lost_h1 - lost)}, whose "
             "confirmed h1 hashes were all removed",
-            lost_h1 - lost,
+            _build_lock_hint(lost_h1 - lost, context.evidence, kept - lost_h1),
         )
     if not change.same_packages:
         yield from _compare_h1_counts(before, after, old_platforms, context.evidence)
@@ -96,7 +116,7 @@ def _compare_h1_counts(
     if not 0 < new_h1 < old_h1:
         return
     new_platforms = _identify_h1_platforms(after.hash_set, evidence)
-    published = evidence.origin.platforms if evidence and evidence.origin else None
+    published = _get_published_platforms(evidence)
     if old_platforms and new_platforms and published:
         old_platforms = old_platforms.intersection(published)
         names = _format_platforms(old_platforms - new_platforms)
@@ -109,7 +129,7 @@ def _compare_h1_counts(
         yield _report_lost_platforms(
             f"the number of h1 hashes dropped from {old_h1} to {new_h1}, so `init` may fail or modify the "
             f"lock file on {names}",
-            old_platforms,
+            _build_lock_hint(old_platforms, evidence, new_platforms),
         )
 
 
@@ -117,12 +137,12 @@ def _format_platforms(platforms: Iterable[Platform]) -> str:
     return ", ".join(str(platform) for platform in sorted(platforms, key=by_popularity))
 
 
-def _report_lost_platforms(message: str, platforms: Iterable[Platform]) -> Change:
+def _report_lost_platforms(message: str, lock_hint: Hint) -> Change:
     return Change(
         kind=ChangeKind.PROTECTION_REMOVED,
         severity=Severity.WARNING,
         message=message,
-        hint=Hint("unless this is intended, " + _build_lock_hint(platforms), Action.RESTORE_PLATFORMS),
+        hint=Hint("unless this is intended, " + lock_hint, Action.RESTORE_PLATFORMS),
     )
 
 

@@ -1,15 +1,15 @@
 """Summarise an audited entry for a policy proposal."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from types import MappingProxyType
 
 import msgspec
 from msgspec import Struct
 
 from lockwarden.core.evidence.observations import ComputedLocally, SignedBy
-from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.checks.requirements import find_unsigned_hashes
 from lockwarden.core.review.signers.key_use import explain_missing_key
 from lockwarden.core.review.verdicts.disowned import is_disowned
@@ -30,6 +30,17 @@ class EntrySigners(Struct, frozen=True, kw_only=True):
     """Why no key can be proposed for the entry."""
     platforms: Mapping[str, frozenset[Platform]] = msgspec.field(default_factory=lambda: _NO_PLATFORMS)
     """The platforms of the confirmed locked hashes, by scheme."""
+    available: frozenset[Platform] | None = None
+    """The platforms for which a source lists a package, or None if they are unknown."""
+
+
+def summarize_entries(audits: Iterable[Audit], lock_files: Iterable[LockFile]) -> list[EntrySigners]:
+    by_release = {(audit.address, audit.version): audit for audit in audits}
+    return [
+        summarize_entry_signers(entry, by_release.get((entry.address, entry.version)))
+        for lock_file in lock_files
+        for entry in lock_file.providers
+    ]
 
 
 def summarize_entry_signers(entry: LockedProvider, audit: Audit | None) -> EntrySigners:
@@ -44,7 +55,16 @@ def summarize_entry_signers(entry: LockedProvider, audit: Audit | None) -> Entry
         covered=not reason and not find_unsigned_hashes(entry, evidence),
         no_pin_reason=reason,
         platforms=_group_platforms(entry, evidence),
+        available=_list_available_platforms(audit),
     )
+
+
+def _list_available_platforms(audit: Audit) -> frozenset[Platform] | None:
+    results = [result for result in audit.source_answers if result.outcome is not Outcome.NOT_THERE]
+    # A source that has failed, or that lists no platforms, may have any package.
+    if not all(result.outcome is Outcome.ANSWERED and result.platforms for result in results):
+        return None
+    return frozenset(platform for result in results for platform in result.platforms or ())
 
 
 def _iter_signers(hash_: Hash, evidence: Evidence) -> Iterator[str]:

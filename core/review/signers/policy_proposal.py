@@ -17,13 +17,12 @@ from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
 from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
 from lockwarden.core.policy.read import REQUIRE, SIGNING_KEY
 from lockwarden.core.review.checks.official_signers import find_unofficial_signers
-from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entry_signers
+from lockwarden.core.review.signers.platform_proposal import PartialRequirement, propose_platforms
+from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entries
 from lockwarden.core.review.signers.signers_proposal import propose_other_signers
-from lockwarden.core.values import Platform, ProviderAddress
-from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.core.values.official_keys import OFFICIAL_KEYS, find_official_key
-from lockwarden.core.values.platforms import by_popularity
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.signing_keys import KeySeen, KeyState
 
@@ -44,11 +43,7 @@ def propose_policy(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, t
     an official key, no other key is pinned for it. Providers without a pin are listed in a comment with the reason.
     """
     by_release = {(audit.address, audit.version): audit for audit in audits}
-    entries = [
-        summarize_entry_signers(entry, by_release.get((entry.address, entry.version)))
-        for lock_file in lock_files
-        for entry in lock_file.providers
-    ]
+    entries = summarize_entries(by_release.values(), lock_files)
     entries = _unpin_partly_signed(entries, by_release.values())
     entries = _unpin_unofficial(entries, by_release.values())
     served_keys = (key for audit in by_release.values() for result in audit.source_answers for key in result.keys)
@@ -155,19 +150,21 @@ def _get_namespace(address: ProviderAddress) -> tuple[str, str]:
 
 
 def _render_requirements(entries: Sequence[EntrySigners]) -> Iterator[str]:
-    """Require what all entries already satisfy. Require signatures only of providers that have them."""
+    """Require what all entries already satisfy. Require signatures and platforms only of providers that have them."""
     if not entries:
         return
     settings: list[NamedValue] = [("providers", (_ALL_PROVIDERS,))]
     signed = [entry.entry.address for entry in entries if entry.covered]
     if len(signed) == len(entries):
         settings.append(("signed", True))
-    schemes, platforms = _find_common_coverage(entries)
+    schemes, platforms, partial = propose_platforms(entries)
     settings += [("platforms", platforms)] if platforms else []
     settings += [("schemes", schemes)] if schemes else []
     hosts = {entry.entry.address.hostname.ascii: entry.entry.address.hostname.display for entry in entries}
     settings.append(("hosts", tuple(hosts[key] for key in sorted(hosts))))
     yield format_hcl_block(REQUIRE, "", settings)
+    for requirement in partial:
+        yield _render_partial_requirement(requirement, schemes, entries)
     if signed and len(signed) < len(entries):
         others = {_get_namespace(entry.entry.address) for entry in entries if not entry.covered}
         unsigned = {entry.entry.address for entry in entries if not entry.covered}
@@ -176,21 +173,16 @@ def _render_requirements(entries: Sequence[EntrySigners]) -> Iterator[str]:
             yield format_hcl_block(REQUIRE, "", [("providers", patterns), ("signed", True)])
 
 
-def _find_common_coverage(entries: Sequence[EntrySigners]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Return the schemes and known platforms that all entries have."""
-    usable = [{hash_.scheme for hash_ in entry.entry.hash_set if hash_.usable} for entry in entries]
-    schemes = tuple(scheme for scheme in (H1, ZH) if all(scheme in entry_schemes for entry_schemes in usable))
-    per_entry = [_find_covered_platforms(entry, schemes) for entry in entries if any(entry.platforms.values())]
-    platforms = frozenset.intersection(*per_entry) if per_entry else frozenset()
-    return schemes, tuple(map(str, sorted(platforms, key=by_popularity)))
-
-
-def _find_covered_platforms(entry: EntrySigners, schemes: Iterable[str]) -> frozenset[Platform]:
-    """Return the platforms that have a hash of every scheme, or of any scheme if `schemes` is empty."""
-    by_scheme = [entry.platforms.get(scheme, frozenset()) for scheme in schemes]
-    if by_scheme:
-        return frozenset.intersection(*by_scheme)
-    return frozenset(chain.from_iterable(entry.platforms.values()))
+def _render_partial_requirement(
+    requirement: PartialRequirement, schemes: tuple[str, ...], entries: Sequence[EntrySigners]
+) -> str:
+    others = {entry.entry.address for entry in entries} - requirement.left_out
+    patterns = _build_patterns(others, set(map(_get_namespace, requirement.left_out)))
+    settings: list[NamedValue] = [("providers", patterns), ("platforms", requirement.platforms)]
+    if schemes:
+        settings.append(("schemes", schemes))
+    comments = [f"This block leaves out {requirement.describe()}.", "Add each new provider that no pattern matches."]
+    return _render_comment(comments) + format_hcl_block(REQUIRE, "", settings)
 
 
 def _render_caveats(entries: Iterable[EntrySigners]) -> Iterator[str]:
