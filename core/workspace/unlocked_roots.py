@@ -267,11 +267,7 @@ def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult
 
 def should_create_lock_file(root: UnlockedRoot, finder: ContextFinder) -> bool:
     """Return whether a search by `fix` creates this root's lock file. Raises InputError for an unusable policy."""
-    if not root.may_get_lock_file:
-        return False
-    # A team that ignores the finding wants no lock file here. If the policy requires one, nothing is ignored.
-    problems = check_unlocked_root(root, finder).problems
-    return not any(problem.code is ProblemCode.LOCK_FILE_MISSING and problem.ignored_by for problem in problems)
+    return root.may_get_lock_file and not check_unlocked_root(root, finder).wants_no_lock_file
 
 
 def _apply_rules(root: UnlockedRoot, scope: Scope, context: ReviewContext, model: RepositoryModel) -> FileResult:

@@ -61,6 +61,11 @@ class FileResult(Struct, frozen=True, kw_only=True):
         return self.path
 
     @property
+    def wants_no_lock_file(self) -> bool:
+        """Whether the policy ignores that this root has no lock file. `fix` then creates one only on request."""
+        return any(problem.code is ProblemCode.LOCK_FILE_MISSING and problem.ignored_by for problem in self.problems)
+
+    @property
     def unwritten(self) -> bool:
         """Whether a command failed to save the file."""
         return any(problem.code is ProblemCode.NOT_WRITTEN for problem in self.problems)

@@ -135,6 +135,7 @@ def test_partial_clone_error_has_working_hint(home: Home, work: WorkTree) -> Non
         error = expect_error(clone, "HEAD~1")
         assert error.code == "missing-object"
         assert "git fetch --refetch --no-filter" in error.hint
+        assert "fsck" not in error.hint
         clone.git("fetch", "--quiet", "--refetch", "--no-filter")
         assert clone.read_at("HEAD~1") == lock_text("h1:one")
 
