@@ -57,6 +57,7 @@ from lockwarden.core.values.remedies import (
 _Cell = TypeVar("_Cell", Coverage, ChainVerdict)
 POLICY_HASH_CODES: Final = frozenset({ProblemCode.PLATFORM_REQUIRED, ProblemCode.SCHEME_REQUIRED})
 _SIGNER_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER})
+_NOT_INSTALLABLE: Final = frozenset({ProblemCode.INSTALL_FAILS, ProblemCode.NO_SOURCE})
 _UNMET_REQUIREMENTS: Final = frozenset({ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_LOCKED})
 _MERGE_PIN: Final = (
     "this change pins the key, but only the base's policy applies. Commit and merge the pin in a pull request of its "
@@ -185,7 +186,7 @@ class _EntryPlanner:
         if provider.outdated.has(problem):
             return UpdateBranch(provider.outdated.base).offer()
         # 2. No source has the provider, because the CLI configuration hides its directory.
-        if self._hidden_directory and (problem.source or problem.code is ProblemCode.INSTALL_FAILS):
+        if self._hidden_directory and (problem.source or problem.code in _NOT_INSTALLABLE):
             return self._hidden_directory
         # 3. The team has already reviewed the package that `init` rejects.
         if problem.code is ProblemCode.INSTALL_FAILS and (approved := self._lock_approved_build(problem.subject)):
@@ -218,10 +219,17 @@ class _EntryPlanner:
         return hint
 
     def plan_cell(self, cell: Coverage | ChainVerdict) -> str:
-        if cell.installability is Installability.FAILS and (approved := self._lock_approved_build(str(cell.platform))):
+        """A platform on which `init` fails gets the same hint whether or not it is required."""
+        if cell.installability is not Installability.FAILS:
+            return self.plan(cell.hint)
+        if self._hidden_directory:
+            return self._hidden_directory
+        if approved := self._lock_approved_build(str(cell.platform)):
             return approved
-        if cell.installability is Installability.FAILS and self._update_for_approval:
+        if self._update_for_approval:
             return self._update_for_approval
+        if other_version := version_advice.explain_failing_platform(cell.platform, self._provider, self._context):
+            return self._skip_tried(other_version)
         return self.plan(cell.hint)
 
     @cached_property

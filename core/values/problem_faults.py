@@ -17,6 +17,8 @@ class Fault(NamedTuple):
     """For codes that have several meanings: the causes are all findings whose hint has one of these actions."""
     shows_effects: bool = False
     """Whether each effect stays as a note with its code, because it tells a reviewer more than the cause does."""
+    needs_same_plan: bool = False
+    """For an effect that can have other causes: it belongs to the fault only if the planner gave both one hint."""
 
 
 _UNVERIFIED: Final = (ProblemCode.UNCHECKED, ProblemCode.PLATFORM_UNCHECKED)
@@ -52,6 +54,7 @@ FAULTS: Final = (
     Fault([ProblemCode.NOT_AT_ORIGIN], [ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),
     Fault([ProblemCode.ORIGIN_REQUIRED], [ProblemCode.MIRROR_ONLY, *_UNVERIFIED]),
     Fault([ProblemCode.NO_EXECUTABLE], [ProblemCode.INSTALL_FAILS]),
+    Fault([ProblemCode.PLATFORM_MISSING], [ProblemCode.INSTALL_FAILS], needs_same_plan=True),
     Fault([ProblemCode.ENTRY_REMOVED], [ProblemCode.LOCK_FILE_MISSING, ProblemCode.LOCK_FILE_GONE]),
     Fault([ProblemCode.LOCK_FILE_MISSING], [ProblemCode.DENIAL_UNCHECKED], shows_effects=True),
 )

@@ -68,6 +68,8 @@ def find_folds(findings: Iterable[Finding]) -> Iterator[Fold]:
         else:
             del causes[1:]  # Two rules or two sources can object for different reasons.
         effects = [finding for finding in remaining if finding.code in fault.effects]
+        if fault.needs_same_plan:
+            effects = [effect for effect in effects if effect.hint and effect.hint == causes[0].hint]
         # What decides the exit code must not disappear behind a warning that does not. Hashes are still counted.
         if not any(map(_decides_exit_code, causes)):
             effects = [effect for effect in effects if effect.all_reasons or not effect.is_incomplete]

@@ -10,6 +10,8 @@ from builders.versioned_releases import (
     make_key,
     make_release,
     render_configuration,
+    render_entry,
+    render_header,
 )
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, configure
 from end_to_end.fix_project import (
@@ -74,6 +76,14 @@ def test_init_leaves_out_every_version_of_a_provider(legacy_team: Team) -> None:
 def test_lock_gives_one_remedy_for_a_missing_build(legacy_team: Team) -> None:
     result = legacy_team.run("lock", "--platform", LINUX, "--platform", DARWIN, expected=1)
     assert len(set(list_hints(result.out + result.err))) == 1
+    assert list_codes(result.out) == ["platform-missing"]
+
+
+def test_missing_build_does_not_hide_a_mismatch_on_another_platform(legacy_team: Team) -> None:
+    entry = render_entry(legacy_team.project.releases["legacy"], [PLANTED_H1, PLANTED_ZH])
+    legacy_team.project.write({f"legacy/{LOCK_FILE}": render_header() + entry})
+    output = legacy_team.run("check", "--platform", LINUX, "--platform", DARWIN, "legacy", expected=1).out
+    assert list_codes(output).count("install-fails") == 2
 
 
 # Roots that need no lock file
