@@ -24,7 +24,12 @@ from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 from lockwarden.core.workspace.removed_lock_files import BaseFiles
 from lockwarden.core.workspace.roots import RepositoryModel, format_path_from, resolve_path
 from lockwarden.core.workspace.search_boundary import SearchBoundary
-from lockwarden.core.workspace.unlocked_roots import UnlockedRoot, check_unlocked_root, find_unlocked_roots
+from lockwarden.core.workspace.unlocked_roots import (
+    UnlockedRoot,
+    check_unlocked_root,
+    find_unlocked_roots,
+    should_create_lock_file,
+)
 
 _TOP = Path()
 
@@ -64,7 +69,8 @@ def select_for_fix(names: Sequence[str], finder: ContextFinder) -> tuple[str, ..
     selected += (path for path in present if _may_need_repair(path, affected, finder))
     edited = AffectedRoots(finder, finder.base)
     for root in find_unlocked_roots((), present, finder, finder.get_model(), affected.edits_root):
-        if root.may_get_lock_file and not _stays_unlocked(root, edited, finder):
+        # `fix` reads the policy in the working tree.
+        if should_create_lock_file(root, finder.with_base("")) and not _stays_unlocked(root, edited, finder):
             selected.append(str(root.file.with_name(LOCK_FILE_NAME)))
     return _deduplicate(filter_in_scope(selected, names))
 

@@ -54,7 +54,8 @@ FAULTS: Final = (
     Fault([ProblemCode.NOT_AT_ORIGIN], [ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),
     Fault([ProblemCode.ORIGIN_REQUIRED], [ProblemCode.MIRROR_ONLY, *_UNVERIFIED]),
     Fault([ProblemCode.NO_EXECUTABLE], [ProblemCode.INSTALL_FAILS]),
-    Fault([ProblemCode.PLATFORM_MISSING], [ProblemCode.INSTALL_FAILS], needs_same_plan=True),
+    # The release was not built for the platform, or the CLI configuration hides its directory.
+    Fault([ProblemCode.INSTALL_FAILS], [ProblemCode.PLATFORM_MISSING, ProblemCode.UNCHECKED], needs_same_plan=True),
     Fault([ProblemCode.ENTRY_REMOVED], [ProblemCode.LOCK_FILE_MISSING, ProblemCode.LOCK_FILE_GONE]),
     Fault([ProblemCode.LOCK_FILE_MISSING], [ProblemCode.DENIAL_UNCHECKED], shows_effects=True),
 )

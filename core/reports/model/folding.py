@@ -69,7 +69,7 @@ def find_folds(findings: Iterable[Finding]) -> Iterator[Fold]:
             del causes[1:]  # Two rules or two sources can object for different reasons.
         effects = [finding for finding in remaining if finding.code in fault.effects]
         if fault.needs_same_plan:
-            effects = [effect for effect in effects if effect.hint and effect.hint == causes[0].hint]
+            effects = [effect for effect in effects if _has_same_plan(effect, causes[0])]
         # What decides the exit code must not disappear behind a warning that does not. Hashes are still counted.
         if not any(map(_decides_exit_code, causes)):
             effects = [effect for effect in effects if effect.all_reasons or not effect.is_incomplete]
@@ -79,6 +79,12 @@ def find_folds(findings: Iterable[Finding]) -> Iterator[Fold]:
             yield Fold(fault, worst, members)
         taken = set(map(id, members))
         remaining = [finding for finding in remaining if id(finding) not in taken]
+
+
+def _has_same_plan(effect: Finding, cause: Finding) -> bool:
+    # The hint for a hash is one of its reasons.
+    plans = (effect.hint, *(reason.text for reason in effect.all_reasons))
+    return bool(cause.hint) and cause.hint in plans
 
 
 def _decides_exit_code(finding: Finding) -> bool:

@@ -135,7 +135,7 @@ def test_long_filename_leaves_no_partial_write(
     ("platforms", "missing", "hint", "code"),
     [
         (["linux_amd46"], "linux_amd46", "did you mean linux_amd64?", 1),
-        (["linux_amd64", "plan9_mips"], "plan9_mips", "omit plan9_mips", 1),
+        (["linux_amd64", "plan9_mips"], "plan9_mips", "no release of this provider for plan9_mips", 1),
     ],
 )
 def test_unavailable_platform_fails_with_hint(

@@ -25,7 +25,9 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
+from end_to_end.live_review import LiveRepository
 from end_to_end.rule_changes import BACKEND, POLICY, Team
+from fakes.driver import Driver
 
 from lockwarden.demo.keys import KeyMaker
 
@@ -76,7 +78,7 @@ def test_init_leaves_out_every_version_of_a_provider(legacy_team: Team) -> None:
 def test_lock_gives_one_remedy_for_a_missing_build(legacy_team: Team) -> None:
     result = legacy_team.run("lock", "--platform", LINUX, "--platform", DARWIN, expected=1)
     assert len(set(list_hints(result.out + result.err))) == 1
-    assert list_codes(result.out) == ["platform-missing"]
+    assert list_codes(result.out) == ["install-fails"]
 
 
 def test_missing_build_does_not_hide_a_mismatch_on_another_platform(legacy_team: Team) -> None:
@@ -134,6 +136,20 @@ def test_fix_creates_the_lock_file_if_the_ignore_block_does_not_apply(two_roots:
     add_unlocked_roots(two_roots, policy)
     two_roots.run("fix", "-r")
     assert has_lock_file(two_roots, TEMPLATE)
+
+
+@pytest.mark.integration
+def test_tui_creates_no_unwanted_lock_file(two_roots: Team) -> None:
+    add_unlocked_roots(two_roots, ignore_templates())
+
+    async def fix(driver: Driver) -> None:
+        for key in ("f", "y"):
+            await driver.press(key)
+            await driver.settle()
+
+    LiveRepository(two_roots.project, two_roots.project.publish("old", "new")).open(fix, base="HEAD")
+    assert has_lock_file(two_roots, "new")
+    assert not has_lock_file(two_roots, TEMPLATE)
 
 
 # Reports
