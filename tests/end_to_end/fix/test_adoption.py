@@ -19,6 +19,7 @@ from end_to_end.fix_project import (
     PLANTED_H1,
     PLANTED_ZH,
     Project,
+    drop_zh,
     list_codes,
     list_commands,
     list_hints,
@@ -73,6 +74,12 @@ def test_init_leaves_out_every_version_of_a_provider(legacy_team: Team) -> None:
     legacy_team.lock("dev", "linux only", platforms=[LINUX])
     legacy_team.lock("gadget", "old gadget")
     assert f"{LEGACY}, {ADDRESS}," in legacy_team.run("init", "--write").err
+
+
+def test_init_requires_the_platform_without_a_common_scheme(legacy_team: Team) -> None:
+    legacy_team.lock("legacy", "legacy", platforms=[])
+    legacy_team.project.write({f"dev/{LOCK_FILE}": drop_zh(legacy_team.project.render("old"))})
+    assert f'providers = ["{ADDRESS}"]\n  platforms = ["{DARWIN}"]\n}}' in legacy_team.run("init").out
 
 
 def test_lock_gives_one_remedy_for_a_missing_build(legacy_team: Team) -> None:
