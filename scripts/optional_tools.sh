@@ -1,12 +1,12 @@
 #!/bin/sh
-# Install the programs that some tests compare Lockwarden with. Without them, those tests are skipped.
+# Install the programs that only some tests need. Without them, those tests are skipped.
 # This does nothing unless it runs as root on Debian, as on a CI machine.
 set -u
 if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null 2>&1; then
   exit 0
 fi
 scripts=$(dirname "$0")
-sh "$scripts/need.sh" minisign=minisign signify-openbsd=signify-openbsd zsh=zsh ||
+sh "$scripts/need.sh" jq=jq minisign=minisign signify-openbsd=signify-openbsd zsh=zsh ||
   echo "Tests that need these programs will be skipped." >&2
 
 # Installing the docker-registry package would start a network service, so unpack only its program.

@@ -72,9 +72,9 @@ def find_steps(page: Path) -> Iterator[Example]:
 
 
 def _parse_command(line: str) -> str:
-    """Return the command's arguments, without a trailing comment or pager."""
+    """Return the command's arguments, without a trailing comment, pager or `||` branch."""
     match = _INVOCATION.search(line)
-    return re.sub(r"\s+#.*|\s+\| (?:cat|less)$", "", match["rest"]).strip() if match else ""
+    return re.sub(r"\s+#.*|\s+\| (?:cat|less)$|\s+\|\| .*", "", match["rest"]).strip() if match else ""
 
 
 def matches_sample(sample: Sequence[str], printed: str) -> bool:

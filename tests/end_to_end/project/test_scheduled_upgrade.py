@@ -1,0 +1,165 @@
+"""The scheduled upgrade in the manual, run as written."""
+
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+from builders.versioned_releases import make_key, make_release, render_configuration
+from end_to_end.fix_project import ADDRESS, LOCK_FILE, Project, list_codes, require_widget
+from end_to_end.module_packages import build_zip
+from end_to_end.remote_modules import MODULE_HOST, render_call
+from end_to_end.scheduled_upgrade import BRANCH, UpgradeJob
+from fakes.git_commands import git
+
+from lockwarden.demo.world import Response, World
+
+pytestmark = [pytest.mark.integration, pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")]
+
+MODULE = build_zip({"main.tf": render_configuration({"acme/gadget": "< 1.2.0"}).encode()})
+
+
+@pytest.fixture(scope="module")
+def later_releases(key_maker):
+    key = make_key(key_maker, "later")
+    gadget = "registry.terraform.io/acme/gadget"
+    return {
+        "new signer": make_release(key_maker, key, ADDRESS, "1.2.0"),
+        "forbidden gadget": make_release(key_maker, key, gadget, "1.2.0"),
+    }
+
+
+@pytest.fixture
+def job(project: Project, later_releases, tmp_path: Path) -> UpgradeJob:
+    """The root at the top and `pinned` lock acme/widget. `network` locks acme/gadget, which its module limits."""
+    project.releases.update(later_releases)
+    call = render_call(f"https://{MODULE_HOST}/net.zip")
+    project.write(
+        {
+            "pinned/main.tf": require_widget("1.0.0"),
+            f"pinned/{LOCK_FILE}": project.render("old", constraints="1.0.0"),
+            "network/main.tf": render_configuration({"acme/gadget": ""}) + call,
+            f"network/{LOCK_FILE}": project.render("old gadget", constraints="< 1.2.0"),
+        }
+    )
+    project.commit()
+    return UpgradeJob(project, tmp_path / "job")
+
+
+def publish(project: Project, *names: str) -> World:
+    """Also publish two releases that are never proposed: a major one, and one that the module forbids."""
+    site = (MODULE_HOST, {"/net.zip": Response.from_bytes(MODULE)})
+    return project.publish("old", "old gadget", "newest", "forbidden gadget", *names, sites=[site])
+
+
+def start_outage(project: Project, world: World, pattern: str) -> None:
+    def respond(host: str, path: str, headers) -> Response:
+        if re.search(pattern, host + path):
+            return Response(status=503, headers=(("Retry-After", "0"),))
+        return world.respond(host, path)
+
+    project.server.serve(respond)
+
+
+def read_versions(job: UpgradeJob) -> list[str]:
+    return [job.read_version(root) for root in (".", "pinned", "network")]
+
+
+def check_pull_request(job: UpgradeJob) -> None:
+    options = ("--recursive", "--affected-only", "--fetch-known-modules", "--base=HEAD~")
+    assert git(job.checkout, "status", "--porcelain") == ""
+    job.project.lockwarden.run("check", *options, folder=job.checkout, expected=0)
+
+
+def test_week(project: Project, job: UpgradeJob) -> None:
+    # Monday is quiet.
+    publish(project)
+    job.run()
+    assert not job.read_head()
+    assert not job.body.exists()
+
+    # Tuesday brings an upgrade.
+    publish(project, "new")
+    job.run()
+    assert read_versions(job) == ["1.1.0", "1.1.0", "1.0.0"]
+    assert git(project.directory, "show", f"{BRANCH}:pinned/main.tf") == require_widget("1.1.0")
+    assert "acme/widget" in job.body.read_text()
+    check_pull_request(job)
+
+    # On Wednesday, the pull request is still open. A push would run its checks again.
+    head = job.read_head()
+    job.run()
+    assert job.read_head() == head
+
+    # On Thursday, one provider has a new signer and the other an upgrade.
+    world = publish(project, "new", "new signer", "new gadget")
+    log = job.run(expected=1)
+    assert read_versions(job) == ["1.0.0", "1.0.0", "1.1.0"]
+    for text in (log, job.body.read_text()):
+        assert re.search(r"fix-refused.*acme/widget", text)
+    check_pull_request(job)
+
+    # On Friday, every host is down.
+    proposed = job.read_pull_request()
+    start_outage(project, world, ".")
+    job.run(expected=1)
+    assert job.read_pull_request() == proposed
+
+    # By Saturday, the pull request is merged and the refused release is withdrawn. The old branch still exists.
+    git(project.directory, "merge", "--squash", BRANCH)
+    project.commit()
+    job.body.unlink()
+    publish(project, "new", "new gadget")
+    job.run()
+    assert read_versions(job) == ["1.1.0", "1.1.0", "1.1.0"]
+    assert job.body.exists()
+
+    # By Sunday, another pull request has made the same upgrade.
+    git(project.directory, "checkout", BRANCH, "--", ".")
+    project.commit()
+    job.run()
+    assert not job.body.exists()
+
+
+def test_refusal_does_not_hide_an_outage(project: Project, job: UpgradeJob, key_maker) -> None:
+    """A third provider passes, so a job that went on would push a branch without the upgrade of acme/gadget."""
+    key = make_key(key_maker, "third")
+    for version in ("1.0.0", "1.1.0"):
+        project.releases[version] = make_release(key_maker, key, "registry.terraform.io/acme/third", version)
+    project.write(
+        {"third/main.tf": render_configuration({"acme/third": ""}), f"third/{LOCK_FILE}": project.render("1.0.0")}
+    )
+    project.commit()
+    world = publish(project, "new signer", "new gadget", "1.0.0", "1.1.0")
+    job.run(expected=1)
+    assert job.read_version("network") == job.read_version("third") == "1.1.0"
+    proposed = job.read_pull_request()
+
+    parts = ("/versions", "/1.1.0/download", "_1.1.0_SHA256SUMS$", r"_1.1.0.*\.sig", "_1.1.0_darwin", "_1.0.0_SHA")
+    for pattern in (MODULE_HOST, *(f"gadget{part}" for part in parts)):
+        start_outage(project, world, pattern)
+        log = job.run(expected=1)
+        assert "fix-refused" in list_codes(log)
+        assert any(re.search(pattern, request.host + request.path) for request in project.server.journal.requests)
+        assert job.read_pull_request() == proposed, f"{pattern}\n{log}"
+
+
+def test_failures_leave_the_pull_request_unchanged(project: Project, job: UpgradeJob) -> None:
+    publish(project, "new")
+    job.run()
+    proposed = job.read_pull_request()
+
+    publish(project, "new", "new signer")
+    assert "fix-refused" in list_codes(job.run(expected=1))
+    assert job.read_pull_request() == proposed
+
+    publish(project, "new", "new gadget")
+    project.write({f"pinned/{LOCK_FILE}": "provider {"})
+    project.commit()
+    job.run(expected=1)
+    assert job.read_pull_request() == proposed
+
+    # A crash exits 1 too, but writes no report.
+    job.install("lockwarden", "echo >>main.tf; exit 1")
+    job.run(expected=1)
+    assert job.read_pull_request() == proposed
