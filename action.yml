@@ -25,6 +25,12 @@ inputs:
   fail-open:
     description: Pass the step even if verification was incomplete (exit code 3). Errors still fail the step.
     default: "false"
+  cache:
+    description: >-
+      Reuse the hashes that push and schedule runs of the default branch have computed, instead of downloading those
+      packages again. This trusts every workflow that runs on that branch. Pull requests use the cache only on
+      pull_request_target, and never save it.
+    default: "false"
   python-version:
     description: Python version to run Lockwarden with.
     default: "3.13"
@@ -67,6 +73,32 @@ runs:
         "${pip[@]}" install --quiet --no-compile --no-deps --require-hashes --only-binary :all: -r "$ACTION/requirements/run.txt"
         "${pip[@]}" install --quiet --no-compile --no-deps --no-build-isolation "$ACTION"
         "${pip[@]}" check
+    - name: Decide how to use the cache
+      id: cache
+      if: ${{ inputs.cache && inputs.cache != 'false' }}
+      shell: bash
+      working-directory: ${{ runner.temp }}
+      env:
+        ACTION: ${{ github.action_path }}
+        BASH_ENV: ""
+        CACHE: ${{ inputs.cache }}
+        CACHE_DIRECTORY: ${{ runner.temp }}/lockwarden-hashes
+        EVENT: ${{ github.event_name }}
+        REF: ${{ github.ref }}
+        TARGET_BRANCH: ${{ github.base_ref }}
+        DEFAULT_BRANCH: ${{ github.event.repository.default_branch }}
+      run: |
+        . "$ACTION/scripts/action_cache.sh"
+    - name: Restore computed hashes
+      if: ${{ steps.cache.outputs.directory != '' }}
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: |
+          ${{ steps.cache.outputs.directory }}/cache/lockwarden/facts
+          ${{ steps.cache.outputs.directory }}/cache/lockwarden/releases
+          ${{ steps.cache.outputs.directory }}/state/lockwarden/cache.key
+        key: lockwarden-hashes-${{ github.run_id }}
+        restore-keys: lockwarden-hashes-
     - name: Check the lock file
       id: check
       shell: bash
@@ -84,6 +116,17 @@ runs:
         CHECK_SARIF: ${{ inputs.sarif-file }}
         CHECK_MODULES: ${{ inputs.modules }}
         CHECK_FAIL_OPEN: ${{ inputs.fail-open }}
+        CHECK_CACHE: ${{ steps.cache.outputs.directory }}
       run: |
         . "$ACTION/scripts/python_library.sh"
         . "$ACTION/scripts/action.sh"
+    - name: Save computed hashes
+      # The hashes describe packages, not lock files, so they are also valid after a failed check.
+      if: ${{ !cancelled() && steps.cache.outputs.save-key != '' }}
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: |
+          ${{ steps.cache.outputs.directory }}/cache/lockwarden/facts
+          ${{ steps.cache.outputs.directory }}/cache/lockwarden/releases
+          ${{ steps.cache.outputs.directory }}/state/lockwarden/cache.key
+        key: ${{ steps.cache.outputs.save-key }}

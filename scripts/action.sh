@@ -12,6 +12,7 @@
 #   CHECK_SARIF       file for the SARIF report, or empty
 #   CHECK_MODULES     true checks the modules as well
 #   CHECK_FAIL_OPEN   true lets an incomplete audit (exit code 3) pass
+#   CHECK_CACHE       directory with the restored hashes, or empty
 #   GITHUB_EVENT_PATH the event, whose pull request must be checked out
 set -euo pipefail
 
@@ -53,6 +54,13 @@ paths=()
 while IFS= read -r line; do
   [ -z "$line" ] || paths+=("$line")
 done <<<"${CHECK_PATHS:-.}"
+
+if [ -n "${CHECK_CACHE:-}" ]; then
+  # Anyone who can open a pull request can read a saved cache, so it must not contain the runner's own key.
+  export XDG_CACHE_HOME=$CHECK_CACHE/cache XDG_STATE_HOME=$CHECK_CACHE/state
+  # Packages are not saved, so they would only fill the runner's disk.
+  export LOCKWARDEN_CACHE_SIZE=${LOCKWARDEN_CACHE_SIZE:-0}
+fi
 
 scripts=$(CDPATH="" cd -- "${BASH_SOURCE[0]%/*}" && pwd)
 CDPATH="" cd -- "$CHECK_FOLDER"

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 import yaml
-from end_to_end.ci_action import ACTION, ROOT, Runner, Step, read_steps
+from end_to_end.ci_action import ACTION, CHECK_STEP, INSTALL_STEP, ROOT, Runner, Step
 from jsonschema.validators import validator_for
 
 YAML_BLOCK = re.compile(r"^ *```ya?ml\n(.*?)^ *```", re.DOTALL | re.MULTILINE)
@@ -81,7 +81,15 @@ def test_pull_request_target_example_checks_out_forks_read_only() -> None:
         assert workflow["permissions"] == {"contents": "read"}
 
 
-@pytest.mark.parametrize("step", read_steps(), ids=lambda step: step.name)
+def test_required_check_uses_no_cache_and_its_policy_allows_every_trigger() -> None:
+    (workflow,) = (load_workflow(example) for example in GITHUB_EXAMPLES if "pull_request_target" in example)
+    (inputs,) = find_inputs(workflow, "/lockwarden@")
+    assert "cache" not in inputs
+    (allowed,) = re.findall(r"allow both `(\w+)` and `(\w+)`", (ROOT / "docs/ci.md").read_text(encoding="utf-8"))
+    assert set(allowed) == set(workflow["on"])
+
+
+@pytest.mark.parametrize("step", [INSTALL_STEP, CHECK_STEP], ids=lambda step: step.name)
 @pytest.mark.parametrize("inherited", [[], ["/opt/company/lib"]], ids=["empty", "inherited"])
 def test_action_starts_python_with_its_library_directory(step: Step, inherited: list[str], tmp_path: Path) -> None:
     prefix, log = tmp_path / "tool cache", tmp_path / "library paths"

@@ -11,31 +11,25 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
+import yaml
 from servers.warm import CLIENT, ensure_fork_server
 
 ROOT = Path(__file__).parents[2]
 ACTION = (ROOT / "action.yml").read_text(encoding="utf-8")
 _BASH = shutil.which("bash") or "/bin/bash"
 _EXPRESSION = re.compile(r"\$\{\{ (.*?) \}\}")
-_DEFAULTS = {
-    "paths": ".",
-    "base": "",
-    "policy": "",
-    "arguments": "",
-    "sarif-file": "",
-    "modules": "false",
-    "fail-open": "false",
-}
-
-
-_TOKEN = re.compile(r"\s*(&&|\|\||==|[(),]|'(?:[^']|'')*'|[A-Za-z_][\w.-]*)")
+_INPUTS = {f"inputs.{name}": declared["default"] for name, declared in yaml.safe_load(ACTION)["inputs"].items()}
+_TOKEN = re.compile(r"\s*(&&|\|\||!=|!cancelled\(\)|[(),]|'(?:[^']|'')*'|[A-Za-z_][\w.-]*)")
 
 
 def read_input_default(name: str) -> str:
     """Return an input's default from action.yml."""
-    match = re.search(rf"\n  {name}:\n(?: {{4}}.*\n)*? {{4}}default: (.*)\n", ACTION)
-    assert match is not None
-    return match[1]
+    return _INPUTS[f"inputs.{name}"]
+
+
+def expand(text: str, context: Mapping[str, str]) -> str:
+    """Replace each workflow expression in the text with its value."""
+    return _EXPRESSION.sub(lambda match: evaluate_expression(match[0], context), text)
 
 
 def evaluate_expression(text: str, context: Mapping[str, str]) -> str:
@@ -58,15 +52,27 @@ def _evaluate_or(tokens: list[str], context: Mapping[str, str]) -> tuple[str, li
 
 
 def _evaluate_and(tokens: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
-    value, tokens = _evaluate_operand(tokens, context)
+    value, tokens = _evaluate_comparison(tokens, context)
     while tokens[:1] == ["&&"]:
-        other, tokens = _evaluate_operand(tokens[1:], context)
+        other, tokens = _evaluate_comparison(tokens[1:], context)
         value = value and other
     return value, tokens
 
 
+def _evaluate_comparison(tokens: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
+    value, tokens = _evaluate_operand(tokens, context)
+    if tokens[:1] != ["!="]:
+        return value, tokens
+    other, tokens = _evaluate_operand(tokens[1:], context)
+    if value.lower() == other.lower():
+        return "", tokens
+    return "true", tokens
+
+
 def _evaluate_operand(tokens: list[str], context: Mapping[str, str]) -> tuple[str, list[str]]:
     name, *tokens = tokens
+    if name == "!cancelled()":
+        return "true", tokens
     if name.startswith("'"):
         return name[1:-1].replace("''", "'"), tokens
     if name != "format":
@@ -113,6 +119,9 @@ def _parse_step(part: str) -> Step:
     )
 
 
+INSTALL_STEP, CACHE_STEP, CHECK_STEP = read_steps()
+
+
 @dataclass(frozen=True, kw_only=True)
 class Runner:
     """Runs steps with separate action, checkout and temporary directories."""
@@ -142,30 +151,31 @@ class Runner:
         (programs / "python").chmod(0o755)
         return self
 
-    def run(self, step: Step, **inputs: str) -> subprocess.CompletedProcess[str]:
-        """Run one step. Underscores in input names stand for hyphens."""
-        values = {
+    def build_context(self, **inputs: str) -> dict[str, str]:
+        """Return the values for expressions. Underscores in input names stand for hyphens."""
+        return {
             "github.action_path": str(self.action),
             "github.workspace": str(self.checkout),
             "runner.temp": str(self.temporary),
             "steps.python.outputs.python-path": sys.executable,
-            **{f"inputs.{name}": value for name, value in _DEFAULTS.items()},
+            **{name: expand(default, {}) for name, default in _INPUTS.items()},
             **{f"inputs.{name.replace('_', '-')}": value for name, value in inputs.items()},
         }
 
-        def expand(text: str) -> str:
-            return _EXPRESSION.sub(lambda match: values[match[1]], text)
+    def run(self, step: Step, **inputs: str) -> subprocess.CompletedProcess[str]:
+        return self.run_in_context(step, self.build_context(**inputs))
 
+    def run_in_context(self, step: Step, context: Mapping[str, str]) -> subprocess.CompletedProcess[str]:
         script = self.temporary / "step.sh"
         script.write_text(step.run)
         return subprocess.run(
             [_BASH, "--noprofile", "--norc", "-eo", "pipefail", script],
-            cwd=expand(step.folder),
+            cwd=expand(step.folder, context),
             env={
                 **self.environment,
                 "GITHUB_STEP_SUMMARY": str(self.summary),
                 "GITHUB_OUTPUT": str(self.outputs),
-                **{name: expand(text) for name, text in step.environment.items()},
+                **{name: expand(text, context) for name, text in step.environment.items()},
             },
             stdin=subprocess.DEVNULL,
             capture_output=True,

@@ -2,11 +2,9 @@
 
 import dataclasses
 import re
-import shutil
 from pathlib import Path
 
 import pytest
-import yaml
 from builders.versioned_releases import list_hashes, make_key, make_release, render_entry, render_header
 from end_to_end.fix_project import (
     ADDRESS,
@@ -33,7 +31,6 @@ OTHERS = (f"{system}_{arch}" for system in ("freebsd", "linux", "windows") for a
 ALL = tuple(dict.fromkeys((*THREE, *OTHERS)))
 TRUST = "--trust-registry-hashes"
 TRUST_RULE = render_rule("sources", "trust_registry_hashes = true")
-DOCS = Path(__file__).parents[3] / "docs"
 
 
 @pytest.fixture(scope="module")
@@ -268,22 +265,6 @@ class TestCheck:
         for expected in (mentions, 0):  # The second run has everything in its cache.
             result = project.lockwarden.run("check", *options, folder=project.directory, expected=0)
             assert result.err.count(TRUST) == expected
-
-    def test_documented_cache_recipe_keeps_only_hashes(self, project: Project, tmp_path: Path) -> None:
-        blocks = re.findall(r"```yaml\n(.*?)```", (DOCS / "ci.md").read_text(), re.DOTALL)
-        cache, check = yaml.safe_load(next(block for block in blocks if "actions/cache" in block))
-
-        def run_job(home: Path) -> int:
-            directories = {"XDG_CACHE_HOME": str(home / ".cache"), "XDG_STATE_HOME": str(home / ".local/state")}
-            return count_downloads(project, "check", *check["with"]["arguments"].split(), **directories, **check["env"])
-
-        first, second = tmp_path / "first", tmp_path / "second"
-        assert run_job(first) == 14
-        assert len(list(first.rglob("*.zip"))) <= 1
-        for path in cache["with"]["path"].split():
-            shutil.copytree(first / path.removeprefix("~/"), second / path.removeprefix("~/"))
-        assert not list(second.rglob("*.zip"))
-        assert run_job(second) == 0
 
 
 def test_cache_size_comes_from_the_environment_or_the_settings(project: Project, tmp_path: Path) -> None:

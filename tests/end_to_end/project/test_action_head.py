@@ -7,7 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from end_to_end.ci_action import ROOT, Runner, read_steps
+from end_to_end.ci_action import CHECK_STEP, ROOT, Runner
 from end_to_end.fix_project import Project
 from fakes.git_commands import git
 
@@ -39,7 +39,7 @@ def run_action(project: Project, workspace: Path, event: object, **inputs: str) 
         runner.installed()
     (temporary / "event.json").write_text(json.dumps(event))
     environment = {**project.lockwarden.environment, "GITHUB_EVENT_PATH": str(temporary / "event.json")}
-    result = replace(runner, environment=environment).run(read_steps()[1], fail_open="true", **inputs)
+    result = replace(runner, environment=environment).run(CHECK_STEP, fail_open="true", **inputs)
     assert runner.outputs.read_text().endswith(f"exit-code={result.returncode}\n")
     assert "Traceback" not in result.stdout
     return result.returncode

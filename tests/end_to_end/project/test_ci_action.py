@@ -14,7 +14,15 @@ from pathlib import Path
 import pytest
 import yaml
 from builders.three_providers import ThreeProviders
-from end_to_end.ci_action import ROOT, Runner, evaluate_expression, read_input_default, read_steps
+from end_to_end.ci_action import (
+    CHECK_STEP,
+    INSTALL_STEP,
+    ROOT,
+    Runner,
+    evaluate_expression,
+    read_input_default,
+    read_steps,
+)
 from end_to_end.hostile_checkout import create_offline_action, hostile_environment, make_hostile
 from end_to_end.pull_requests import PullRequest, lock_text
 from servers.https import HttpsServer
@@ -49,7 +57,7 @@ def run(runner: Runner, **inputs: str) -> tuple[subprocess.CompletedProcess[str]
         "paths": "infra\n",
         "arguments": "--platform=linux_amd64\n--platform=darwin_arm64\n--platform=windows_amd64\n",
     }
-    result = runner.installed().run(read_steps()[1], **{**defaults, **inputs})
+    result = runner.installed().run(CHECK_STEP, **{**defaults, **inputs})
     return result, runner.summary.read_text() if runner.summary.exists() else "", runner.outputs.read_text()
 
 
@@ -65,7 +73,7 @@ def test_action_inputs_cannot_inject_shell_or_workflow_commands(runner: Runner, 
     paths = f"$(touch {marker})\n; touch {marker}\n::set-output name=a::b\n"
     result, *_ = run(runner, paths=paths, base="--policy=::error::x")
     assert not marker.exists()
-    assert [step.name for step in read_steps()] == ["Install Lockwarden", "Check the lock file"]
+    assert len(read_steps()) == (ROOT / "action.yml").read_text().count(" run:")
     assert not any("${{" in step.run for step in read_steps())
     first, *rest, last = result.stdout.splitlines()
     token = re.fullmatch(r"::stop-commands::([0-9a-f]{64})", first)
@@ -147,10 +155,9 @@ def test_action_runs_no_code_from_checkout(change: PullRequest, runner: Runner, 
     environment = {**runner.environment, **pip, **hostile_environment(change.folder, path)}
     environment["GITHUB_EVENT_PATH"] = str(event)
     hostile = replace(runner, action=action, environment=environment)
-    install, check = read_steps()
-    result = hostile.run(install)
+    result = hostile.run(INSTALL_STEP)
     assert result.returncode == 0, result.stdout + result.stderr
-    result = hostile.run(check, paths="infra", base="HEAD~1", arguments="--platform=linux_amd64")
+    result = hostile.run(CHECK_STEP, paths="infra", base="HEAD~1", arguments="--platform=linux_amd64")
     assert result.returncode == 1, result.stdout + result.stderr
     assert PLANTED in result.stdout
     assert not canary.exists(), canary.read_text()
@@ -261,7 +268,7 @@ def test_incomplete_check_fails_job_unless_fail_open(change: PullRequest, runner
     assert "[module-unresolved]" not in result.stdout  # Module checks are opt-in.
     assert "s3cret" not in result.stdout
     runner.outputs.unlink()
-    result = runner.run(read_steps()[1], paths="infra\n", arguments="--offline", fail_open="true")
+    result = runner.run(CHECK_STEP, paths="infra\n", arguments="--offline", fail_open="true")
     assert result.returncode == 0
     assert runner.outputs.read_text() == "exit-code=3\n"
 

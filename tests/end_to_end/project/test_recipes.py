@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 import yaml
-from end_to_end.ci_action import ROOT, Runner, read_steps
+from end_to_end.ci_action import CHECK_STEP, ROOT, Runner
 from end_to_end.fix_project import DARWIN, LOCK_FILE, PLANTED_H1, PLANTED_ZH, Project, require_widget
 from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
 from fakes.git_commands import git
@@ -129,7 +129,7 @@ def test_action(repository: Project, tmp_path, arguments: str, base: str) -> Non
     runner.installed()
     for planted, expected in (((), 0), ((PLANTED_H1,), 1)):
         upgrade(repository, *planted)
-        result = runner.run(read_steps()[1], arguments=arguments, base=base)
+        result = runner.run(CHECK_STEP, arguments=arguments, base=base)
         assert result.returncode == expected, result.stdout
 
 
