@@ -135,7 +135,7 @@ def test_refusal_does_not_hide_an_outage(project: Project, job: UpgradeJob, key_
     assert job.read_version("network") == job.read_version("third") == "1.1.0"
     proposed = job.read_pull_request()
 
-    parts = ("/versions", "/1.1.0/download", "_1.1.0_SHA256SUMS$", r"_1.1.0.*\.sig", "_1.1.0_darwin", "_1.0.0_SHA")
+    parts = ("/versions", "/1.1.0/download", "/1.1.0/SHA256SUMS$", r"/1.1.0.*\.sig", "_1.1.0_darwin", "/1.0.0/SHA")
     for pattern in (MODULE_HOST, *(f"gadget{part}" for part in parts)):
         start_outage(project, world, pattern)
         log = job.run(expected=1)
