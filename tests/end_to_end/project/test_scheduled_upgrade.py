@@ -17,6 +17,7 @@ from lockwarden.demo.world import Response, World
 pytestmark = [pytest.mark.integration, pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")]
 
 MODULE = build_zip({"main.tf": render_configuration({"acme/gadget": "< 1.2.0"}).encode()})
+MODULE_SITE = (MODULE_HOST, {"/net.zip": Response.from_bytes(MODULE)})
 
 
 @pytest.fixture(scope="module")
@@ -48,14 +49,13 @@ def job(project: Project, later_releases, tmp_path: Path) -> UpgradeJob:
 
 def publish(project: Project, *names: str) -> World:
     """Also publish two releases that are never proposed: a major one, and one that the module forbids."""
-    site = (MODULE_HOST, {"/net.zip": Response.from_bytes(MODULE)})
-    return project.publish("old", "old gadget", "newest", "forbidden gadget", *names, sites=[site])
+    return project.publish("old", "old gadget", "newest", "forbidden gadget", *names, sites=[MODULE_SITE])
 
 
-def start_outage(project: Project, world: World, pattern: str) -> None:
+def fail_requests(project: Project, world: World, pattern: str, status: int = 503) -> None:
     def respond(host: str, path: str, headers) -> Response:
         if re.search(pattern, host + path):
-            return Response(status=503, headers=(("Retry-After", "0"),))
+            return Response(status=status, headers=(("Retry-After", "0"),))
         return world.respond(host, path)
 
     project.server.serve(respond)
@@ -101,7 +101,7 @@ def test_week(project: Project, job: UpgradeJob) -> None:
 
     # On Friday, every host is down.
     proposed = job.read_pull_request()
-    start_outage(project, world, ".")
+    fail_requests(project, world, ".")
     job.run(expected=1)
     assert job.read_pull_request() == proposed
 
@@ -135,9 +135,11 @@ def test_refusal_does_not_hide_an_outage(project: Project, job: UpgradeJob, key_
     assert job.read_version("network") == job.read_version("third") == "1.1.0"
     proposed = job.read_pull_request()
 
-    parts = ("/versions", "/1.1.0/download", "/1.1.0/SHA256SUMS$", r"/1.1.0.*\.sig", "_1.1.0_darwin", "/1.0.0/SHA")
-    for pattern in (MODULE_HOST, *(f"gadget{part}" for part in parts)):
-        start_outage(project, world, pattern)
+    new_release = ("/versions", "/1.1.0/download", "/1.1.0/SHA256SUMS$", "/1.1.0/SHA256SUMS.sig", "_1.1.0_darwin")
+    # Without the old release, `upgrade` can neither compare the signers nor tell which platforms are locked.
+    old_release = ("/1.0.0/download", "/1.0.0/SHA256SUMS$", "/1.0.0/SHA256SUMS.sig", "_1.0.0_darwin")
+    for pattern in (MODULE_HOST, *(f"gadget{part}" for part in (*new_release, *old_release))):
+        fail_requests(project, world, pattern)
         log = job.run(expected=1)
         assert "fix-refused" in list_codes(log)
         assert any(re.search(pattern, request.host + request.path) for request in project.server.journal.requests)
@@ -163,3 +165,13 @@ def test_failures_leave_the_pull_request_unchanged(project: Project, job: Upgrad
     job.install("lockwarden", "echo >>main.tf; exit 1")
     job.run(expected=1)
     assert job.read_pull_request() == proposed
+
+
+def test_deleted_files_stop_the_job_but_a_withdrawn_version_does_not(project: Project, job: UpgradeJob) -> None:
+    fail_requests(project, publish(project, "new gadget"), "releases/acme/gadget/1.0.0/", status=404)
+    job.run(expected=1)
+    assert not job.read_head()
+
+    project.publish("old", "new gadget", sites=[MODULE_SITE])
+    job.run()
+    assert job.read_version("network") == "1.1.0"
