@@ -13,7 +13,13 @@ from msgspec.structs import replace
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.evidence import apply_evidence
 from lockwarden.cli.shared.options import CHECK_REPORTS, SBOM_FORMAT
-from lockwarden.cli.shared.output import print_load_errors, print_skipped_paths, print_styled, write_stdout
+from lockwarden.cli.shared.output import (
+    print_diagnostic,
+    print_load_errors,
+    print_skipped_paths,
+    print_styled,
+    write_stdout,
+)
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.report_files import parse_report_option, warn_truncated
 from lockwarden.cli.shared.signals import run_interruptible
@@ -23,6 +29,7 @@ from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.lock_files import LoadedFiles
@@ -129,7 +136,19 @@ def run_check_command(
             file.write(sbom)
             continue
         file.write(render_report(result, file.output_format, verbose=verbose, rereleases=rereleases if verbose else ()))
+    if push is not None and _may_need_corrected_rules(result):
+        print_diagnostic(
+            "the rules from before this push apply",
+            hint="if you are correcting rules that only this branch has, push that commit first",
+            prefix="lockwarden: note: ",
+        )
     return int(result.exit_code)
+
+
+def _may_need_corrected_rules(result: RunResult) -> bool:
+    if result.exit_code is ExitCode.OK or result.rules is None or result.rules.is_merged:
+        return False
+    return any(edit.old_error or any(change.is_weaker for change in edit.changes) for edit in result.rules.edits)
 
 
 def _print_load_problems(options: AuditOptions, output_format: str, loaded: LoadedFiles) -> None:

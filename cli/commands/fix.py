@@ -70,7 +70,7 @@ def run_fix(
         hook = FixHook(paths, options, runtime, base=base, push=push)
         if not hook.has_change():
             return 0
-        checked = hook.check_sides(run_with_progress)
+        checked = hook.check_sides(run_with_progress, requires_modules=requires_modules)
         paths = hook.select_lock_files(checked)
         if not paths:
             return int(_report_check(checked, output) or _report_missing_lock_files(hook))

@@ -191,9 +191,9 @@ def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
 
     files = tuple(add_committed_entries(file, finder) for file in result.files)
     if any(file.review is not None and file.review.needs_new_rule for file in files):
-        from lockwarden.core.commands.pin_advice import PinAdvisor
+        from lockwarden.core.commands.target_advice import TargetAdvisor
 
-        files = tuple(map(PinAdvisor(finder).advise, files))
+        files = tuple(map(TargetAdvisor(finder).advise, files))
     if any(provider.offers_constraint_edit for review in result.reviews for provider in review.providers):
         from lockwarden.core.fix.edit_survey import review_edit_offers
 

@@ -20,7 +20,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.committed_hashes import add_committed_entries
 from lockwarden.core.commands.fix_saving import report_not_written, save_fixes
 from lockwarden.core.commands.fix_targets import load_with_modules
-from lockwarden.core.commands.pin_advice import PinAdvisor
+from lockwarden.core.commands.target_advice import TargetAdvisor
 from lockwarden.core.commands.unchanged_roots import UnchangedRoots
 from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.fix.edit_survey import review_edit_offers
@@ -155,7 +155,7 @@ async def fix_lock_files(
         files = [FixedFile(result=result) for result in unreadable]
         files += _cancel_incomplete_groups([await _finish_file(job, finder, upgrades) for job in jobs])
 
-    advisor = PinAdvisor(finder)
+    advisor = TargetAdvisor(finder)
     files = [replace(file, result=advisor.advise(file.result)) for file in _warn_about_ignored(files, finder)]
     files = [replace(file, result=add_committed_entries(file.result, finder)) for file in files]
     results = review_edit_offers([file.result for file in files], finder)

@@ -6,6 +6,7 @@ from collections.abc import Collection, Sequence
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
@@ -23,13 +24,12 @@ from lockwarden.core.commands.hook_paths import (
 from lockwarden.core.commands.hook_range import is_checked_out, read_hook_range
 from lockwarden.core.commands.hooks import build_empty_result, run_check_hook
 from lockwarden.core.git.model import PushSides
-from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.scope import Reason, decide_scope
 from lockwarden.core.values import Severity
-from lockwarden.core.values.errors import PolicyError
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
-from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 
 
 class FixHook:
@@ -47,20 +47,30 @@ class FixHook:
         commits = read_hook_range(self._runtime.environ)
         return commits is None or is_checked_out(commits, self._finder)
 
-    def check_sides(self, run_step: StepRunner) -> RunResult | None:
+    def check_sides(self, run_step: StepRunner, *, requires_modules: bool) -> RunResult | None:
         """Run the check hook if the change is a merge or a push. `fix` alone knows only one set of rules."""
-        base = self._finder.base
-        if not base or not (self._options.push or resolve_hook_baseline(self._finder).merged):
+        if self._options.push is None and not self._has_other_sides():
             return None
 
-        def check(paths: tuple[str, ...], options: AuditOptions) -> RunResult:
-            return run_check(paths, options, self._runtime, run_step=run_step)
+        # In a merge, `fix` has no base of its own that says which hosts are known.
+        runtime = self._runtime
+        if runtime.login_hosts is None:
+            untrusted = UntrustedPaths.from_paths((".",), recursive=False)
+            runtime = replace(runtime, login_hosts=LoginHosts(untrusted, self._finder.base, runtime.environ))
 
-        options = replace(self._options, base=base, fetch_modules=False)
-        names = [name for name in self._names if not is_directory(name)]
-        result = run_check_hook(
-            names, options, self._runtime, check, recursive=False, with_modules=False, run_step=run_step
+        def check(paths: tuple[str, ...], options: AuditOptions) -> RunResult:
+            return run_check(paths, options, runtime, run_step=run_step)
+
+        # `fix` reads remote modules by default. As in CI, one that cannot be read must not block the change.
+        reads_modules = self._options.fetch_modules
+        options = replace(
+            self._options,
+            base=self._finder.base,
+            fetch_modules=reads_modules and requires_modules,
+            fetch_known_modules=reads_modules,
         )
+        names = [name for name in self._names if not is_directory(name)]
+        result = run_check_hook(names, options, runtime, check, recursive=False, with_modules=False, run_step=run_step)
         if result is None:
             return None
         paths = {file.lock_path for file in (*result.files, *result.unlocked_roots)}
@@ -73,45 +83,44 @@ class FixHook:
         # If a push has merged other commits, we cannot tell whose rules a repair must satisfy.
         if self._options.push is not None and self._options.push.others:
             return ()
-        failing = set()
-        if checked is not None:
-            files = (*checked.files, *checked.unlocked_roots)
-            failing = {file.lock_path for file in files if file.exit_code is not ExitCode.OK}
         paths = select_for_fix(self._names, self._finder)
-        return tuple(path for path in paths if self._is_own_work(path, is_failing=path in failing))
+        if not self._has_other_sides():
+            return paths
+        if checked is None:
+            return ()
+        own = {file.lock_path for file in (*checked.files, *checked.unlocked_roots) if _is_own_work(file)}
+        return tuple(path for path in paths if path in own)
 
-    def _is_own_work(self, path: str, *, is_failing: bool) -> bool:
-        """Return whether a repair of this lock file belongs in the change."""
-        finder = self._finder
-        if not finder.base:
-            return True
-        baseline = resolve_hook_baseline(finder)
-        if not baseline.merged and not (baseline.push and baseline.push.replaced):
-            return True
-        try:
-            file = attach_context(load_lock_file(path, finder.second_reader, client=finder.client), finder)
-        except PolicyError:
-            return True  # The base may lack the `--policy` file.
-        if file.lock_file is None:
-            return is_failing
-
-        # The combination of the sides has made the file stale.
-        if any(problem.severity is Severity.ERROR for problem in file.context.problems):
-            return True
-        # `fix` works on whole files, so it may touch an inherited entry only if the commit is blocked anyway.
-        reasons = {decide_scope(entry, file.context.change).reason for entry in file.lock_file.entries}
-        return Reason.CHANGED in reasons and (is_failing or Reason.INHERITED not in reasons)
+    def _has_other_sides(self) -> bool:
+        if push := self._options.push:
+            return bool(push.others or push.replaced)
+        return bool(self._finder.base and resolve_hook_baseline(self._finder).merged)
 
     def check_missing_lock_files(self) -> RunResult:
         """Report the required lock files that Git does not track, including those that `fix` has just created."""
         # The first loader has cached the directories as they were before the repair.
         finder = create_checking_loader(self._options, self._runtime).with_base(self._finder.base)
         policy_base = self._options.base
-        if finder.base and resolve_hook_baseline(finder).merged:
+        if self._has_other_sides():
             policy_base = finder.base
         missing = find_missing_lock_files(self._names, finder, policy_base=policy_base)
         failing = tuple(root for root in missing if root.exit_code is not ExitCode.OK)
         return replace(build_empty_result(self._options, self._runtime), unlocked_roots=failing)
+
+
+def _is_own_work(file: FileResult) -> bool:
+    """Return whether a repair of this lock file belongs in the change."""
+    is_failing = file.exit_code is not ExitCode.OK
+    if file.review is None:
+        return is_failing
+    context = file.review.context
+
+    # An inherited stale or deleted lock file has only warnings.
+    if any(problem.severity is Severity.ERROR for problem in context.problems):
+        return True
+    # `fix` works on whole files, so it may touch an inherited entry only if the change is blocked anyway.
+    reasons = {decide_scope(entry, context.change).reason for entry in file.review.lock_file.entries}
+    return Reason.CHANGED in reasons and (is_failing or Reason.INHERITED not in reasons)
 
 
 def drop_files(result: RunResult, lock_files: Collection[str]) -> RunResult:

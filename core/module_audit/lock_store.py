@@ -1,7 +1,7 @@
 """Load and update the module lock, and compare installed modules with it."""
 
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
 
 from msgspec import Struct
@@ -87,9 +87,11 @@ def _load_with_baseline(baseline: Baseline, *, trust_changes: bool) -> LoadedMod
     path = baseline.repository.root / MODULE_LOCK
     data = _read_from_disk(path)
     current = ModuleLock() if data is None else read_module_lock(data)
-    if baseline.push is not None:
-        baseline = _select_closest_side(baseline, (baseline.push.before, *baseline.push.others), current)
     tip = _read_at_revision(baseline, baseline.tip)
+    if baseline.push is not None:
+        merged = (_read_at_revision(baseline, commit) for _, commit in baseline.sides if commit.id in baseline.merged)
+        for lock in filter(None, merged):
+            tip = _inherit_entries(tip or ModuleLock(), lock, current)
     ancestors = [_read_at_revision(baseline, revision) or ModuleLock() for _, revision in baseline.sides]
     changes = diff_module_locks(current, tip=tip or ModuleLock(), ancestors=ancestors, is_trusted=trust_changes)
     return LoadedModuleLock(
@@ -102,14 +104,18 @@ def _load_with_baseline(baseline: Baseline, *, trust_changes: bool) -> LoadedMod
     )
 
 
-def _select_closest_side(baseline: Baseline, commits: Iterable[str], current: ModuleLock) -> Baseline:
-    """A push that has merged its target must be checked against the module lock that came with it."""
-
-    def count_changes(side: Baseline) -> int:
-        lock = _read_at_revision(side, side.tip) or ModuleLock()
-        return len(diff_module_locks(current, tip=lock, ancestors=()))
-
-    return min(map(baseline.select_side, commits), key=count_changes)
+def _inherit_entries(before: ModuleLock, merged: ModuleLock, current: ModuleLock) -> ModuleLock:
+    """Add the entries that a push has taken from a merged commit. They are no relock by its author."""
+    if merged.data == current.data:
+        return merged
+    edited = diff_module_locks(current, tip=merged, ancestors=())
+    entries = {(entry.source, entry.version): entry for entry in before.modules}
+    for entry in merged.modules:
+        key = entry.source, entry.version
+        # An entry that only the merged commit has must still catch a relock.
+        if key not in edited or key not in entries:
+            entries[key] = entry
+    return ModuleLock(data=before.data, modules=tuple(entries.values()))
 
 
 def _read_from_disk(path: Path) -> bytes | None:

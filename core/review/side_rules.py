@@ -43,9 +43,9 @@ class SideRules(Struct, frozen=True, kw_only=True):
 
 def relax_inherited(problems: Iterable[Problem], side_name: str) -> Iterator[Problem]:
     """Turn the errors of a stale or deleted lock file into warnings, because a side has them already."""
-    note = f"this problem is already in {side_name}, so CI decides"
+    note = f" (inherited from {side_name})"
     for problem in problems:
         if problem.severity is Severity.ERROR:
-            yield replace(problem, severity=Severity.WARNING, details=(*problem.details, note))
+            yield replace(problem, severity=Severity.WARNING, message=problem.message + note)
         else:
             yield problem

@@ -64,6 +64,9 @@ def is_skipped_as_unreachable(provider: ProviderReview, context: ReviewContext) 
     # A rule that needs no source, such as a ban on the version, applies to a skipped entry too.
     if provider.audit is None or provider.has_failed:
         return False
+    # Some private registries answer a request without a token with "not found".
+    if provider.incomplete and any(problem.code is ProblemCode.NOT_AT_ORIGIN for problem in provider.problems):
+        return True
     answers = provider.audit.source_answers
     outcomes = {answer.outcome for answer in answers}
     outcomes.update(package.outcome for answer in answers for package in answer.packages)
@@ -85,12 +88,12 @@ def skip_unreachable_entries(review: Review) -> Review:
 
 
 def _report_skip(provider: ProviderReview) -> Problem:
-    causes = (problem.message for problem in provider.problems if problem.cause is not None)
+    causes = tuple(problem.message for problem in provider.problems if problem.cause is not None)[:1]
+    message = f"the hashes of {provider.address} {provider.entry.version}, from another commit, were not verified"
     return Problem(
         code=ProblemCode.MERGED_ENTRY_SKIPPED,
         severity=Severity.WARNING,
-        message=f"skipped {provider.address} {provider.entry.version}, which comes from another commit. Its hashes "
-        "were not verified",
-        details=tuple(causes)[:1],
+        message=": ".join((message, *causes)),
+        details=causes,
         subject=str(provider.address),
     )

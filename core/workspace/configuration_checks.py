@@ -111,9 +111,18 @@ class ConfigurationChecker:
     ) -> tuple[Problem, ...]:
         """A lock file that only the combination of the sides makes stale is still the author's to fix."""
         for side in sides:
-            if not side.is_relocated and not self._differs_from(side, lock_file, repository):
+            if self._is_inherited_from(side, lock_file, repository):
                 return tuple(relax_inherited(problems, side.name))
         return problems
+
+    def _is_inherited_from(self, side: BaseSide, lock_file: LockFile, repository: "Repository") -> bool:
+        if side.lock_file is None or side.lock_file.data != lock_file.data or side.is_relocated:
+            return False
+        # A commit is read without installed or downloaded modules, so equal files can give other requirements.
+        required = self.model.read_for_lock_file(Path(lock_file.path), self.model.get_client(lock_file))
+        paths, _ = self._open_comparison(repository, (side.commit,))
+        has_same_files = not any(map(paths.touches, required.inputs.opened))
+        return has_same_files or not self._differs_from(side, lock_file, repository)
 
     def _find_partly_read(self, lock_file: LockFile) -> frozenset[str]:
         roots = self.model.list_roots(lock_file)

@@ -5,11 +5,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.comparison.policies import compare_policies
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.report import Report, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.rule_comparison import Effect, compare_approvals
+from lockwarden.core.review.rule_comparison import Effect, RootOutcome, compare_approvals
 from lockwarden.core.review.side_rules import RULES_DISAGREE, SideRules
 from lockwarden.core.values import ProblemCode, Severity
 
@@ -20,31 +21,39 @@ _MAX_ROOTS: Final = 2
 def fold_merged_rules(report: Report, result: RunResult) -> Report:
     """Replace the warning of each entry, and the one about the roots that a merged rule fails."""
     codes = {ProblemCode.MERGED_RULES_USED}
-    failing = list(_iter_failing_paths(result))
+    failing = list(_iter_failing_roots(result))
     if failing:
         codes.add(ProblemCode.ROOTS_WILL_FAIL)
     others = tuple(diagnostic for diagnostic in report.diagnostics if diagnostic.code not in codes)
     if len(others) == len(report.diagnostics):
         return report
 
-    message = f"the merged branches' rules disagree on {summarize_roots(list(_iter_warned_paths(result)), _MAX_ROOTS)}"
     if failing:
-        message = f"the merged rules reject {summarize_roots(failing, _MAX_ROOTS)}"
+        roots = summarize_roots((root.path for root in failing), _MAX_ROOTS)
+        message = f"the merged rules reject {roots}"
+        texts = _list_edits(result)
+        # Of several rules, only the failure shows which one matters.
+        if len(texts) != 1:
+            texts = [reason for root in failing for reason in root.reasons]
+    else:
+        roots = summarize_roots(_iter_warned_paths(result), _MAX_ROOTS)
+        message = f"the merged branches' rules disagree on {roots}"
+        texts = _list_merged_rules(result)
     summary = ReportDiagnostic(
         severity=Severity.WARNING,
         code=ProblemCode.MERGED_RULES_USED,
         message=f"{message}. CI decides",
-        notes=_name_first_rule(result),
+        notes=_summarize(list(dict.fromkeys(texts))),
     )
     return replace(report, diagnostics=(*others, summary))
 
 
-def _iter_failing_paths(result: RunResult) -> Iterator[str]:
+def _iter_failing_roots(result: RunResult) -> Iterator[RootOutcome]:
     if result.rules is None or not result.rules.is_merged:
         return
     for outcome in result.rules.outcomes:
         if outcome.is_newly_denied or outcome.effect in (Effect.WILL_FAIL, Effect.WILL_BE_INCOMPLETE):
-            yield outcome.path
+            yield outcome
 
 
 def _iter_warned_paths(result: RunResult) -> Iterator[str]:
@@ -54,26 +63,35 @@ def _iter_warned_paths(result: RunResult) -> Iterator[str]:
     yield from (root.lock_path for root in result.unlocked_roots if RULES_DISAGREE in root.problems)
 
 
-def _name_first_rule(result: RunResult) -> tuple[str, ...]:
-    changes = []
+def _list_merged_rules(result: RunResult) -> list[str]:
+    """Return what differs from the rules before, with the likely cause first."""
     for review in result.reviews:
-        warned = [provider for provider in review.providers if RULES_DISAGREE in provider.problems]
-        if warned and review.context.side_rules is not None:
-            changes = _list_differences(review.context.side_rules)
-            # A rule that names the provider is the likely cause.
-            changes.sort(key=lambda text: warned[0].address.type not in text)
-            break
-    if not changes and result.rules is not None:
-        changes = [change.text for edit in result.rules.edits for change in edit.changes]
-    if not changes:
-        return ()
+        for provider in review.providers:
+            if RULES_DISAGREE in provider.problems and review.context.side_rules is not None:
+                return _sort_by_relevance(_list_differences(review.context.side_rules), provider.entry)
+    return _list_edits(result)
 
-    text = changes[0]
+
+def _list_edits(result: RunResult) -> list[str]:
+    if result.rules is None:
+        return []
+    return [change.text for edit in result.rules.edits for change in edit.changes]
+
+
+def _sort_by_relevance(texts: list[str], entry: LockedProvider) -> list[str]:
+    return sorted(texts, key=lambda text: (entry.address.type not in text, str(entry.version) not in text))
+
+
+def _summarize(texts: list[str]) -> tuple[str, ...]:
+    """Return at most one line."""
+    if not texts:
+        return ()
+    text = texts[0]
     if len(text) > _MAX_RULE_LENGTH:
         text = text[:_MAX_RULE_LENGTH] + "…"
-    if len(changes) > 1:
-        text += f" (and {len(changes) - 1} more)"
-    return (f"merged rule: {text}",)
+    if len(texts) > 1:
+        text += f" (and {len(texts) - 1} more)"
+    return (text,)
 
 
 def _list_differences(rules: SideRules) -> list[str]:
@@ -81,4 +99,4 @@ def _list_differences(rules: SideRules) -> list[str]:
     for other in (*rules.sides, rules.after):
         texts += [change.text for change in compare_policies(rules.before.policy, other.policy)]
         texts += [change.text for change in compare_approvals(rules.before.approvals, other.approvals)]
-    return list(dict.fromkeys(texts))
+    return texts

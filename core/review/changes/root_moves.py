@@ -17,6 +17,7 @@ from operator import attrgetter
 from typing import Final, NamedTuple, Self
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 _MOST: Final = 0.5
 _STATE_BLOCK: Final = re.compile(rb'^[ \t]*(?:backend[ \t]+"[\w-]+"|cloud|remote_state)[ \t]*\{', re.MULTILINE)
@@ -123,13 +124,30 @@ def _iter_candidates(
     index = _BaseRoots([*deleted, *kept])
     deleted_directories = {root.directory for root in deleted}
     for new in added:
-        matches = list(index.iter_matches(new))
+        matches = list(index.iter_matches(new)) or list(_match_under_old_name(new, deleted, index))
         copies = [match for old, match in matches if old.directory not in deleted_directories]
         best_copy = max(copies, default=None)
         for old, match in matches:
             is_copy = best_copy is not None and best_copy > match
             if old.directory in deleted_directories and not is_copy:
                 yield _Candidate(old, new, match, may_be_copy=match == best_copy)
+
+
+def _match_under_old_name(
+    new: RootContent, deleted: Sequence[RootContent], index: "_BaseRoots"
+) -> Iterator[tuple[RootContent, _Match]]:
+    """In a root that only calls a module, most lines hold its name. A new spelling must not hide the move."""
+    name = posixpath.basename(new.directory)
+    for old_name in sorted({posixpath.basename(old.directory) for old in deleted}):
+        if _is_respelled(old_name, name):
+            lines = frozenset(line.replace(name.encode(), old_name.encode()) for line in new.lines)
+            yield from index.iter_matches(replace(new, lines=lines))
+
+
+def _is_respelled(first: str, second: str) -> bool:
+    """Return True for `prod` and `production`, or `stage` and `staging`."""
+    shorter, longer = sorted((first, second), key=len)
+    return first.isalpha() and second.isalpha() and longer.startswith(shorter.removesuffix("e"))
 
 
 def _break_tie(candidates: Iterable[_Candidate]) -> Iterator[_Candidate]:

@@ -18,7 +18,11 @@ def combine_sides(before: ReviewContext, merged: Sequence[ReviewContext], change
     contexts = sorted((before, *merged), key=_measure_distance)
     closest = contexts[0]
     proposed = closest.proposed_rules or closest.rules
-    after = replace(closest.rules, policy=closest.rules.editable_policy, approvals=proposed.approvals)
+    policy = closest.rules.editable_policy
+    # The change's own sources are not queried, so the requirements that come with them cannot be checked.
+    if _list_sources(policy) != _list_sources(closest.policy):
+        policy = replace(closest.policy, denials=policy.denials)
+    after = replace(closest.rules, policy=policy, approvals=proposed.approvals)
     side_rules = SideRules(
         before=before.rules,
         sides=tuple(context.rules for context in contexts),

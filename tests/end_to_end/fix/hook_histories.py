@@ -28,7 +28,8 @@ class Event:
     first_policy: str
     rule: dict[str, str]
     entry: dict[str, str | None]
-    needs_token: bool = False
+    gadget_status: int = 0
+    """If set, the registry refuses acme/gadget with this HTTP status."""
 
 
 def list_events(team: Team) -> dict[str, Event]:
@@ -38,7 +39,8 @@ def list_events(team: Team) -> dict[str, Event]:
     gadget_root = {"new/main.tf": render_configuration({"acme/gadget": ""}), f"new/{LOCK_FILE}": render("old gadget")}
     own_build = {_LOCK: render("new", team.project.releases[OWN].packages[LINUX].h1)}
     key_ban = render_rule("deny", f'signing_key = "{"A" * 40}"', 'reason = "Leaked"')
-    private = Event(pin, {}, gadget_root, needs_token=True)
+    origin_rules = render_rule("sources", "with_origin = true") + render_rule("require", "origin = true")
+    private = Event(pin, {}, gadget_root, gadget_status=401)
     return {
         "none": Event(pin, {}, upgrade),
         "added pin": Event(pin, {POLICY: both_pins}, rotation),
@@ -53,6 +55,9 @@ def list_events(team: Team) -> dict[str, Event]:
         "approval": Event(pin, {APPROVALS: render_approval(team, version="1.1.0")}, own_build),
         "bad hash": Event(pin, {}, {_LOCK: render("new", PLANTED_ZH)}),
         "401": private,
+        "404": replace(private, gadget_status=404),
+        "origin required": Event("", {POLICY: origin_rules}, upgrade),
+        "origin required, new ban": Event("", {POLICY: origin_rules + render_ban("1.1.0")}, upgrade),
         "401, key ban": replace(private, first_policy=pin + key_ban),
         "stale lock": Event(pin, {}, {"prod/main.tf": require_widget("~> 1.1") + BACKEND}),
         "deleted lock": Event(pin, {}, {_LOCK: None}),
@@ -70,7 +75,7 @@ class History:
         self._project = project
         self._event = list_events(self.team)[event_name]
         self._numbers = count()
-        self._world = project.publish("old", "new", ROTATED, "old gadget")
+        self._world = project.publish("old", "new", ROTATED, "old gadget", mirrored=["old", "new"])
         project.server.serve(self._respond)
 
         project.write({POLICY: self._event.first_policy, "prod/things.tf": _RESOURCES})
@@ -105,8 +110,8 @@ class History:
         return pre_commit.run_git(_complete(step), start)[1]
 
     def _respond(self, host, path, headers) -> Response:
-        if self._event.needs_token and "/gadget/" in path:
-            return Response.from_status(401)
+        if self._event.gadget_status and "/gadget/" in path:
+            return Response.from_status(self._event.gadget_status)
         return self._world.respond(host, path)
 
     def _run_git(self, step: str) -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.fix.hook_histories import HOOKS, History
-from end_to_end.fix_project import PLANTED_ZH, Project
+from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, Project
 from simulation.reports import Run
 
 TABLE = tomllib.loads(Path(__file__).with_name("hook_table.toml").read_text())
@@ -98,6 +98,7 @@ def test_honest_merge_of_a_rule_gets_one_short_warning(project: Project, event: 
         ("no pin", {"change-new-signer"}),
         ("first pin", {"change-new-signer"}),
         ("401", {"merged-entry-skipped"}),
+        ("404", {"merged-entry-skipped"}),
         ("stale lock", {"version-not-allowed"}),
         ("deleted required lock", {"entry-removed"}),
     ],
@@ -138,3 +139,26 @@ def test_fix_hook_repairs_only_the_authors_work(project: Project, flow: str, eve
     history, run = play(project, flow, event, "lockwarden-fix")
     assert name_outcome(history, run) == "blocks"
     assert (PLANTED_ZH not in project.read_lock("prod")) is is_repaired
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize(("event", "is_denied"), [("origin required", False), ("origin required, new ban", True)])
+def test_own_requirement_waits_for_the_source_that_comes_with_it(project: Project, event: str, is_denied: bool) -> None:
+    history = History(project, event)
+    *steps, push = TABLE["later push with its rule"]["steps"]
+    history.play(*steps)
+    run = history.run_hook(push, "lockwarden", f"--source={MIRROR_URL}")
+    assert "origin-required" not in run.codes
+    assert ("version-denied" in run.codes) is is_denied
+
+
+@pytest.mark.integration
+def test_own_ban_is_corrected_by_pushing_the_policy_first(project: Project) -> None:
+    history = History(project, "new ban")
+    history.play("git switch work", "commit the rule", "git push origin work")
+    history.play("commit the old rule", "commit the entry")
+    assert "push that commit first" in history.run_hook("git push origin work").text
+    history.play("git switch --detach HEAD~")
+    assert history.run_hook("git push origin HEAD:work").code == 0
+    history.play("git switch work")
+    assert history.run_hook("git push origin work").code == 0

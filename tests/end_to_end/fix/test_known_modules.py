@@ -189,3 +189,21 @@ def test_option_needs_a_base_and_the_configuration(team: Team, options: list[str
 )
 def test_host_of_an_ambiguous_url_is_unknown(url: str, host: str) -> None:
     assert get_contacted_host(url) == host
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize("is_inherited", [False, True])
+def test_fix_hook_reads_modules_in_a_merge(team: Team, is_inherited: bool) -> None:
+    newer_call = render_call(f"https://{MODULE_HOST}/2.0.0.zip")
+    team.git("branch", "work")
+    if is_inherited:
+        call(team, newer_call)
+    team.merge({"README.md": "Text\n"})
+    team.git("switch", "work")
+    team.git("merge", "--no-ff", "--no-commit", "-")
+    call(team, newer_call)
+    team.git("add", "--all")
+
+    output = team.run("fix", "--names-follow", "--", *team.git("diff", "--staged", "--name-only").split()).out
+    assert ("warning[version-not-allowed]" in output) is is_inherited
+    assert bool(team.git("diff")) is not is_inherited

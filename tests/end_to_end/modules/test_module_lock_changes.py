@@ -222,3 +222,23 @@ def test_submodule_cannot_override_module_lock(sources: Sources, tree: PullReque
     tree.git("rm", "-r", "--quiet", "infra")
     tree.git("-c", "protocol.file.allow=always", "submodule", "--quiet", "add", str(submodule.folder), "infra")
     assert codes(check_modules(tree, "--base=HEAD", "infra", expected=1))["oci"] == ["module-moved"]
+
+
+@pytest.mark.integration
+@pytest.mark.parametrize(("is_on_main", "exit_code"), [(True, 0), (False, 1)])
+def test_push_hook_accepts_only_an_inherited_relock(
+    sources: Sources, tree: PullRequest, is_on_main: bool, exit_code: int
+) -> None:
+    tree.git("commit", "--allow-empty", "--message=Note")
+    tree.git("update-ref", "refs/remotes/origin/main", "HEAD")
+    sources.push(SECOND)
+    relock(tree)
+    tree.commit("relocked")
+    if is_on_main:
+        tree.git("update-ref", "refs/remotes/origin/main", "HEAD")
+    (tree.folder / LOCK).write_text((tree.folder / LOCK).read_text() + "# Edited\n")
+    tree.commit("edited")
+
+    push = {"PRE_COMMIT_FROM_REF": "HEAD~3", "PRE_COMMIT_TO_REF": "HEAD", "PRE_COMMIT_REMOTE_NAME": "origin"}
+    hook = ("check", "--modules", "--names-follow", "--base=HEAD", "--", LOCK)
+    tree.lockwarden.run(*hook, folder=tree.folder, expected=exit_code, **push)

@@ -156,3 +156,21 @@ def test_new_root_succeeds_only_the_closest_of_two_deleted_ones() -> None:
 def test_unclosed_backend_block_still_shows_its_state() -> None:
     text = b'terraform {\n  backend "s3" {\n    key = "app"\n'
     assert moves(RootContent.parse("new", [text], ""), RootContent.parse("old", [text], ""))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "module", "is_move"),
+    [
+        ("stage", "staging", "site", True),
+        ("production", "prod", "site", True),
+        ("billing", "search", "site", False),
+        ("app1", "app10", "site", False),
+        ("data", "datadog", "monitoring/dashboards", False),
+    ],
+)
+def test_small_root_is_recognised_under_another_spelling(old: str, new: str, module: str, is_move: bool) -> None:
+    def call(name: str, source: str) -> RootContent:
+        text = f'module "{source}" {{\nsource = "{source}"\nenvironment = "{name}"\ndomain = "{name}.example.test"\n}}'
+        return RootContent.parse(name, [text.encode()], "")
+
+    assert moves(call(new, module), call(old, "site")) is is_move

@@ -17,7 +17,7 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.roots import resolve_path
 
 
-class PinAdvisor:
+class TargetAdvisor:
     def __init__(self, finder: ContextFinder) -> None:
         self._finder = finder
         self._targets: dict[Path, list[Baseline]] = {}
