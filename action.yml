@@ -28,8 +28,7 @@ inputs:
   cache:
     description: >-
       Reuse the hashes that push and schedule runs of the default branch have computed, instead of downloading those
-      packages again. This trusts every workflow that runs on that branch. Pull requests use the cache only on
-      pull_request_target, and never save it.
+      packages again. This trusts every workflow that runs on that branch. Pull requests never save the cache.
     default: "false"
   python-version:
     description: Python version to run Lockwarden with.

@@ -18,31 +18,16 @@ if [ "$CACHE" != true ]; then
   exit 2
 fi
 
-# GitHub prefers a cache of the run's own ref, and a pull request can write one for its merge ref or in a merge queue.
-# So only runs on the default branch restore. A workflow expression would ignore the case of the branch's name.
-restores=false
-saves=false
-if [ "$EVENT" = schedule ] || [ "$REF" = "refs/heads/$DEFAULT_BRANCH" ]; then
-  case $EVENT in
-    push | schedule) restores=true saves=true ;;
-    workflow_dispatch) restores=true ;;
-    pull_request_target)
-      # A pull request's run can also read the caches of its target branch.
-      if [ "$TARGET_BRANCH" = "$DEFAULT_BRANCH" ]; then
-        restores=true
-      fi
-      ;;
-  esac
-fi
-
-if [ "$restores" = false ]; then
-  echo "::notice::Lockwarden does not use its cache in this run, because a pull request could have written it." \
-    "Only push, schedule, workflow_dispatch and pull_request_target events of the default branch use the cache."
+# GitHub prefers a cache of the run's own ref. Whoever can write one can also edit the workflow of such a run.
+# The exception is pull_request_target, which runs the default branch's workflow, but reads its target's caches too.
+if [ "$EVENT" = pull_request_target ] && [ "$TARGET_BRANCH" != "$DEFAULT_BRANCH" ]; then
+  echo "::notice::Lockwarden does not use its cache, because the target branch could have written it."
   exit 0
 fi
-
 printf 'directory=%s\n' "$CACHE_DIRECTORY" >>"$GITHUB_OUTPUT"
-if [ "$saves" = true ]; then
+
+# A schedule always runs on the default branch. A workflow expression would ignore the case of the branch's name.
+if [ "$EVENT" = schedule ] || { [ "$EVENT" = push ] && [ "$REF" = "refs/heads/$DEFAULT_BRANCH" ]; }; then
   # GitHub never overwrites a cache, and one run can have several jobs and attempts.
   printf 'save-key=lockwarden-hashes-%s\n' "$GITHUB_RUN_ID-$RANDOM-$RANDOM" >>"$GITHUB_OUTPUT"
 fi

@@ -75,7 +75,12 @@ def _list_merged_rules(result: RunResult) -> list[str]:
 def _list_edits(result: RunResult) -> list[str]:
     if result.rules is None:
         return []
-    return [change.text for edit in result.rules.edits for change in edit.changes]
+    # One block can change several scopes.
+    texts: dict[object, str] = {}
+    for edit in result.rules.edits:
+        for change in edit.changes:
+            texts.setdefault(change.new_rule or change.old_rule, change.text)
+    return list(texts.values())
 
 
 def _sort_by_relevance(texts: list[str], entry: LockedProvider) -> list[str]:

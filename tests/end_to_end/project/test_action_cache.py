@@ -59,15 +59,15 @@ def repository(project: Project, tmp_path: Path) -> Repository:
         (Event("workflow_dispatch"), ["restore"]),
         (REQUIRED_CHECK, ["restore"]),
         (Event("pull_request_target", target="feature"), []),
-        (PULL_REQUEST, []),
-        (Event("pull_request", target="main"), []),  # A merged pull request has its target's ref.
-        (MERGE_QUEUE, []),
-        (Event("workflow_run"), []),
-        (Event("issue_comment"), []),
-        (Event("workflow_dispatch", "refs/heads/feature"), []),
-        (Event("push", "refs/heads/Main"), []),
-        (Event("push", "refs/tags/main"), []),
-        (Event("push", default_branch="trunk"), []),
+        (PULL_REQUEST, ["restore"]),
+        (Event("pull_request", target="main"), ["restore"]),  # A merged pull request has its target's ref.
+        (MERGE_QUEUE, ["restore"]),
+        (Event("workflow_run"), ["restore"]),
+        (Event("issue_comment"), ["restore"]),
+        (Event("workflow_dispatch", "refs/heads/feature"), ["restore"]),
+        (Event("push", "refs/heads/Main"), ["restore"]),
+        (Event("push", "refs/tags/main"), ["restore"]),
+        (Event("push", default_branch="trunk"), ["restore"]),
     ],
     ids=str,
 )
@@ -106,20 +106,21 @@ def test_cache_grows_only_on_main_and_hides_no_finding(repository: Repository) -
     assert repository.count_downloads(REQUIRED_CHECK, expected=1) == 0
 
     repository.lock("prod", "new")
+    assert repository.count_downloads(PULL_REQUEST) == 0
     assert repository.count_downloads(Event("schedule")) == 0
     repository.project.publish("linux replaced", "new")
     repository.count_downloads(Event("schedule"), expected=1)
 
 
 @pytest.mark.integration
-def test_pull_request_cannot_plant_a_cache(repository: Repository) -> None:
+def test_pull_request_cannot_plant_a_cache_for_the_required_check(repository: Repository) -> None:
     """The planted cache is a valid one with its key, so a run that read it would download nothing."""
     repository.count_downloads(PUSH)
     (cache,) = repository.service.saved
     repository.lock("prod", "old")
     for event in (PULL_REQUEST, MERGE_QUEUE):
         cache.ref = event.ref
-        assert repository.count_downloads(event) == EVERY_PACKAGE
+        assert repository.count_downloads(REQUIRED_CHECK) == EVERY_PACKAGE
 
     for file, (content, mode) in cache.files.items():
         copy = repository.project.directory / file.relative_to(repository.runner.temporary)
