@@ -61,13 +61,15 @@ def find_folds(findings: Iterable[Finding]) -> Iterator[Fold]:
     remaining = [finding for finding in findings if finding.ignored_by is None]
     for fault in FAULTS:
         causes = [finding for finding in remaining if _is_cause(finding, fault)]
+        effects = [finding for finding in remaining if finding.code in fault.effects]
+        if fault.needs_same_plan:
+            causes = [cause for cause in causes if any(_has_same_plan(effect, cause) for effect in effects)]
         if not causes:
             continue
         if fault.remedies:
             causes.sort(key=lambda finding: list(fault.causes).index(finding.code))
         else:
             del causes[1:]  # Two rules or two sources can object for different reasons.
-        effects = [finding for finding in remaining if finding.code in fault.effects]
         if fault.needs_same_plan:
             effects = [effect for effect in effects if _has_same_plan(effect, causes[0])]
         # What decides the exit code must not disappear behind a warning that does not. Hashes are still counted.

@@ -136,6 +136,7 @@ def test_partial_clone_error_has_working_hint(home: Home, work: WorkTree) -> Non
         assert error.code == "missing-object"
         assert "git fetch --refetch --no-filter" in error.hint
         assert "fsck" not in error.hint
+        assert clone.repository().git.is_partial_clone()
         clone.git("fetch", "--quiet", "--refetch", "--no-filter")
         assert clone.read_at("HEAD~1") == lock_text("h1:one")
 
@@ -151,7 +152,9 @@ def test_missing_and_corrupt_objects_have_distinct_codes(work: WorkTree) -> None
         file.write_bytes(broken)
         assert expect_error(work, "HEAD").code == "damaged"
     file.unlink()
-    assert expect_error(work, "HEAD").code == "missing-object"
+    error = expect_error(work, "HEAD")
+    assert error.code == "missing-object"
+    assert "git fsck" in error.hint
 
 
 def test_object_id_mismatch_is_reported_as_damaged(work: WorkTree) -> None:

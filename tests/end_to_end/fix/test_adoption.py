@@ -27,7 +27,7 @@ from end_to_end.fix_project import (
     require_widget,
 )
 from end_to_end.live_review import LiveRepository
-from end_to_end.rule_changes import BACKEND, POLICY, Team
+from end_to_end.rule_changes import BACKEND, POLICY, Team, render_ban
 from fakes.driver import Driver
 
 from lockwarden.demo.keys import KeyMaker
@@ -93,6 +93,17 @@ def test_missing_build_does_not_hide_a_mismatch_on_another_platform(legacy_team:
     legacy_team.project.write({f"legacy/{LOCK_FILE}": render_header() + entry})
     output = legacy_team.run("check", "--platform", LINUX, "--platform", DARWIN, "legacy", expected=1).out
     assert list_codes(output).count("install-fails") == 2
+    assert sum(DARWIN in hint and "`lockwarden" not in hint for hint in list_hints(output)) == 1
+
+
+@pytest.mark.integration
+def test_team_can_accept_the_missing_build(legacy_team: Team) -> None:
+    policy = legacy_team.run("init").out
+    legacy_team.merge({POLICY: policy})
+    assert list_codes(legacy_team.run("check").out) == ["install-fails"]
+    ignore = render_rule("ignore", 'codes = ["platform-missing", "install-fails"]', 'reason = "x"')
+    legacy_team.merge({POLICY: policy + ignore})
+    assert list_codes(legacy_team.run("check").out) == []
 
 
 # Roots that need no lock file
@@ -136,8 +147,12 @@ def test_fix_creates_an_unwanted_lock_file_only_on_request(two_roots: Team, argu
 @pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "policy",
-    [ignore_templates() + render_rule("require", "lock_file = true"), ignore_templates('until = "2020-01-01"')],
-    ids=["required", "expired"],
+    [
+        ignore_templates() + render_rule("require", "lock_file = true"),
+        ignore_templates('until = "2020-01-01"'),
+        ignore_templates().replace("lock-file-missing", "denial-unchecked") + render_ban("1.0.0"),
+    ],
+    ids=["required", "expired", "other code"],
 )
 def test_fix_creates_the_lock_file_if_the_ignore_block_does_not_apply(two_roots: Team, policy: str) -> None:
     add_unlocked_roots(two_roots, policy)
