@@ -18,6 +18,7 @@ from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.text import shorten_middle
 from lockwarden.tui.review.hash_table import HashTable
 from lockwarden.tui.state.review_state import Tab
+from lockwarden.tui.widgets.painting import FrameMixin
 from lockwarden.tui.widgets.prose_view import Prose, ProseView
 
 _META_TAB: Final = "tab"
@@ -25,7 +26,7 @@ _TITLE_MARGIN: Final = 6
 _MIN_NAME_WIDTH: Final = 16
 
 
-class TextTab(VerticalScroll, can_focus=True):
+class TextTab(FrameMixin, VerticalScroll, can_focus=True):
     """Scrollable text, for the diff, the platforms, and rows that have no hashes."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -37,8 +38,8 @@ class TextTab(VerticalScroll, can_focus=True):
         Binding("enter", "screen.detail", "Fold or unfold", show=False, id="review.detail"),
     ]
 
-    def __init__(self) -> None:
-        super().__init__(id="text-tab")
+    def __init__(self, *, id: str) -> None:  # noqa: A002
+        super().__init__(id=id)
         self._topic: object = None
         self._inputs: tuple[object, ...] = ()
 
@@ -52,11 +53,14 @@ class TextTab(VerticalScroll, can_focus=True):
             return
         self._topic, self._inputs = topic, inputs
         self.query_one(ProseView).show(prose)
-        if not is_same_topic:
+        if not is_same_topic and self.scroll_offset.y:
             self.scroll_home(animate=False)
 
+    def watch_has_focus(self, _has_focus: bool) -> None:
+        """Skip Textual's restyling. Only the pane's border shows this focus."""
 
-class DetailPane(Vertical):
+
+class DetailPane(FrameMixin, Vertical):
     class TabChosen(Message):
         def __init__(self, tab: Tab) -> None:
             super().__init__()
@@ -68,7 +72,9 @@ class DetailPane(Vertical):
     explanation = query_one("#explanation", ProseView)
     table = query_one(HashTable)
     reason = query_one("#reason", ProseView)
-    text = query_one(TextTab)
+    text = query_one("#text-tab", TextTab)
+    diff = query_one("#diff-tab", TextTab)
+    """Separate from `text`, so that a long diff is not rendered again after a look at another tab."""
     keys = query_one(KeyTab)
 
     def __init__(self, columns: tuple[str, ...]) -> None:
@@ -80,19 +86,30 @@ class DetailPane(Vertical):
         yield ProseView(id="explanation")
         yield HashTable(self._columns)
         yield ProseView(id="reason")
-        yield TextTab()
+        yield TextTab(id="text-tab")
+        yield TextTab(id="diff-tab")
         yield KeyTab()
 
     def show_body(self, body: Widget) -> None:
-        """Show one of `table`, `text` and `keys`."""
-        for widget in (self.table, self.text, self.keys):
+        """Show one of `table`, `text`, `diff` and `keys`."""
+        for widget in (self.table, self.text, self.diff, self.keys):
             widget.display = widget is body
+
+    def follow_focus(self, focused: Widget | None) -> None:
+        """Highlight the border. With `:focus-within`, each change of tab would restyle all tabs."""
+        is_active = focused is not None and self in focused.ancestors
+        if is_active != self.has_class("-active"):
+            self.set_class(is_active, "-active", update=False)
+            self.app.stylesheet.apply(self)
+
+    def on_mount(self) -> None:
+        self.watch(self.screen, "focused", self.follow_focus)
 
     @property
     def focus_target(self) -> Widget:
         if self.keys.display:
             return self.query_one(KeyList)
-        return self.table if self.table.display else self.text
+        return next(body for body in (self.table, self.text, self.diff) if body.display)
 
     def set_titles(self, name_within: Callable[[int], str], tab: Tab, subtitle: str) -> None:
         """Put the root's name and the tabs in the top border. Setting a title repaints the whole pane."""

@@ -88,7 +88,8 @@ class ReviewRenderer:
         update_if_changed(banner, content)
         banner.display = bool(content)
         needs_room = state.tab is not Tab.HASHES or self._screen.app.size.height < _MIN_HEIGHT_FOR_BOTH
-        self._screen.query_one(ReviewList).set_class(state.pane is Pane.DETAIL and needs_room, "-short")
+        is_stacked = not self._screen.has_class("-beside")
+        self._screen.query_one(ReviewList).set_class(is_stacked and state.pane is Pane.DETAIL and needs_room, "-short")
 
         problem = state.filter.problem
         if state.filter.active and not view.listing.rows and not problem:
@@ -132,9 +133,10 @@ class ReviewRenderer:
             if hash_row is not None and state.is_hash_focused:
                 pane.reason.show(lambda width: tuple(render_main_reason(provider, hash_row, width)))
         else:
-            pane.show_body(pane.text)
+            body = pane.diff if state.tab is Tab.DIFF else pane.text
+            pane.show_body(body)
             topic = (state.tab, state.row, state.root, state.provider, state.is_diff_unfolded)
-            pane.text.show(topic, (view.listing,), lambda width: tuple(_render_text_tab(view, width)))
+            body.show(topic, (view.listing,), lambda width: tuple(_render_text_tab(view, width)))
 
     def _draw_hashes(self, pane: DetailPane, state: ReviewState, review: Review, provider: ProviderReview) -> None:
         rows = transitions.get_visible_rows(state, provider)

@@ -20,7 +20,7 @@ from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.columns import GAP, Column, ColumnName, choose_hash_columns
 from lockwarden.tui.render.styles import DASH, STYLES, ColorRole, get_result_indicator
 from lockwarden.tui.render.text import escape_and_limit, shorten, shorten_hash
-from lockwarden.tui.widgets.line_list import LineList
+from lockwarden.tui.widgets.line_list import MAX_CACHED_ENTRIES, LineList
 
 _CHANGE_SIGNS: Final = {Moved.ADDED: "+", Moved.REMOVED: "-"}
 _Cell = tuple[str, str]
@@ -99,7 +99,8 @@ class HashTable(LineList[HashKey]):
         if compared != self._compared:
             self.refresh()
         self._lines, self._compared = {line.key: line for line in lines}, compared
-        self._row_cache = {key: drawn for key, drawn in self._row_cache.items() if key in self._lines}
+        if len(self._row_cache) > MAX_CACHED_ENTRIES:
+            self._row_cache.clear()
         self.show_entries(tuple(self._lines), selected)
 
     @property
@@ -146,7 +147,7 @@ def _render_row(cells: Sequence[_Cell], columns: Sequence[Column]) -> Content:
             spans.append(Span(len(text), len(text) + len(escaped), style))
         gap = 0 if column is columns[-1] else GAP
         text += escaped + " " * (gap + max(0, column.width - cell_len(escaped)))
-    return Content(text, spans)
+    return Content(text, spans, strip_control_codes=False)  # They are escaped.
 
 
 def _build_cell(line: HashLine, column: Column) -> _Cell:

@@ -33,6 +33,7 @@ class LineKey(NamedTuple):
 class ReviewList(LineList[LineKey]):
     """Shows rows that take one or more lines. The cursor stops at the first line of each row except headings."""
 
+    is_always_confirmed = True
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("left", "screen.pane_left", "List", show=False, id="review.pane_left"),
         Binding("right", "screen.pane_right", "Details", show=False, id="review.pane_right"),

@@ -89,7 +89,7 @@ class BaseScreen(GuardedScreen[None]):
         self._disabled_notice = ("", "")
         with use_keys_of(self):
             text = render_hint_text(message)
-        for line in self.query(Notice):
+        for line in self.query_children(Notice):
             line.show_message(text, self.lockwarden.message_seconds)
 
     def note_user_input(self) -> None:
@@ -98,10 +98,10 @@ class BaseScreen(GuardedScreen[None]):
 
     def hide_message(self) -> None:
         self._disabled_notice = ("", "")
-        for line in self.query(Notice):
+        for line in self.query_children(Notice):
             line.hide()
 
     def on_resize(self) -> None:
         """Fit the current message to the new width."""
-        for line in self.query(Notice):
+        for line in self.query_children(Notice):
             line.fit()

@@ -108,6 +108,7 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     """Whether there is a change to review, which splits the results into sections."""
     finish: Finish | None = None
     """Set if every problem of the change is solved, and only Git commands remain."""
+    _upgrades: dict[tuple[str, ProviderAddress], Upgrade | None] = msgspec.field(default_factory=dict)
     _locked: dict[ProviderAddress, LockedVersions] = msgspec.field(default_factory=dict)
 
     def get_upgrade(self, entry: RootEntry) -> Upgrade | None:
@@ -119,8 +120,10 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False, dict=True):
             groups = (group for group in self.groups if group.key.address == address)
             entries = (other for group in groups for other in group.entries if other.provider is not None)
             self._locked[address] = index_locked_versions(other.review.lock_file for other in entries)
-        (own,) = group_entries([entry])
-        return summarize_upgrade(own, self._locked[address])
+        if (entry.path, address) not in self._upgrades:
+            (own,) = group_entries([entry])
+            self._upgrades[entry.path, address] = summarize_upgrade(own, self._locked[address])
+        return self._upgrades[entry.path, address]
 
     def get_section(self, path: Path, address: ProviderAddress | None = None) -> Section | None:
         """Return the section of an entry, or of a root's own problems. Return None if there is no change."""

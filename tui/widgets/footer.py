@@ -72,7 +72,7 @@ class KeyFooter(Widget, can_focus=False):
 
     def _handle_bindings_update(self, screen: Screen[object]) -> None:
         if self.is_attached and screen is self.screen:
-            self.call_after_refresh(self._draw)
+            self._draw()
 
     def on_resize(self) -> None:
         self._draw()

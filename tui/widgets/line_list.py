@@ -6,7 +6,7 @@ from abc import abstractmethod
 from collections import deque
 from collections.abc import Hashable, Sequence
 from itertools import chain
-from typing import TYPE_CHECKING, ClassVar, Final, Generic, TypeVar
+from typing import ClassVar, Final, Generic, NamedTuple, TypeVar
 
 from textual import events
 from textual.binding import Binding, BindingType
@@ -18,19 +18,23 @@ from textual.style import Style
 from textual.widget import Widget
 
 from lockwarden.tui.widgets.drawing import StripRenderer
+from lockwarden.tui.widgets.painting import AnyWidget, render_with_blanks
 
 KeyT = TypeVar("KeyT", bound=Hashable)
-_CACHED_SCREENS: Final = 4
+MAX_CACHED_ENTRIES: Final = 500
 
 
-# Textual inherits default styles from the first widget base, so this mixin must not be one at run time.
-if TYPE_CHECKING:
-    _AnyWidget = Widget
-else:
-    _AnyWidget = object
+class _Paint(NamedTuple):
+    """What all lines of one repaint share. Asking Textual for each line would be slow."""
+
+    width: int
+    top: int
+    theme: str
+    style: Style
+    has_text_selection: bool
 
 
-class ReverseVideoMixin(_AnyWidget):
+class ReverseVideoMixin(AnyWidget):
     """Restores the `reverse` text style, which Textual omits from component styles."""
 
     def get_visual_style(self, *component_classes: str, partial: bool = False) -> Style:
@@ -74,9 +78,10 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         """Cursor moves that the parent has not confirmed yet."""
         self._painted: dict[KeyT, Content] = {}
         """The content currently on screen, by key."""
+        self._paint: _Paint | None = None
         self._renderer = StripRenderer(self, self._get_style)
         self._strips: dict[KeyT, tuple[Content, tuple[str, Style], int, list[Strip]]] = {}
-        """Each visible entry's last rendered strips, with their inputs."""
+        """Each recent entry's last rendered strips, with their inputs."""
 
     @abstractmethod
     def render_entry(self, key: KeyT, width: int) -> Content:
@@ -88,6 +93,8 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         """The number of lines per entry."""
 
     header_height: ClassVar[int] = 0
+    is_always_confirmed: ClassVar[bool] = False
+    """Whether the parent calls `show_entries` after each move, so that one repaint can cover both widgets."""
 
     def render_header(self, width: int) -> Content:  # noqa: ARG002
         return Content("")
@@ -141,7 +148,15 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         return keys.index(self._cursor) * self.entry_height - self.scroll_offset.y if self._cursor in keys else None
 
     def _update_virtual_size(self) -> None:
-        self.virtual_size = Size(0, self.header_height + len(self._keys) * self.entry_height)
+        size = Size(0, self.header_height + len(self._keys) * self.entry_height)
+        if size == self.virtual_size:
+            return
+        # If the entries decide neither the widget's height nor a scroll bar, a new layout would change nothing.
+        always_fits = max(size.height, self.virtual_size.height) <= self.size.height
+        if always_fits and not self.styles.is_auto_height:
+            self.set_reactive(Widget.virtual_size, size)
+        else:
+            self.virtual_size = size
 
     @property
     def _body_height(self) -> int:
@@ -164,21 +179,20 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
             if self.get_owner(painted) in (self._cursor, key):
                 del self._painted[painted]
         self._cursor = key
-        self._refresh_changed()
         return True
 
     def _refresh_changed(self) -> None:
         """Repaint the visible entries whose content changed."""
         height, width = self.entry_height, self.line_width
         first = self.scroll_offset.y // height
-        last = (self.scroll_offset.y + self._body_height) // height
+        last = (self.scroll_offset.y + self._body_height - 1) // height
         for index, key in enumerate(self._keys[first : last + 1], start=first):
             if self._painted.get(key) is not self.render_entry(key, width):
                 self.refresh_lines(self.header_height + index * height, height)
 
     def _show_cursor(self) -> None:
         """Scroll to the cursor's entry, with the lines that continue it and any heading directly above it."""
-        if self._cursor not in self._keys:
+        if not self.max_scroll_y or self._cursor not in self._keys:
             return
         keys, height, headers = self._keys, self.entry_height, self.header_height
         first = last = index = keys.index(self._cursor)
@@ -194,35 +208,64 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
     def on_resize(self) -> None:
         """Redraw for the new size and keep the cursor in view."""
         self._update_virtual_size()
-        self.refresh()
+        self._refresh_changed()
         self._show_cursor()
 
+    def render_lines(self, crop: Region) -> list[Strip]:
+        gutter, size = self.styles.gutter, self.region.size
+        before, self._paint = self._paint, self._measure_paint()
+        if before is None or before.width != self._paint.width:  # A scroll bar narrows the lines without a resize.
+            self._styles_cache.clear()
+        render = super().render_lines
+        if not any(gutter) and crop.width == size.width:
+            render = self._render_without_frame
+        used = self.header_height + max(0, len(self._keys) * self.entry_height - self._paint.top)
+        return render_with_blanks(render, crop, range(gutter.top + used, size.height - gutter.bottom))
+
+    def _render_without_frame(self, crop: Region) -> list[Strip]:
+        """Textual would copy each strip, and so lose what the strip has cached for the terminal."""
+        background = self.background_colors[1]
+        padding = Style(background=background).rich_style
+        strips = [self.render_line(y).adjust_cell_length(crop.width, padding) for y in crop.line_range]
+        for line_filter in self.get_line_filters():
+            strips = [strip.apply_filter(line_filter, background) for strip in strips]
+        return strips
+
+    def _measure_paint(self) -> _Paint:
+        return _Paint(
+            width=self.line_width,
+            top=self.scroll_offset.y,
+            theme=self.app.theme,
+            style=self.get_visual_style("line-list--line"),
+            has_text_selection=self.text_selection is not None,
+        )
+
     def render_line(self, y: int) -> Strip:
-        width, height, headers = self.line_width, self.entry_height, self.header_height
+        paint = self._paint or self._measure_paint()
+        width, height, headers = paint.width, self.entry_height, self.header_height
         if y < headers:
             style = self.get_visual_style("line-list--header")
             return self._renderer.render_strips(self.render_header(width), style, width, headers)[y]
-        index, line = divmod(self.scroll_offset.y + y - headers, height)
+        index, line = divmod(paint.top + y - headers, height)
         if index >= len(self._keys):
-            return Strip.blank(width, self.get_visual_style("line-list--line").rich_style)
-        key = self._keys[index]
+            return Strip.blank(width, paint.style.rich_style)
+        key, style = self._keys[index], paint.style
         if self.get_owner(key) == self._cursor:
             style = self.get_visual_style("line-list--line", "line-list--selected")
-        else:
-            style = self.get_visual_style("line-list--line")
         content = self.render_entry(key, width)
         self._painted[key] = content
-        strips = self._get_strips(key, content, style, width)
+        strips = self._get_strips(key, content, style, paint)
         return strips[line] if line < len(strips) else Strip.blank(width)
 
-    def _get_strips(self, key: KeyT, content: Content, style: Style, width: int) -> list[Strip]:
+    def _get_strips(self, key: KeyT, content: Content, style: Style, paint: _Paint) -> list[Strip]:
         """Return an entry's strips, rendering them only if its content, style or width changed."""
-        if self.text_selection is not None:
+        width = paint.width
+        if paint.has_text_selection:
             return self._renderer.render_strips(content, style, width, self.entry_height)
-        appearance = (self.app.theme, style)
+        appearance = (paint.theme, style)
         cached = self._strips.get(key)
         if cached is None or cached[0] is not content or cached[1] != appearance or cached[2] != width:
-            if len(self._strips) > _CACHED_SCREENS * max(1, self._body_height):
+            if len(self._strips) > MAX_CACHED_ENTRIES:
                 self._strips.clear()
             cached = (
                 content,
@@ -260,6 +303,8 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         if key is not None and key != self._cursor:
             self._pending_moves.append(key)
             self._set_cursor(key)
+            if not self.is_always_confirmed:
+                self._refresh_changed()
             self._show_cursor()
             self.post_selection(key, opened=False)
 

@@ -53,7 +53,8 @@ class Notice(Static):
 
     def hide(self) -> None:
         self._stop_timer()
-        self._set_message(EMPTY)
+        if self._message:
+            self._set_message(EMPTY)
 
     def fit(self) -> None:
         """Redisplay the message after a resize."""

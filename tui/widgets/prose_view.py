@@ -6,7 +6,7 @@ from rich.segment import Segment
 from textual.app import ComposeResult, RenderResult
 from textual.containers import VerticalScroll
 from textual.content import Content
-from textual.geometry import Size
+from textual.geometry import Region, Size
 from textual.strip import Strip
 from textual.widget import Widget
 
@@ -15,13 +15,14 @@ from lockwarden.tui.render.review import render_placeholder
 from lockwarden.tui.render.text import join_lines
 from lockwarden.tui.state.placeholders import Placeholder
 from lockwarden.tui.widgets.drawing import StripRenderer, is_simple_line
+from lockwarden.tui.widgets.painting import SingleLayoutMixin
 
 Rows = tuple[Content, ...]
 Prose = Callable[[int], Content | Rows]
 """Returns the content for a width in cells, as one block or as lines. No line may exceed the width."""
 
 
-class ProseView(Widget):
+class ProseView(SingleLayoutMixin, Widget):
     """Displays the output of a `Prose` callback at the current width."""
 
     DEFAULT_CSS = """
@@ -37,6 +38,8 @@ class ProseView(Widget):
         self._wrapped: tuple[int, Rows] = (-1, (Content(""),))
         self._fit_cache: tuple[int, Rows, bool] = (-1, (), False)
         """Whether all wrapped lines fit, for the last width and rows checked."""
+        self._paint_width = 0
+        """The width during a repaint. Measuring it for each line would be slow."""
         self._renderer = StripRenderer(self, self._get_style)
 
     def show(self, prose: Prose) -> None:
@@ -69,9 +72,13 @@ class ProseView(Widget):
     def render(self) -> RenderResult:
         return join_lines(*self._lay_out(self.size.width))
 
+    def render_lines(self, crop: Region) -> list[Strip]:
+        self._paint_width = self.size.width
+        return super().render_lines(crop)
+
     def render_line(self, y: int) -> Strip:
         """Render one line, falling back to Textual if text is selected or a line does not fit."""
-        width = self.size.width
+        width = self._paint_width
         rows = self._lay_out(width)
         if self.text_selection is not None or not self._can_render_directly(width, rows):
             return super().render_line(y)
