@@ -7,14 +7,15 @@ pre-commit and Git would do before: hide the unstaged edits, or refuse an unmerg
 import os
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from lockwarden.core.commands.commit_steps import find_unstaged_work
 from lockwarden.core.commands.hook_checks import check_required_lock_files, compare_with_base, validate_edited_rules
-from lockwarden.core.commands.hook_paths import iter_tracked, iter_unnamed_lock_files
-from lockwarden.core.commands.loading import LoadedState, Selection, load_state, mark_other_registries
+from lockwarden.core.commands.hook_paths import iter_unnamed_lock_files
+from lockwarden.core.commands.loading import LoadedState, Selection, add_configurations, mark_other_registries
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.repository import Repository
@@ -29,7 +30,7 @@ from lockwarden.core.workspace.affected_roots import AffectedRoots
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.tracked_lock_files import search_tree
-from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
+from lockwarden.core.workspace.lock_files import LoadedLockFile, capture_load_errors, load_lock_files
 from lockwarden.core.workspace.roots import format_path_from, resolve_path
 from lockwarden.core.workspace.staged_files import find_staged_copies
 from lockwarden.core.workspace.staged_roots import Staged, StagedRoots
@@ -142,28 +143,41 @@ class _CommitLoader:
             by_real_path = ((repository.root_prefix + os.fsdecode(name), path) for name, path in tree.selected.items())
             edited = [path for real_path, path in by_real_path if changed.touches(real_path)]
         named = [path for path in edited if finder.find_repository(Path(path)) is repository]
-        paths = (*named, *iter_unnamed_lock_files(tree, named, self._affected, finder))
+        unnamed = iter_unnamed_lock_files(tree, named, self._affected, finder)
 
         roots = check_required_lock_files(tree, present, self._affected, finder)
-        files = dict(self._load_files(paths, untracked=set(named).difference(iter_tracked(tree))))
+        files = dict(self._load_files(named, unnamed))
         return files, {self._spell(Path(root.lock_path)): root for root in roots}
 
-    def _load_files(self, paths: Iterable[str], untracked: Iterable[str]) -> Iterator[tuple[Path, HookInput]]:
-        names = sorted({str(self._spell(Path(path))) for path in paths})
-        if not names:
-            return
+    def _load_files(self, named: Iterable[str], unnamed: Iterable[str]) -> Iterator[tuple[Path, HookInput]]:
         finder = self._finder
-        state = load_state(Selection(paths=tuple(names), base=finder.base), finder)
+        paths = {self._spell(Path(name)) for name in named}
+        files = [
+            replace(file, context=file.context.committed, is_comparison_deferred=bool(finder.base))
+            for file in self._state.files
+            if Path(file.path) in paths and self._is_loaded_for_hook(file)
+        ]
+        paths.update(self._spell(Path(name)) for name in unnamed)
+        if rest := paths.difference(Path(file.path) for file in files):
+            names = sorted(map(str, rest))
+            files += load_lock_files(names, finder, client=finder.client, defer_comparison=True).files
 
-        # After `git rm --cached`, the hook would miss a file that `git add` brings back.
-        files = {file.path: file for file in state.files}
-        for name in (str(self._spell(Path(path))) for path in untracked):
-            files[name] = attach_context(load_lock_file(name, finder.second_reader, client=finder.client), finder)
-        for file in mark_other_registries(replace(state, files=tuple(files.values())), finder).files:
+        state = add_configurations(LoadedState(selection=Selection(paths=()), files=tuple(files)), finder)
+        for file in mark_other_registries(replace(state, affected=self._affected), finder).files:
             settings = None
             if file.lock_file is not None:
                 settings = self._settings_for(file.lock_file)
             yield Path(file.path), HookInput(file, settings)
+
+    def _is_loaded_for_hook(self, file: LoadedLockFile) -> bool:
+        """Return whether `attach_head` has loaded what the hook would. Loading a thousand files again takes seconds."""
+        lock_file, committed = file.lock_file, file.context.committed
+        if lock_file is None or committed is None:
+            return False
+        # The hook loads these together with the file that they replace.
+        if any(side.is_relocated for side in committed.sides) or Path(file.path).is_symlink():
+            return False
+        return capture_load_errors(partial(self._finder.apply_client_rules, lock_file)).lock_file == lock_file
 
     def _compare_with_index(
         self, repository: Repository, index: StagedPaths, paths: Iterable[Path]

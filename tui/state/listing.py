@@ -192,8 +192,7 @@ class _ListingBuilder:
             key = tuple(concern.kind for concern in row.concerns) if may_fold and is_quiet else group.key
             alike[key].append(block)
 
-        roots = self._overview.roots.values()
-        has_changes = self._section is not Section.CHANGE and any(any(root.changed_part) for root in roots)
+        has_changes = any(group.key.edit is not Edit.NONE for group in self._overview.groups)
         for key, blocks in alike.items():
             has_problem = bool(blocks[0][0].concerns)
             # Without a change to review, the releases that passed are all there is to look at.

@@ -78,17 +78,18 @@ class ChangeFinder:
         if review is None or session.failed:
             return ChangedPart(has_root)
 
-        # 2. The problems that the check of the change reports, although their entries are not edited.
-        suspects = [entry for entry in entries if entry.key.edit is Edit.NONE and entry.summary.concerns]
-        if suspects and path in self._commit.files:
-            providers.update(self._select_checked(suspects, review, self._commit.files[path].file.context))
-        elif suspects and is_affected:
-            providers.update(self._select_checked(suspects, review, review.context))
+        # 2. What the check of the change verifies or reports, although the entry is not edited.
+        unedited = [entry for entry in entries if entry.key.edit is Edit.NONE]
+        if unedited and path in self._commit.files:
+            providers.update(self._select_checked(unedited, review, self._commit.files[path].file.context))
+        elif unedited and is_affected:
+            providers.update(self._select_checked(unedited, review, review.context))
 
         # 3. The problems that the committed rules do not find. With a base, those rules apply already.
         head = find_head_context(review.context)
         if head is not None and head.proposed_rules is not None:
             before = replace(review, context=review.context.with_rules(head.rules))
+            suspects = (entry for entry in unedited if entry.summary.concerns)
             providers.update(entry.key.address for entry in suspects if self._is_broken_by_rules(entry, before))
             if concerns and not has_root:
                 old_problems = list_root_problems(
