@@ -65,7 +65,13 @@ def run_demo(*, in_browser: bool = False, verbose: bool = False, all_scenarios: 
         # The roots get short, relative names. An export must still outlive the temporary directory.
         adapt_setup = partial(replace, export_directory=Path.cwd())
         with contextlib.chdir(top):
-            return run_app(replace(launch, settings=settings, adapt_setup=adapt_setup, prints_result=not in_browser))
+            code = run_app(replace(launch, settings=settings, adapt_setup=adapt_setup, prints_result=not in_browser))
+    if not in_browser:
+        print_styled(
+            "\nThe demo's repository was temporary, so there is nothing to commit.\n"
+            "Run `lockwarden` in your own repository to review its lock files.\n"
+        )
+    return code
 
 
 def prepare_story(story: DemoStory, *, latency: float) -> LaunchOptions:

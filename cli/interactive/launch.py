@@ -84,8 +84,10 @@ def _print_result(app: LockwardenApp) -> None:
 
     lines = [Line(f"Wrote {format_relative_path(path)}") for path in app.written]
     verdict = state_commit_verdict(app.files)
-    # "Passed" above an objection to the commit would be two verdicts.
-    if app.files.exit_code or not verdict.is_objection:
+    # "Passed" above an objection to the commit would be two verdicts, and so would "Failed" above "Ready to commit".
+    if verdict.other_failure:
+        lines.append(Line(verdict.other_failure))
+    elif app.files.exit_code or not verdict.is_objection:
         lines.append(render_conclusion(conclude_session(app.files, app.setup)))
     if verdict.has_passed:
         lines.append(Line(label=verdict.text, styles=(Style.BOLD, Style.GREEN)))

@@ -22,8 +22,7 @@ def rate_result(overview: Overview) -> Attention:
 
 def describe_older_problems(overview: Overview) -> str:
     """Return the text that follows a favourable verdict, such as ", 1 older problem"."""
-    is_favourable = overview.finish is not None or (overview.verdict is not None and overview.verdict.is_ready)
-    if not is_favourable:
+    if not overview.can_commit:
         return ""
     problems = overview.summarize_section(Section.OTHER).problems
     if not problems:
@@ -37,7 +36,7 @@ def describe_older_problems(overview: Overview) -> str:
 def introduce_commands(overview: Overview) -> str:
     """Return the line above the Git commands of `overview.finish`."""
     if overview.verdict is not None and overview.verdict.answer is Answer.RULES_FIRST:
-        return "The hook uses the committed rules, so commit them before the lock files:"
+        return "Make two commits. Merge the first on its own, as CI uses the base's policy:"
     return "To finish, run:"
 
 

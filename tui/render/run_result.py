@@ -6,6 +6,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.reports.model.commit_concerns import is_rejection
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
 from lockwarden.core.reports.model.report import Conclusion
 from lockwarden.core.reports.model.result import FileResult, RunResult
@@ -16,7 +17,7 @@ from lockwarden.core.values.amounts import summarize_names
 from lockwarden.tui.render.checked_sources import list_sources
 from lockwarden.tui.render.result_line import describe_older_problems, introduce_commands, list_results, rate_result
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
-from lockwarden.tui.state.overview import OverviewBuilder
+from lockwarden.tui.state.overview import Overview, OverviewBuilder
 from lockwarden.tui.state.ports import ReviewSetup
 from lockwarden.tui.state.session import Session
 
@@ -73,6 +74,8 @@ class CommitStatement(NamedTuple):
     has_passed: bool = False
     steps: tuple[str, ...] = ()
     """The remaining Git commands, after a line that introduces them."""
+    other_failure: str = ""
+    """Explains an exit code that is at odds with a favourable answer."""
 
 
 def state_commit_verdict(files: Files) -> CommitStatement:
@@ -89,4 +92,15 @@ def state_commit_verdict(files: Files) -> CommitStatement:
         is_objection=not overview.verdict.is_ready,
         has_passed=rate_result(overview) is Attention.PASSED,
         steps=steps,
+        other_failure=_explain_exit_code(files, overview),
     )
+
+
+def _explain_exit_code(files: Files, overview: Overview) -> str:
+    failures = [problem for problem in overview.summary.problems if is_rejection(problem.concern)]
+    if not overview.can_commit or not failures:
+        return ""
+    text = f"A full `lockwarden check` still exits with {int(files.exit_code)}. {failures[0].describe()}"
+    if len(failures) > 1:
+        text += f", and {len(failures) - 1:,} more"
+    return text

@@ -42,6 +42,7 @@ from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.filters import explain_unmatched_value
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
+from lockwarden.tui.state.sections import Section
 from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.drawing import update_if_changed
 from lockwarden.tui.widgets.filter_line import FilterLine
@@ -221,6 +222,9 @@ def _list_facts(view: View) -> Iterator[Fact]:
         release = f"{view.overview.name_provider(entry.key.address)} {entry.key.version}"
         count = len({member.key for member in row.entries})
         yield Fact("Showing", render_plain(f"{release}, 1 of the {format_count(count, 'release')} in this row"))
+    is_older_error = view.section is Section.OTHER and row is not None and row.attention is Attention.FAILED
+    if is_older_error and view.overview.verdict is not None:
+        yield Fact("Older", Content("does not stop this commit, but a full `lockwarden check` fails"))
     if review is not None and entry is not None:
         yield from list_facts(review, entry, view.upgrade)
     if row is not None and is_folded and not has_several_releases:

@@ -57,7 +57,9 @@ class FixScreen(LockPreviewScreen):
     """Returns True if the user confirms writing `files`."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("f", "narrow", "One row", id="review.fix", tooltip="Fix only the selected row, or the other rows too"),
+        Binding(
+            "f", "narrow", "This row only", id="review.fix", tooltip="Fix only the selected row, or the other rows too"
+        ),
         Binding("A", "widen", "Fix all", id="review.accept_all", tooltip="Fix the change and the older problems"),
     ]
 

@@ -111,6 +111,11 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     _upgrades: dict[tuple[str, ProviderAddress], Upgrade | None] = msgspec.field(default_factory=dict)
     _locked: dict[ProviderAddress, LockedVersions] = msgspec.field(default_factory=dict)
 
+    @property
+    def can_commit(self) -> bool:
+        """Whether the hook accepts the change, at least after the commands of `finish`."""
+        return self.finish is not None or (self.verdict is not None and self.verdict.is_ready)
+
     def get_upgrade(self, entry: RootEntry) -> Upgrade | None:
         """Return the summary of one root's change of version. Other roots may come from other versions."""
         address = entry.key.address

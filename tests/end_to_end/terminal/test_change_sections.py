@@ -13,6 +13,7 @@ from fakes.driver import Driver
 from lockwarden.core.commands.commit_verdict import Answer
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.tui.render.result_line import describe_older_problems, rate_result
+from lockwarden.tui.render.run_result import state_commit_verdict
 from lockwarden.tui.review.fix_preview import FixScreen
 from lockwarden.tui.state.review_state import ReviewState
 from lockwarden.tui.state.sections import Section
@@ -55,6 +56,7 @@ def test_older_problems_come_after_the_change_and_keep_the_exit_code(two_roots: 
     if base != MAIN:
         assert rate_result(view.overview) is Attention.PASSED
         assert "2" in describe_older_problems(view.overview)
+        assert "exits with 1" in state_commit_verdict(view.files).other_failure
     two_roots.git("add", "--all")
     two_roots.run_hook(expected=0)
 

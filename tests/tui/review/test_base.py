@@ -75,8 +75,9 @@ async def check_problems_come_first_and_removal_is_listed(d: Driver) -> None:
     assert "changed since origin/main" in d.lines[0]
     assert {ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_HASHES_SWAPPED} <= d.codes
     order = d.listed
-    assert max(map(order.index, (KILN.address, GAUGE.address, ANVIL.address))) < order.index(SIGNAL.address)
-    assert order.index(SIGNAL.address) < order.index(NULL.address)
+    assert max(map(order.index, (KILN.address, GAUGE.address))) < order.index(SIGNAL.address)
+    # The base already has anvil's error.
+    assert order.index(SIGNAL.address) < order.index(ANVIL.address) < order.index(NULL.address)
     await d.select(LANTERN.address)
     assert "removes the provider" in d.detail
     await d.press("l", "space", "R", "a")
