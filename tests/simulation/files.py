@@ -97,6 +97,17 @@ class Tree:
     def lock_files(self) -> list[str]:
         return [path for path in self.files if path.endswith(LOCK_FILE)]
 
+    @property
+    def rules(self) -> dict[str, str]:
+        return {path: text for path, text in self.files.items() if path.endswith((POLICY, APPROVALS))}
+
+    def read_inputs(self, root: str) -> dict[str, str | None]:
+        """Return the text of a directory's lock file and, if it is a root, of its configuration."""
+        paths = [join(root, LOCK_FILE)]
+        if root in self.roots:
+            paths += self.list_configuration(root)
+        return {path: self.files.get(path) for path in paths}
+
     def list_configuration(self, root: str) -> list[str]:
         """Return the root's own file, and that of the module that it uses."""
         (own,) = {join(root, "main.tf"), join(root, "terragrunt.hcl")} & self.files.keys()
@@ -151,11 +162,7 @@ class Tree:
         return {block.label for block in self.read_rules(root, "signing_key", address)}
 
     def list_touched_roots(self, base: "Tree") -> list[str]:
-        def is_touched(root: str) -> bool:
-            inputs = [*self.list_configuration(root), join(root, LOCK_FILE)]
-            return any(self.files.get(path) != base.files.get(path) for path in inputs)
-
-        return list(filter(is_touched, self.roots))
+        return [root for root in self.roots if self.read_inputs(root) != base.read_inputs(root)]
 
     def find_earlier_root(self, root: str, base: "Tree") -> str | None:
         """Return where a root was at the base. Its own file names its state, so no two roots have the same."""

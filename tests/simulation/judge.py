@@ -17,8 +17,14 @@ A warning counts only if it names the root, and the provider or unread module th
 4. There is a way out. An honest change passes after at most four hints, followed exactly as printed. No hint asks for
    something that is already done. An outage may leave it incomplete, but not failed. See `pull_requests.py`.
 5. One answer. The hooks agree with CI about the same change and base, and the TUI with Git. See `pull_requests.py`.
-   Except: the hook verifies what a merge brings, and CI does not. Main may lock a release that has since gone bad.
-   The hooks download no remote modules, and CI does. Without any lock file, CI fails and the TUI does not open.
+   A hook that passes prints only warnings.
+   Except: the hooks download no remote modules, and CI does. Without any lock file, CI fails and the TUI does not open.
+   A merge or a push has several sides instead of a base. See `hook_judge.py`.
+   - The hook blocks an inherited entry that has gone bad or that no side accepts, although CI skips it. It blocks what
+     the resulting rules reject, unless the entry is inherited and passed before.
+   - A warning is enough if the sides' rules disagree, or if an inherited entry is unreachable, stale or deleted.
+   - It may be silent only about what was there before, an entry that relies on a rule of an earlier push, and the rules
+     of main that the branch has not merged.
 6. Writes stay home. A command writes only in the repository where it runs. A second `fix` changes nothing.
    See `Team.run` and `engineer.run_command`.
 7. An honest change is left alone. An upgrade by the same signer, or a new root, gets no warning about a downgrade, a
@@ -29,9 +35,8 @@ A warning counts only if it names the root, and the provider or unread module th
 
 import re
 from collections.abc import Iterator
-from dataclasses import replace
 
-from simulation.files import LOCK_FILE, Block, Tree, join, parse_version
+from simulation.files import Block, Tree, parse_version
 from simulation.reports import Alert, Run
 from simulation.setups import THIS_PLATFORM
 from simulation.team import BrokenPromiseError, Team
@@ -227,26 +232,6 @@ def _require_same_reach(tree: Tree, base: Tree, root: str, ci: Run) -> None:
         loses_pins = base.list_pins(earlier, address) and not tree.list_pins(root, address)
         if (loses_ban or loses_pins) and not ci.warns({"policy-weakened"}, root, address):
             raise BrokenPromiseError(3, "a root left a rule's reach", f"{address} in {root}")
-
-
-def brings_bad_entry(team: Team, before: Tree) -> bool:
-    """Return whether what a merge has changed fails a full check, or breaks a ban from before the merge."""
-    merged = team.read()
-    roots = merged.list_touched_roots(before)
-    under_old_bans = replace(merged, files=merged.files | {path: before.files[path] for path in before.policies})
-    if any(_list_broken_bans(team, under_old_bans, root) for root in roots):
-        return True
-    # A lock file may have outlived its root.
-    changed = {
-        path for path, text in merged.files.items() if path.endswith(LOCK_FILE) and text != before.files.get(path)
-    }
-    changed.update(join(root, LOCK_FILE) for root in roots if merged.has_lock_file(root))
-    if not changed:
-        return False
-    check = team.run("check", *team.options, *sorted(changed))
-    # Behind a mirror alone, a swapped package looks like a planted hash, and leaves the check incomplete.
-    is_swapped = team.is_attacked and "install-fails" in check.codes
-    return check.code == 1 or is_swapped or "denied-key-unchecked" in check.codes
 
 
 def list_usable_versions(team: Team, address: str) -> list[str]:

@@ -7,8 +7,10 @@ from functools import partial
 from simulation.adoption import VAULT
 from simulation.engineer import AbandonedError, Engineer
 from simulation.files import LOCK_FILE, Tree, join
-from simulation.judge import brings_bad_entry, judge_honest_change, judge_passed_change
+from simulation.hook_judge import HookJudge, require_only_warnings
+from simulation.judge import judge_honest_change, judge_passed_change
 from simulation.reports import Run
+from simulation.sides import Sides
 from simulation.steps import Choices, Step, require
 from simulation.team import BrokenPromiseError, Team
 from simulation.tui_header import PLACES, Header
@@ -34,7 +36,6 @@ class PullRequest:
         self._hints = 0
         self._has_failed = False
         self._has_token = True
-        self._has_skipped_push_hook = False
 
         self._commits_behind = 0
         self._branch = HABITS["branch"][0]
@@ -94,7 +95,7 @@ class PullRequest:
             header = Header.read(team, has_token=self._has_token)
             # What is already staged is a commit of its own, for which the header must be right.
             if team.git("diff", "--staged", "--name-only"):
-                self._compare_with_ci(self._commit(header=header), "the commit of a staged part", base="HEAD~")
+                self._judge_commit(self._commit(header=header), "the commit of a staged part")
                 header = None
         team.git("add", "--all")
         paths = team.git("diff", "--staged", "--name-only", "--no-renames").splitlines()
@@ -106,11 +107,11 @@ class PullRequest:
         if configuration and configuration != paths:
             habit = self._choices.pick("commit", HABITS["commit"], (2, 1, 1))
         if habit == "git commit PATH":
-            self._compare_with_ci(self._commit("--", *configuration), "`git commit PATH`", base="HEAD~")
+            self._judge_commit(self._commit("--", *configuration), "`git commit PATH`")
         elif habit == "a staged part":
             team.git("reset", "--", *set(paths).difference(configuration))
             hook = self._commit(header=self._read_header(place))
-            self._compare_with_ci(hook, "the commit of a staged part", base="HEAD~")
+            self._judge_commit(hook, "the commit of a staged part")
         if habit != "everything":
             self._repository.commit()
             return self._push()
@@ -120,30 +121,58 @@ class PullRequest:
         peer = ci
         if team.git("rev-parse", "HEAD~") != team.git("rev-parse", self._repository.main):
             peer = team.run_ci(base="HEAD~")
-        self._compare_with_ci(hook, "a commit", base="HEAD~", ci=peer)
+        self._judge_commit(hook, "a commit", ci=peer)
         return ci
 
     def _commit(self, *arguments: str, header: Header | None = None) -> Run:
         command = ("commit", "--allow-empty", "--message=Change")
-        has_committed, hook = self._team.git_with_hooks(*command, *arguments, has_token=self._has_token)
+        has_committed, hook = self._git_with_hooks(*command, *arguments)
         if header is not None:
             header.compare(is_accepted=has_committed)
         if not has_committed:
             self._team.git(*command, *arguments)
         return hook
 
-    def _compare_with_ci(self, hook: Run, action: str, *, base: str, ci: Run | None = None) -> None:
-        if ci is not None and (hook.code == 0) == (ci.code == 0):
+    def _git_with_hooks(self, *arguments: str) -> tuple[bool, Run | None]:
+        has_succeeded, hook = self._team.git_with_hooks(*arguments, has_token=self._has_token)
+        if hook is not None:
+            require_only_warnings(hook)
+        return has_succeeded, hook
+
+    def _judge_commit(self, hook: Run, action: str, ci: Run | None = None) -> None:
+        ci = self._find_disagreement(hook, "HEAD~", ci)
+        if ci is None:
             return
+        if hook.code == 0:
+            raise BrokenPromiseError(5, f"the hook passes {action} that CI fails", ci.codes)
+        raise BrokenPromiseError(5, f"the hook blocks {action} that CI passes", hook.codes)
+
+    def _judge_merge_or_push(self, hook: Run, sides: Sides, ci: Run | None = None) -> None:
+        judge = HookJudge(self._team, sides, hook, has_token=self._has_token)
+        judge.require_documented_result()
+        # A limit: the hook does not know the rules of main that the branch has not merged.
+        if self._repository.is_behind():
+            ci = None
+        ci = self._find_disagreement(hook, self._repository.find_merge_base(), ci)
+        if ci is None:
+            return
+        if hook.code == 0:
+            judge.require_reason_to_pass(ci)
+        else:
+            judge.require_reason_to_block()
+
+    def _find_disagreement(self, hook: Run, base: str, ci: Run | None) -> Run | None:
+        """Return CI's result for the base, unless it agrees with the hook. Pass `ci` if CI has already run."""
+        if ci is not None and (hook.code == 0) == (ci.code == 0):
+            return None
         # If CI needs the token too, or reads no remote modules either, the two agree.
         ci = self._team.run_ci(base=base, has_token=self._has_token, reads_modules=False)
         # CI must not pass when it finds nothing to check. The hook has no reason to block an unrelated commit.
         if ci.code == _INVALID_INPUT and not self._team.in_ci.lock_files:
-            return
-        if hook.code == 0 and ci.code != 0:
-            raise BrokenPromiseError(5, f"the hook passes {action} that CI fails", ci.codes)
-        if hook.code != 0 and ci.code == 0:
-            raise BrokenPromiseError(5, f"the hook blocks {action} that CI passes", hook.codes)
+            return None
+        if (hook.code == 0) == (ci.code == 0):
+            return None
+        return ci
 
     def _read_header(self, place: str) -> Header | None:
         team = self._team
@@ -162,18 +191,13 @@ class PullRequest:
         if not self._pushes:
             return self._run_ci()
         command = ("push", "--force", "origin", "HEAD")
-        has_pushed, hook = team.git_with_hooks(*command, has_token=self._has_token)
+        old_tip = self._repository.find_pushed_tip()
+        has_pushed, hook = self._git_with_hooks(*command)
         if not has_pushed:
             team.git(*command)
         ci = self._run_ci()
-
-        # The hook need not repeat an objection to commits that are already pushed.
-        if hook is not None and (hook.code != 0 or not self._has_skipped_push_hook):
-            if self._repository.is_behind():
-                self._compare_with_ci(hook, "a push", base=team.git("merge-base", "HEAD", self._repository.main))
-            else:
-                self._compare_with_ci(hook, "a push", base=self._repository.main, ci=ci)
-        self._has_skipped_push_hook |= not has_pushed
+        if hook is not None:
+            self._judge_merge_or_push(hook, Sides.of_push(self._repository, old_tip), ci)
         return ci
 
     def _run_ci(self) -> Run:
@@ -191,18 +215,14 @@ class PullRequest:
             self._merge_main()
 
     def _merge_main(self) -> None:
-        team, before = self._team, self._team.read()
-        has_merged, hook = team.git_with_hooks("merge", "--no-ff", self._repository.main, has_token=self._has_token)
+        team = self._team
+        has_merged, hook = self._git_with_hooks("merge", "--no-ff", self._repository.main)
         if hook is None and not has_merged:
             self._resolve_conflicts()
             hook = self._commit()
         elif not has_merged:
             team.git("commit", "--no-edit")
-        if hook.code == 0:
-            return
-        ci = team.run_ci(has_token=self._has_token, reads_modules=False)
-        if ci.code == 0 and not brings_bad_entry(team, before):
-            raise BrokenPromiseError(5, "the hook blocks a merge of main that CI passes", hook.codes)
+        self._judge_merge_or_push(hook, Sides.of_merge(self._repository))
 
     def _rebase(self) -> None:
         """Git runs no hook for the rebased commits."""

@@ -19,6 +19,9 @@ class Alert:
     root: str
     text: str
     """Includes the provider's address, if the alert belongs to an entry."""
+    entry: str = ""
+    """The address of that entry."""
+    is_error: bool = False
 
     def names(self, address: str) -> bool:
         namespace, name = address.split("/")[1:]
@@ -54,17 +57,25 @@ def read_alerts(report: Any) -> Iterator[Alert]:
             yield from _read_problems(provider["problems"], file["path"], provider["address"])
             # The JSON report has no problem for this warning.
             if any(row["outcome"] in {"refused", "not there"} for row in provider["coverage"]):
-                yield Alert("install-fails", _find_root(file["path"]), provider["address"])
+                yield Alert("install-fails", _find_root(file["path"]), provider["address"], provider["address"])
+            # Nor has it one for a hash that fails.
+            if any(map(_is_failing_hash, provider["hashes"])):
+                yield Alert("", _find_root(file["path"]), provider["address"], provider["address"], is_error=True)
     for problem in report.get("unlocked_roots", ()):
         yield from _read_problems([problem], problem["path"])
     if rules := report.get("rules"):
         yield from _read_rule_alerts(rules)
 
 
+def _is_failing_hash(row: Any) -> bool:
+    return row["locked"] and row["verdict"] in {"disowned", "unexplained"} and not row["approval"]
+
+
 def _read_problems(problems: list[Any], path: str, address: str = "") -> Iterator[Alert]:
     for problem in problems:
         if problem["severity"] != "note":
-            yield Alert(problem["code"], _find_root(path), f"{address} {_read_text(problem)}")
+            text = f"{address} {_read_text(problem)}"
+            yield Alert(problem["code"], _find_root(path), text, address, is_error=problem["severity"] == "error")
 
 
 def _read_rule_alerts(rules: Any) -> Iterator[Alert]:

@@ -7,7 +7,9 @@ import os
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
+from io import BytesIO
 from pathlib import Path
+from zipfile import ZipFile
 
 from simulation.files import CLONE, Tree
 from simulation.pre_commit import PreCommit
@@ -72,6 +74,12 @@ class Repository:
     def read(self) -> Tree:
         return Tree.read(self._setup, self.top)
 
+    def read_commit(self, revision: str) -> Tree:
+        command = ["git", "archive", "--format=zip", revision]
+        with ZipFile(BytesIO(subprocess.check_output(command, cwd=self.top, env=self._environment))) as archive:
+            names = sorted(name for name in archive.namelist() if not name.endswith("/"))
+            return Tree(self._setup, {name: archive.read(name).decode() for name in names})
+
     def write(self, name: str, text: str) -> None:
         (self.top / name).parent.mkdir(parents=True, exist_ok=True)
         (self.top / name).write_text(text)
@@ -87,7 +95,17 @@ class Repository:
         return Tree.read(self._setup, self.ci_top)
 
     def is_behind(self) -> bool:
-        return bool(self.git("rev-list", "-1", f"HEAD..{self.main}"))
+        return not self.contains("HEAD", self.main)
+
+    def contains(self, revision: str, ancestor: str) -> bool:
+        return not self.git("rev-list", "-1", f"{revision}..{ancestor}")
+
+    def find_merge_base(self) -> str:
+        return self.git("merge-base", "HEAD", self.main)
+
+    def find_pushed_tip(self) -> str:
+        """Return an empty string if the branch has not been pushed."""
+        return self.git("for-each-ref", "--format=%(objectname)", f"refs/remotes/origin/{self._branches[-1]}")
 
     def count_commits(self, revision: str) -> int:
         return int(self.git("rev-list", "--count", revision))

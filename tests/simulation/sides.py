@@ -1,0 +1,45 @@
+"""The commits that a merge or a push brings together. The simulation knows the target branch, which a hook does not."""
+
+from dataclasses import dataclass
+
+from simulation.files import Tree
+from simulation.repository import Repository
+
+
+@dataclass(frozen=True)
+class Sides:
+    action: str
+    before: Tree
+    after: Tree
+    merged: tuple[Tree, ...] = ()
+    replaced: tuple[Tree, ...] = ()
+    """The old tip of a force push."""
+
+    @classmethod
+    def of_merge(cls, repository: Repository) -> "Sides":
+        """HEAD is the merge commit."""
+        before, after, main = map(repository.read_commit, ("HEAD^1", "HEAD", "HEAD^2"))
+        return cls("a merge", before, after, merged=(main,))
+
+    @classmethod
+    def of_push(cls, repository: Repository, old_tip: str) -> "Sides":
+        """`old_tip` is empty at the first push of a branch."""
+        own_commits = int(repository.git("rev-list", "--count", "--first-parent", f"{repository.main}..HEAD"))
+        before, merged, replaced = f"HEAD~{own_commits}", (), ()
+        if old_tip and own_commits and not repository.contains("HEAD", old_tip):
+            replaced = (repository.read_commit(old_tip),)
+        elif old_tip:
+            before = old_tip
+
+        merge_base = repository.find_merge_base()
+        if not repository.contains(before, merge_base):
+            merged = (repository.read_commit(merge_base),)
+        return cls("a push", repository.read_commit(before), repository.read_commit("HEAD"), merged, replaced)
+
+    @property
+    def with_rules(self) -> tuple[Tree, ...]:
+        return (self.before, *self.merged)
+
+    @property
+    def others(self) -> tuple[Tree, ...]:
+        return (*self.merged, *self.replaced)
