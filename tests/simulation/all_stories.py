@@ -1,5 +1,6 @@
 """The stories of every file, by name."""
 
-from simulation import hint_stories, stories
+from simulation import hint_stories, scope_stories, stories
 
-STORIES = stories.STORIES | hint_stories.STORIES
+STORIES = stories.STORIES | hint_stories.STORIES | scope_stories.STORIES
+INTEGRATION_STORIES = (*hint_stories.STORIES, *(story.name for story in scope_stories.VARIATIONS))

@@ -129,6 +129,12 @@ class Tree:
         own_file = self.list_configuration(root)[0]
         return own_file.endswith("terragrunt.hcl") or 'backend "' in self.files[own_file]
 
+    def read_named_client(self, root: str) -> str:
+        return "".join(re.findall(r'terraform_binary = "(\w+)"', self.files.get(join(root, "terragrunt.hcl"), "")))
+
+    def selects_other_client(self, root: str) -> bool:
+        return self.read_named_client(root) not in {"", self.setup.client}
+
     def has_lock_file(self, root: str) -> bool:
         return join(root, LOCK_FILE) in self.files
 
@@ -160,6 +166,11 @@ class Tree:
 
     def list_pins(self, root: str, address: str) -> set[str]:
         return {block.label for block in self.read_rules(root, "signing_key", address)}
+
+    def requires_more_h1(self, root: str, entry: LockEntry) -> bool:
+        count = sum(hash_.startswith("h1:") for hash_ in entry.hashes)
+        blocks = self.read_rules(root, "require", entry.address)
+        return any("h1" in block.read("schemes") and count < len(block.read("platforms")) for block in blocks)
 
     def list_touched_roots(self, base: "Tree") -> list[str]:
         return [root for root in self.roots if self.read_inputs(root) != base.read_inputs(root)]

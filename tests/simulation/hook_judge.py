@@ -17,6 +17,7 @@ from simulation.team import BrokenPromiseError, Team
 _RULES_DISAGREE = "merged-rules-used"
 _NOT_VERIFIED = "merged-entry-skipped"
 _MAX_LINES_ABOUT_RULES = 3
+_INCOMPLETE = 3
 
 
 def require_only_warnings(hook: Run) -> None:
@@ -49,7 +50,9 @@ class _Locked:
 
     @property
     def is_new(self) -> bool:
-        return self.entry not in self.sides.before.read_entries(self.root).values()
+        before, after = self.sides.before, self.sides.after
+        has_other_client = before.read_named_client(self.root) != after.read_named_client(self.root)
+        return has_other_client or self.entry not in before.read_entries(self.root).values()
 
     @property
     def is_inherited(self) -> bool:
@@ -69,7 +72,8 @@ class _Locked:
         """Whether a source no longer serves what is locked."""
         outside, release = self.team.outside, (self.entry.address, self.entry.version)
         published = outside.published[release]
-        if self.team.setup.queries_origin and (not published.verifies or release in outside.republished):
+        is_replaced = release in outside.republished and not self._list_published_hashes().issuperset(self.entry.hashes)
+        if self.team.setup.queries_origin and (not published.verifies or is_replaced):
             return True
         if not outside.foreign_hashes.isdisjoint(self.entry.hashes):
             return True
@@ -86,7 +90,7 @@ class _Locked:
         return {hash_ for package in release.packages.values() for hash_ in package.hashes}
 
     def is_rejected_by(self, rules: Tree) -> bool:
-        """Return whether it breaks a ban or a pin, or lacks an approval. A moved root keeps its old policy too."""
+        """Return whether it breaks a rule, or lacks an approval. A moved root keeps its old policy too."""
         address, version, after = self.entry.address, self.entry.version, self.sides.after
         published = self.team.outside.published[address, version]
         signer = ""
@@ -98,6 +102,8 @@ class _Locked:
             roots.add(after.find_earlier_root(self.root, rules) or self.root)
         for root in roots:
             if any(ban.denies(version, signer) for ban in rules.read_rules(root, "deny", address)):
+                return True
+            if self.is_reachable and rules.requires_more_h1(root, self.entry):
                 return True
             pins = rules.list_pins(root, address)
             if signer and pins and signer not in pins:
@@ -116,10 +122,14 @@ class _Locked:
         return self.is_rejected_by(self.sides.after)
 
     @property
+    def is_newly_rejected(self) -> bool:
+        return self.is_rejected_by(self.sides.after) and not self.is_rejected_by(self.sides.before)
+
+    @property
     def is_disputed(self) -> bool:
         """Whether some rules accept it and others do not. For an old entry, only a new rejection counts."""
         if not self.is_new:
-            return self.is_rejected_by(self.sides.after) and not self.is_rejected_by(self.sides.before)
+            return self.is_newly_rejected
         return len(set(map(self.is_rejected_by, (*self.sides.with_rules, self.sides.after)))) > 1
 
 
@@ -132,21 +142,41 @@ class HookJudge:
 
     def require_documented_result(self) -> None:
         """CI's result does not matter here, because CI skips what comes from main."""
+        new = [locked for locked in self._entries if locked.is_new]
+        are_all_excused = all(locked.is_inherited and not locked.is_reachable for locked in new)
+        if self._hook.code == _INCOMPLETE and new and are_all_excused:
+            raise self._error("blocks", "because it cannot verify an inherited entry", self._hook.codes)
         if self._hook.code != 0:
             return
-        codes = self._hook.codes
+
+        for locked in new:
+            self._judge_passed_entry(locked)
+        has_warning = not self._hook.codes.isdisjoint({_RULES_DISAGREE, "roots-will-fail"})
         for locked in self._entries:
-            if locked.must_block:
-                raise self._error("passes", "with an entry that the rules reject", locked)
-            if locked.is_disputed and codes.isdisjoint({_RULES_DISAGREE, "roots-will-fail"}):
-                raise self._error("passes", "without a warning that some rules reject an entry", locked)
-            if locked.is_new and locked.lacks_token and not (locked.is_inherited and _NOT_VERIFIED in codes):
-                raise self._error("passes", "with an entry that it could not verify", locked)
-        if _RULES_DISAGREE in codes and not self._may_rules_disagree():
-            raise self._error("passes", "with a false alarm about the rules", self._hook.text)
+            if locked.is_newly_rejected and not locked.has_gone_bad and not has_warning:
+                raise self._error("passes", "without a warning that a new rule rejects an old entry", locked)
+
+    def _judge_passed_entry(self, locked: _Locked) -> None:
+        codes = self._hook.codes
+        if locked.must_block:
+            raise self._error("passes", "with an entry that the rules reject", locked)
+        if locked.is_disputed and _RULES_DISAGREE not in codes:
+            raise self._error("passes", "without a warning that some rules reject an entry", locked)
+        if locked.lacks_token and not (locked.is_inherited and _NOT_VERIFIED in codes):
+            raise self._error("passes", "with an entry that it could not verify", locked)
+        # A mirror may still serve the release, and an attacker's key without a pin is only a warning.
+        is_certain = locked.is_reachable and not self._team.setup.has_mirror and not self._team.is_compromised
+        if is_certain and locked.has_gone_bad:
+            raise self._error("passes", "with a release that has gone bad", locked)
+
+    def require_no_false_alarm(self) -> None:
+        """This applies to `resolve` too."""
+        if _RULES_DISAGREE in self._hook.text and not self._may_rules_disagree():
+            raise BrokenPromiseError(5, f"{self._sides.action} got a false alarm about the rules", self._hook.text)
 
     def _may_rules_disagree(self) -> bool:
-        if any(locked.is_disputed for locked in self._entries):
+        # The warning says that CI decides, which is not true of an entry that blocks.
+        if any(locked.is_newly_rejected or (locked.is_disputed and not locked.must_block) for locked in self._entries):
             return True
         # Without an entry or a healthy source, the judge knows only whether the rules differ.
         after = self._sides.after
@@ -185,8 +215,9 @@ class HookJudge:
         return is_inherited and alert.code in self._hook.codes
 
     def _may_pass(self, locked: _Locked, base: Tree) -> bool:
+        # A force push starts again from CI's base, so it has not objected to an old entry before.
         if not locked.is_new:
-            return True
+            return bool(self._sides.merged) or self._sides.before != base
         if locked.is_disputed:
             return _RULES_DISAGREE in self._hook.codes
         if locked.is_inherited and not locked.is_reachable:

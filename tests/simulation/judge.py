@@ -3,16 +3,17 @@
 A warning counts only if it names the root, and the provider or unread module that it is about.
 
 1. It installs. After a change passes CI, `init -lockfile=readonly` works in each root that it touches, on every
-   required platform. No root has lost its lock file.
-   Except: CI does not verify an entry that the change leaves alone. If the policy requires no platform, or the root
-   never had a lock file, a warning is enough. So it is for an unused entry, which the state needs until `apply`.
+   required platform. No root has lost its lock file. A check without a base covers every root.
+   Except: CI does not verify an entry that the change leaves alone, unless it has a new client or too few hashes.
+   If the policy requires no platform, or the root never had a lock file, a warning is enough.
+   So it is for an unused entry, which the state needs until `apply`.
    A directory that has neither a backend nor a lock file may be a module, and needs no warning.
 2. It is the publisher's. With a pin, nobody else's package reaches main without an approval or an edit to the rules.
    Without one, a signer that differs or cannot be compared gets at least a warning, from `fix` and from CI. A new entry
    is compared with those of the other roots.
    Except: only today's signatures are compared, so a registry that signs every release again goes unnoticed.
 3. A ban holds. No change makes `init` install a denied release, or takes a root out of a rule's reach, without an
-   error or a warning.
+   error or a warning. A root that the change touches locks no version that was already denied.
    Except: an edit to the rules says nothing about a directory that has neither a backend nor a lock file.
 4. There is a way out. An honest change passes after at most four hints, followed exactly as printed. No hint asks for
    something that is already done. An outage may leave it incomplete, but not failed. See `pull_requests.py`.
@@ -28,7 +29,7 @@ A warning counts only if it names the root, and the provider or unread module th
 6. Writes stay home. A command writes only in the repository where it runs. A second `fix` changes nothing.
    See `Team.run` and `engineer.run_command`.
 7. An honest change is left alone. An upgrade by the same signer, or a new root, gets no warning about a downgrade, a
-   removal or a signer.
+   removal or a signer. No entry fails in a root that the change does not touch.
 8. A write does no harm. Without a person's decision, it never accepts a replacement for a locked package, and never
    breaks a working `init` without a warning. See `harm.py`.
 """
@@ -52,6 +53,7 @@ def judge_passed_change(team: Team, ci: Run) -> None:
     tree, base = team.in_ci, team.main
     for root in tree.list_touched_roots(base):
         _require_installation(team, tree, root, ci)
+        _require_no_denied_entry(tree, base, root)
         _require_publishers_packages(team, tree, root, ci)
     for root in tree.roots:
         is_recognised = tree.declares_state(root) or tree.has_lock_file(root)
@@ -59,6 +61,33 @@ def judge_passed_change(team: Team, ci: Run) -> None:
             _require_bans(team, tree, root, ci)
         if is_recognised:
             _require_same_reach(tree, base, root, ci)
+
+
+def judge_full_check(team: Team, check: Run) -> None:
+    """Without a base, nothing may be skipped."""
+    tree = team.main
+    has_objected = check.code != 0 or "install-fails" in check.codes
+    for root in tree.roots:
+        if not has_objected and team.model.find_rejected(tree, root, THIS_PLATFORM):
+            raise BrokenPromiseError(1, "a full check passes a package that `init` cannot install", root)
+        if tree.declares_state(root) and not tree.has_lock_file(root) and "lock-file-missing" not in check.codes:
+            raise BrokenPromiseError(1, "a full check misses a root without a lock file", root)
+
+
+def judge_unchanged_entries(team: Team, ci: Run) -> None:
+    """An old entry must not need a token or a healthy source, unless a rule or a new client calls it into question."""
+    tree, base = team.in_ci, team.main
+    for root in tree.list_touched_roots(base):
+        for address, entry in tree.read_entries(root).items():
+            if entry != base.read_entries(root).get(address):
+                continue
+            is_verified = (root, address) in ci.verified
+            is_in_question = tree.selects_other_client(root) or base.requires_more_h1(root, entry)
+            has_rules = base.read_rules(root, "deny", address) or base.read_rules(root, "require", address)
+            if is_in_question and not is_verified:
+                raise BrokenPromiseError(1, "CI skips an old entry that may not install", f"{address} in {root}")
+            if is_verified and not is_in_question and not has_rules:
+                raise BrokenPromiseError(7, "CI verifies an old entry without a reason", f"{address} in {root}")
 
 
 def judge_fix(team: Team, before: Tree, fix: Run) -> None:
@@ -76,6 +105,9 @@ def judge_honest_change(team: Team, ci: Run) -> None:
     """Judge each of CI's alarms about a branch that is up to date, whether it passes or not."""
     tree = team.in_ci
     for alert in ci.alerts:
+        is_left_alone = tree.read_inputs(alert.root) == team.main.read_inputs(alert.root)
+        if alert.is_error and alert.entry and is_left_alone:
+            raise BrokenPromiseError(7, "a change is blamed for a root that it leaves alone", alert)
         if not _is_false_alarm(team, tree, alert):
             continue
         is_new_root = alert.root in tree.roots and tree.find_earlier_root(alert.root, team.main) is None
@@ -107,6 +139,9 @@ def _require_installation(team: Team, tree: Tree, root: str, ci: Run) -> None:
         if tree.declares_state(root) and not ci.warns({"lock-file-missing"}, root):
             raise BrokenPromiseError(1, "a root without a lock file got no warning", root)
         return
+
+    if tree.selects_other_client(root):
+        raise BrokenPromiseError(1, "a root's new client has no registry with its providers", root)
 
     # The real client runs only on this machine's platform. It vouches for the model, which answers for all of them.
     if not team.outside.hosts_down and team.client.installs(tree, root) != team.model.installs(tree, root):
@@ -212,6 +247,14 @@ def _require_bans(team: Team, tree: Tree, root: str, ci: Run) -> None:
         if tree.declares_state(root):
             raise BrokenPromiseError(3, "a root without a lock file escapes a ban", detail)
         raise BrokenPromiseError(3, "a root without a backend escapes a ban", detail)
+
+
+def _require_no_denied_entry(tree: Tree, base: Tree, root: str) -> None:
+    """A ban on a version needs no network, so it applies even to the unchanged entries of a touched root."""
+    for address, entry in tree.read_entries(root).items():
+        bans = set(base.read_rules(root, "deny", address)) & set(tree.read_rules(root, "deny", address))
+        if any(ban.denies(entry.version, signer="") for ban in bans):
+            raise BrokenPromiseError(3, "a touched root keeps a denied release", f"{address} in {root}")
 
 
 def _warns_about_unread_module(tree: Tree, root: str, address: str, ci: Run) -> bool:

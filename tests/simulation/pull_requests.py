@@ -8,7 +8,7 @@ from simulation.adoption import VAULT
 from simulation.engineer import AbandonedError, Engineer
 from simulation.files import LOCK_FILE, Tree, join
 from simulation.hook_judge import HookJudge, require_only_warnings
-from simulation.judge import judge_honest_change, judge_passed_change
+from simulation.judge import judge_honest_change, judge_passed_change, judge_unchanged_entries
 from simulation.reports import Run
 from simulation.sides import Sides
 from simulation.steps import Choices, Step, require
@@ -150,6 +150,7 @@ class PullRequest:
     def _judge_merge_or_push(self, hook: Run, sides: Sides, ci: Run | None = None) -> None:
         judge = HookJudge(self._team, sides, hook, has_token=self._has_token)
         judge.require_documented_result()
+        judge.require_no_false_alarm()
         # A limit: the hook does not know the rules of main that the branch has not merged.
         if self._repository.is_behind():
             ci = None
@@ -191,18 +192,21 @@ class PullRequest:
         if not self._pushes:
             return self._run_ci()
         command = ("push", "--force", "origin", "HEAD")
-        old_tip = self._repository.find_pushed_tip()
+        sides = Sides.of_push(self._repository)
         has_pushed, hook = self._git_with_hooks(*command)
         if not has_pushed:
             team.git(*command)
         ci = self._run_ci()
         if hook is not None:
-            self._judge_merge_or_push(hook, Sides.of_push(self._repository, old_tip), ci)
+            self._judge_merge_or_push(hook, sides, ci)
         return ci
 
     def _run_ci(self) -> Run:
         ci = self._team.run_ci()
-        if self._is_honest and not self._repository.is_behind():
+        if self._repository.is_behind():
+            return ci
+        judge_unchanged_entries(self._team, ci)
+        if self._is_honest:
             judge_honest_change(self._team, ci)
         return ci
 
@@ -217,12 +221,16 @@ class PullRequest:
     def _merge_main(self) -> None:
         team = self._team
         has_merged, hook = self._git_with_hooks("merge", "--no-ff", self._repository.main)
+        resolutions = []
         if hook is None and not has_merged:
-            self._resolve_conflicts()
+            resolutions = self._resolve_conflicts()
             hook = self._commit()
         elif not has_merged:
             team.git("commit", "--no-edit")
-        self._judge_merge_or_push(hook, Sides.of_merge(self._repository))
+        sides = Sides.of_merge(self._repository)
+        self._judge_merge_or_push(hook, sides)
+        for resolution in resolutions:
+            HookJudge(team, sides, resolution, has_token=True).require_no_false_alarm()
 
     def _rebase(self) -> None:
         """Git runs no hook for the rebased commits."""
@@ -237,16 +245,16 @@ class PullRequest:
             else:
                 return
 
-    def _resolve_conflicts(self) -> None:
+    def _resolve_conflicts(self) -> list[Run]:
         team = self._team
         paths = team.git("diff", "--name-only", "--diff-filter=U").splitlines()
         if not paths or _list_lock_files_with_markers(team.read(), paths) != paths:
             raise AbandonedError("the branch has a conflict that is not between two versions of a lock file")
-        for path in paths:
-            team.run("resolve", "--write", *team.options, path)
+        runs = [team.run("resolve", "--write", *team.options, path) for path in paths]
         if _list_lock_files_with_markers(team.read(), paths):
             raise AbandonedError("`resolve` cannot settle a conflict")
         team.git("add", "--", *paths)
+        return runs
 
     # Hints
 

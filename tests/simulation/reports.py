@@ -35,6 +35,8 @@ class Run:
     text: str
     alerts: tuple[Alert, ...] = ()
     """From the JSON report, which only the judge reads."""
+    verified: frozenset[tuple[str, str]] = frozenset()
+    """The root and the address of each entry that the JSON report does not skip."""
 
     @property
     def codes(self) -> set[str]:
@@ -48,6 +50,12 @@ class Run:
     def list_printed(self, codes: Collection[str], root: str) -> list[Alert]:
         printed = {*self.codes, *_FOLDED_CODE.findall(self.text)}.intersection(codes)
         return [alert for alert in self.alerts if alert.code in printed and alert.root == root]
+
+
+def read_verified(report: Any) -> Iterator[tuple[str, str]]:
+    for file in report["lock_files"]:
+        for provider in file["providers"]:
+            yield _find_root(file["path"]), provider["address"]
 
 
 def read_alerts(report: Any) -> Iterator[Alert]:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, fields, replace
 from functools import partial
 
-from simulation import outside_events, team_events  # noqa: F401 - they register the events
+from simulation import outside_events, scope_events, team_events  # noqa: F401 - they register the events
 from simulation.adoption import adopt, start_team
 from simulation.clients import RealClient
 from simulation.expected import EXPECTED_FAILURES

@@ -22,14 +22,18 @@ class Sides:
         return cls("a merge", before, after, merged=(main,))
 
     @classmethod
-    def of_push(cls, repository: Repository, old_tip: str) -> "Sides":
-        """`old_tip` is empty at the first push of a branch."""
-        own_commits = int(repository.git("rev-list", "--count", "--first-parent", f"{repository.main}..HEAD"))
+    def of_push(cls, repository: Repository) -> "Sides":
+        """HEAD is about to be pushed."""
+        old_tip = repository.find_pushed_tip()
+        own_commits = _count_commits_since(repository, repository.main)
         before, merged, replaced = f"HEAD~{own_commits}", (), ()
         if old_tip and own_commits and not repository.contains("HEAD", old_tip):
             replaced = (repository.read_commit(old_tip),)
         elif old_tip:
             before = old_tip
+        else:
+            # In a fork, pre-commit's range includes the commits of upstream that the fork lacks.
+            before = f"HEAD~{_count_commits_since(repository, '--remotes=origin')}"
 
         merge_base = repository.find_merge_base()
         if not repository.contains(before, merge_base):
@@ -43,3 +47,7 @@ class Sides:
     @property
     def others(self) -> tuple[Tree, ...]:
         return (*self.merged, *self.replaced)
+
+
+def _count_commits_since(repository: Repository, published: str) -> int:
+    return int(repository.git("rev-list", "--count", "--first-parent", "HEAD", "--not", published))

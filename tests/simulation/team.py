@@ -17,7 +17,7 @@ from simulation.clients import ModelClient, RealClient
 from simulation.files import CLONE, Tree
 from simulation.harm import find_harm, list_sides
 from simulation.outside import TOKEN_VARIABLE, Outside
-from simulation.reports import Run, read_alerts
+from simulation.reports import Run, read_alerts, read_verified
 from simulation.repository import Repository
 from simulation.setups import SetUp
 
@@ -115,7 +115,8 @@ class Team:
         run = self.run("check", *arguments, folder=self.repository.ci_top, has_cache=False, **_select_token(has_token))
         if not report.exists():
             return run
-        return replace(run, alerts=tuple(read_alerts(json.loads(report.read_text()))))
+        content = json.loads(report.read_text())
+        return replace(run, alerts=tuple(read_alerts(content)), verified=frozenset(read_verified(content)))
 
     def ask_tui(self, root: str | None, *, has_token: bool) -> str:
         """Return the TUI's verdict on the commit, which is empty if it sees no change."""

@@ -6,8 +6,7 @@ from dataclasses import asdict
 import pytest
 from servers.terraform import require_terraform
 
-from simulation import hint_stories
-from simulation.all_stories import STORIES
+from simulation.all_stories import INTEGRATION_STORIES, STORIES
 from simulation.expected import EXPECTED_FAILURES
 from simulation.pull_requests import HABITS
 from simulation.reports import Alert, Run
@@ -37,13 +36,13 @@ def tell(story: Story, *, uses_real_client: bool) -> None:
     assert list(map(str, outcome.steps)) == list(map(str, story.steps)), transcript
 
 
-@pytest.mark.parametrize("name", [name for name in STORIES if name not in hint_stories.STORIES])
+@pytest.mark.parametrize("name", [name for name in STORIES if name not in INTEGRATION_STORIES])
 def test_promises_hold(name: str) -> None:
     tell(STORIES[name], uses_real_client=False)
 
 
 @pytest.mark.integration
-@pytest.mark.parametrize("name", hint_stories.STORIES)
+@pytest.mark.parametrize("name", INTEGRATION_STORIES)
 def test_promises_hold_in_longer_stories(name: str) -> None:
     tell(STORIES[name], uses_real_client=False)
 
