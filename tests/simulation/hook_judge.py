@@ -187,12 +187,14 @@ class HookJudge:
 
     def require_reason_to_block(self) -> None:
         """The hook has blocked what CI passes."""
-        if not any(locked.must_block or (locked.is_inherited and locked.has_gone_bad) for locked in self._entries):
+        if not any(locked.must_block or (locked.is_new and locked.has_gone_bad) for locked in self._entries):
             raise self._error("blocks", "that CI passes", self._hook.codes)
 
     def require_reason_to_pass(self, ci: Run) -> None:
         """The hook has passed what CI fails. Each of CI's objections needs a reason of its own."""
-        objections = [alert for alert in ci.alerts if alert.is_error] or ci.alerts
+        errors = [alert for alert in ci.alerts if alert.is_error]
+        unchecked = [alert for alert in ci.alerts if alert.code == "unchecked"]
+        objections = errors or unchecked or ci.alerts
         unexplained = [alert for alert in objections if not self._is_explained(alert)]
         if unexplained or not objections:
             raise self._error("passes", "that CI fails", unexplained or ci.codes)
@@ -212,7 +214,8 @@ class HookJudge:
         if inputs == sides.before.read_inputs(alert.root):
             return True
         is_inherited = any(inputs == side.read_inputs(alert.root) for side in sides.others)
-        return is_inherited and alert.code in self._hook.codes
+        reports_same_loss = alert.code == "lock-file-missing" and "entry-removed" in self._hook.codes
+        return is_inherited and (alert.code in self._hook.codes or reports_same_loss)
 
     def _may_pass(self, locked: _Locked, base: Tree) -> bool:
         # A force push starts again from CI's base, so it has not objected to an old entry before.

@@ -21,8 +21,8 @@ A warning counts only if it names the root, and the provider or unread module th
    A hook that passes prints only warnings.
    Except: the hooks download no remote modules, and CI does. Without any lock file, CI fails and the TUI does not open.
    A merge or a push has several sides instead of a base. See `hook_judge.py`.
-   - The hook blocks an inherited entry that has gone bad or that no side accepts, although CI skips it. It blocks what
-     the resulting rules reject, unless the entry is inherited and passed before.
+   - The hook blocks a merged or restored entry that has gone bad or that no side accepts, although CI skips it.
+     It blocks what the resulting rules reject, unless the entry is inherited and passed before.
    - A warning is enough if the sides' rules disagree, or if an inherited entry is unreachable, stale or deleted.
    - It may be silent only about what was there before, an entry that relies on a rule of an earlier push, and the rules
      of main that the branch has not merged.

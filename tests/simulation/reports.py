@@ -62,21 +62,23 @@ def read_alerts(report: Any) -> Iterator[Alert]:
     for file in report["lock_files"]:
         yield from _read_problems(file["problems"], file["path"])
         for provider in file["providers"]:
-            yield from _read_problems(provider["problems"], file["path"], provider["address"])
-            # The JSON report has no problem for this warning.
-            if any(row["outcome"] in {"refused", "not there"} for row in provider["coverage"]):
-                yield Alert("install-fails", _find_root(file["path"]), provider["address"], provider["address"])
-            # Nor has it one for a hash that fails.
-            if any(map(_is_failing_hash, provider["hashes"])):
-                yield Alert("", _find_root(file["path"]), provider["address"], provider["address"], is_error=True)
+            yield from _read_entry_alerts(provider, file["path"])
     for problem in report.get("unlocked_roots", ()):
         yield from _read_problems([problem], problem["path"])
     if rules := report.get("rules"):
         yield from _read_rule_alerts(rules)
 
 
-def _is_failing_hash(row: Any) -> bool:
-    return row["locked"] and row["verdict"] in {"disowned", "unexplained"} and not row["approval"]
+def _read_entry_alerts(provider: Any, path: str) -> Iterator[Alert]:
+    root, address = _find_root(path), provider["address"]
+    yield from _read_problems(provider["problems"], path, address)
+
+    # The JSON report has no problems for these.
+    if any(row["outcome"] in {"refused", "not there"} for row in provider["coverage"]):
+        yield Alert("install-fails", root, address, entry=address)
+    verdicts = {row["verdict"] for row in provider["hashes"] if row["locked"] and not row["approval"]}
+    for verdict in sorted(verdicts & {"disowned", "unexplained", "unchecked"}):
+        yield Alert(verdict, root, address, entry=address, is_error=verdict != "unchecked")
 
 
 def _read_problems(problems: list[Any], path: str, address: str = "") -> Iterator[Alert]:
