@@ -147,6 +147,7 @@ class HookJudge:
         if self._hook.code == _INCOMPLETE and new and are_all_excused:
             raise self._error("blocks", "because it cannot verify an inherited entry", self._hook.codes)
         if self._hook.code != 0:
+            self._require_old_entries_skipped()
             return
 
         for locked in new:
@@ -155,6 +156,15 @@ class HookJudge:
         for locked in self._entries:
             if locked.is_newly_rejected and not locked.has_gone_bad and not has_warning:
                 raise self._error("passes", "without a warning that a new rule rejects an old entry", locked)
+
+    def _require_old_entries_skipped(self) -> None:
+        """The author must be able to merge, even if CI then rejects an entry that the branch already had."""
+        has_reason = any(locked.must_block for locked in self._entries)
+        after = self._sides.after
+        # A ban also applies to a requirement that has no entry yet.
+        is_locked = not any(self._team.model.find_mismatches(after, root) for root in after.roots)
+        if self._sides.merged and is_locked and "version-denied" in self._hook.codes and not has_reason:
+            raise self._error("blocks", "for a ban that should be only a warning", self._hook.text)
 
     def _judge_passed_entry(self, locked: _Locked) -> None:
         codes = self._hook.codes
