@@ -92,7 +92,7 @@ class PolicyController:
 
         title = f"Pin key {format_fingerprint(use.key.fingerprint)} for which providers?"
         if comparison is not None:
-            title = "If the publisher confirms the new key, pin it for which providers?"
+            title = f"If the publisher confirms key {use.key.key_id}, pin it for which providers?"
         addresses = tuple(signed or offered)
         unselected = [address for address in addresses if only not in {None, address}]
         dialog = PatternsScreen(title, addresses, warning=warning, unselected=unselected, evidence=comparison)

@@ -39,7 +39,7 @@ _SIGNATURES: Final = {
 }
 _KEY_ID_WIDTH: Final = 16
 _MIN_NAME_WIDTH: Final = 12
-_MAX_NAME_WIDTH: Final = 34
+_MAX_NAME_WIDTH: Final = 44
 _KINDS_WORST_FIRST: Final = (
     KeyKind.DENIED,
     KeyKind.NOT_PINNED,

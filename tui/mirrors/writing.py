@@ -82,7 +82,9 @@ async def approve_mirror(
         )
         if draft is None:
             return ""
-        reason = draft.reason
+        reason = f"{draft.reason} (valid for one year)"
+        if draft.until is not None:
+            reason = f"{draft.reason} (valid until {draft.until})"
         # Written first, so that a failure cannot leave a mismatch locked without its reason.
         edits = [*await asyncio.to_thread(_edit_approvals, setup, mismatches, draft), *edits]
     if save_source:
@@ -227,7 +229,7 @@ def _list_consequences(
     if added:
         yield f"· Adds {format_count(len(added), 'hash', 'hashes')} to {target}"
     else:
-        yield "· The hashes of these packages are already locked"
+        yield "· The hashes that `init` needs are already locked"
     recorded = sum(map(_needs_record, selected))
     if save_source:
         yield "· Saves the mirror in the policy, so that `check` compares it with the origin"

@@ -44,7 +44,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.FOLLOW_CONSTRAINTS: "press ⟨fix⟩ to follow the constraints",
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
     Action.GO_ONLINE: "restart without `--offline`",
-    Action.COMPARE_MIRROR: "press ⟨approve package⟩ to compare and approve the mirror's package",
+    Action.COMPARE_MIRROR: "press ⟨approve package⟩ to review and approve the mirror's package",
     Action.COMPARE_REGISTRIES: "quit and run `lockwarden compare-registries` to see how the packages differ",
     Action.REVIEW_MISMATCH: "press ⟨approve package⟩ to see how the package differs",
     Action.INSPECT_MIRROR_PACKAGE: (

@@ -125,8 +125,8 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
         "undo": bool(view.files.history) and is_enabled("undo"),
         "restore": is_enabled("restore"),
         "fix": can_fix,
-        "decide": is_enabled("decide"),
         "finding(1)": is_enabled("finding"),
+        "decide": is_enabled("decide"),
         "accept": is_enabled("accept"),
         "builds": is_enabled("builds"),
         "browse": view.upgrade is not None and bool(view.upgrade.release_notes) and not state.is_hash_focused,
@@ -137,11 +137,13 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
     }
     if is_in_tab and state.tab is Tab.KEY:
         next_steps = [action for action in ("undo", "fix") if offered[action] and view.files.history]
-        return [*next_steps, "unpin", "deny_key", "copy", "export", "finding(1)", "app.help", "close", "leave"]
+        return [*next_steps, "close", "copy", "unpin", "deny_key", "export", "finding(1)", "app.help", "leave"]
     actions = [action for action, is_offered in offered.items() if is_offered]
     actions += filter(is_enabled, ("versions", "deny"))
     actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "ask_again", "modules"]
-    return [*actions, "help", "back", "leave"] if is_in_tab else [*actions, *shown[-2:]]
+    if is_in_tab:
+        return ["back", *actions, "help", "leave"]
+    return [*actions, *shown[-2:]]
 
 
 def _explain_review_action(action: str, view: View, review: Review) -> str:
@@ -182,6 +184,9 @@ def _explain_builds_disabled(view: View, setup: ReviewSetup) -> str:
         return "an evidence bundle has no packages to compare"
     if view.provider.is_pending:
         return "this provider has not been audited yet"
+    # Only verified packages are compared.
+    if view.provider.key_changed:
+        return _KEY_CHANGED
     return ""
 
 

@@ -103,7 +103,7 @@ class DetailScreen(BaseScreen):
         Binding(
             "o",
             "browse",
-            "Browse",
+            "Open URL",
             id="review.browse",
             tooltip="Open a package, checksum or signature URL in the browser",
         ),

@@ -59,7 +59,11 @@ class Remedies:
         if view.state.tab is Tab.KEY and self._key_tab.can_pin():
             named.append("trust")
         setup = self._screen.lockwarden.setup
-        return [*named, *order_footer(view, setup, shown, can_fix=self._fixer.has_repairs(view))]
+        others = order_footer(view, setup, shown, can_fix=self._fixer.has_repairs(view))
+        # Of two ways to approve, offer the one that checks the package.
+        if "approve_package" in named and "record" in others:
+            others.remove("record")
+        return [*named, *others]
 
     def choose_version(self, view: View) -> None:
         suggested = next((step.version for step in self._list_steps(view) if step.version), None)

@@ -126,7 +126,7 @@ def _pin_signer(concern: Concern, view: View) -> Step:
     signers = list_signer_fingerprints(view.provider.audit)
     if len(signers) != 1:
         return _press("press ⟨key tab⟩ to inspect the release's keys")
-    step = _press("if the publisher confirms the new fingerprint, press ⟨pin⟩ to pin it")
+    step = _press("if the publisher confirms the fingerprint, press ⟨pin⟩ to pin it")
     return replace(step, pin=PinKey(min(signers), view.provider.address))
 
 
@@ -136,7 +136,7 @@ def _approve_package(concern: Concern, view: View) -> Step:
         subject = find_concern_subject(concern, view.provider)
     if subject is None:
         return _follow_hint(concern.hint)
-    step = _press("press ⟨approve package⟩ to compare and approve")
+    step = _press("press ⟨approve package⟩ to review and approve")
     text = f"{step.text} {subject.mirror.id}'s build for {name_platforms(subject.platforms)}"
     return replace(step, text=text, mirror=subject)
 

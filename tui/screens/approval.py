@@ -88,8 +88,8 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
                 yield LineInput(id="until", placeholder="YYYY-MM-DD (default: in one year)", compact=True)
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
-                yield Button("Cancel", id="cancel")
-                yield Button("Preview", id="look")
+                yield Button("Cancel (esc)", id="cancel")
+                yield Button("Preview (enter)", id="look")
 
     def on_mount(self) -> None:
         """Show the full hashes and start looking up the user's identity."""

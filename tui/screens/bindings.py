@@ -46,7 +46,7 @@ REVIEW_BINDINGS: Final = [
     _bind_review(
         "c", "coverage", "Platforms", INSPECTION, "Show the platforms on which `init` would succeed", show=True
     ),
-    _bind_review("b", "base", "Compare", AUDIT, "Choose the base revision to compare with", show=True),
+    _bind_review("b", "base", "Base", AUDIT, "Choose the base revision to compare with", show=True),
     _bind_review("n", "finding(1)", "Next problem", INSPECTION, "Go to the next problem", show=True),
     _bind_review("M", "modules", "Modules", INSPECTION, "Review, lock or pin modules", show=True),
     _bind_review(
@@ -83,13 +83,13 @@ REVIEW_BINDINGS: Final = [
     _bind_review("enter", "detail", "Details", INSPECTION, "Unfold the row or diff, or show a hash's evidence"),
     _bind_review("i", "about", "About", INSPECTION, "Show details of this provider and the lock file"),
     _bind_review("y", "copy", "Copy", INSPECTION, "Copy the full hash, or the Key tab's fingerprint"),
-    _bind_review("o", "browse", "Browse", INSPECTION, "Open the release notes, or a package or signature URL"),
+    _bind_review("o", "browse", "Open URL", INSPECTION, "Open the release notes, or a package or signature URL"),
     _bind_review("p", "builds", "Compare builds", INSPECTION, "Compare the Go modules in the old and the new package"),
     _bind_review("f", "fix", "Fix", WRITING, "Preview and apply automatic fixes"),
     _bind_review("u", "versions", "Upgrade", WRITING, "Choose another version for this release"),
     _bind_review("t", "trust", "Pin key", WRITING, "Compare and pin the new signing key"),
     _bind_review("C", "approve_package", "Approve package", WRITING, "Compare and approve the mirror's package"),
-    _bind_review("X", "deny", "Deny", WRITING, "Deny this version in the policy, with a reason"),
+    _bind_review("X", "deny", "Deny version", WRITING, "Deny this version in the policy, with a reason"),
     _bind_review("U", "restore", "Restore", WRITING, "Restore the deleted lock file from the base revision"),
     _bind_review("e", "edit", "Edit", WRITING, "Open the lock file in your editor at this line"),
     _bind_review("E", "export", "Export", WRITING, "Export the review and decisions as Markdown, JSON or HTML"),

@@ -83,7 +83,7 @@ def locked_hash_of_a_mirror(project: Project) -> None:
 
     async def scenario(d: Driver) -> None:
         await d.select(d.provider.address, Path("network", LOCK_FILE))
-        await follow(d, f"compare and approve mirror.example.test's build for {WINDOWS}")
+        await follow(d, f"review and approve mirror.example.test's build for {WINDOWS}")
         await approve(d)
 
     repository.open(scenario, source=("direct", MIRROR_URL))
@@ -132,7 +132,7 @@ def mismatch_that_is_not_locked(project: Project) -> None:
     async def scenario(d: Driver) -> None:
         await follow(d, "check the origin")
         await d.settle()
-        await follow(d, "compare and approve")
+        await follow(d, "review and approve")
         await approve(d)
         assert d.app.files.exit_code == 0
 

@@ -60,7 +60,7 @@ def test_package_that_the_mirror_has_replaced_since_the_audit_is_not_selected(pr
         later = project.build_setup(project.publish("old", mirrored=["swapped"]), paths=["."])
         d.app.setup = replace(d.app.setup, mirrors=later.mirrors)
         await d.select(WIDGET, NETWORK)
-        await follow(d, "compare and approve")
+        await follow(d, "review and approve")
         await d.until_shown("1 different")
         await d.press("a")
         assert d.shows(MirrorScreen)
@@ -98,7 +98,7 @@ def test_only_the_named_one_of_several_mismatches_is_approved(project: Project) 
     async def scenario(d: Driver) -> None:
         named = re.search(r"build for (\w+)", d.detail)[1]
         assert len(re.findall(r"[Pp]ress C", d.detail)) == 1
-        await follow(d, "compare and approve")
+        await follow(d, "review and approve")
         await approve(d)
         rebuilt = project.releases["all replaced"].packages[named]
         assert read_approved(project) == {rebuilt.h1, rebuilt.zh}
