@@ -36,7 +36,7 @@ def test_custom_keys_and_columns_are_applied() -> None:
 @pytest.mark.integration
 def test_hints_and_other_screens_use_custom_keys() -> None:
     async def scenario(d: Driver) -> None:
-        assert "Press f2 to drop it" in d.detail
+        assert "Press f2 to drop the selected hash" in d.detail
         await d.press("i", "f2")
         assert "no hash is shown here; go back, select a hash and press f4" in d.prose
         await d.press("escape", "l", "f4", "space")

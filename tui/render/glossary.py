@@ -68,6 +68,8 @@ TERMS: Final[Definitions] = (
     ("Checking", "the audit is still running, with no errors so far"),
     ("Passed", "all checks completed without errors"),
     ("All solved", "only the Git commands below the header remain"),
+    ("older problem", "not part of this change: it does not stop the commit, but a full check reports it"),
+    ("Do not stage yet", "a root is partly staged, and its working copy has an error"),
     ("Ready to commit", "the commit hook would accept the uncommitted changes"),
     ("to review", "a change that is worth a look, such as a downgrade, but that `check` does not count as a warning"),
     ("package mismatch", "a mirror serves another package than the origin registry for the same platform"),
