@@ -206,8 +206,8 @@ def build_forbidden_error(
 
 def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedError:
     """Explain why the version that the user named is not locked."""
-    upgrade = LockVersion(address).offer()
-    return FixRefusedError(denial.message, hint=upgrade + " to lock the newest allowed version that is not denied")
+    upgrade = LockVersion(address).offer_to("lock", "the newest allowed version that is not denied")
+    return FixRefusedError(denial.message, hint=upgrade)
 
 
 def build_all_denied_error(

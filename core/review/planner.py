@@ -353,8 +353,8 @@ class _EntryPlanner:
         if next_step := self._context.hints.constraints.suggest_despite_unknown(address, offer):
             return next_step
         if search is not None and search.can_avoid_major_upgrade():
-            upgrade = LockVersion(address, level=Level.MINOR).offer()
-            return upgrade + f" to move to a {self._provider.entry.version.major}.x version that is not denied"
+            upgrade = LockVersion(address, level=Level.MINOR)
+            return upgrade.offer_to("move to", f"a {self._provider.entry.version.major}.x version that is not denied")
         return offer
 
     def _is_denied_on_disk(self) -> bool:

@@ -71,6 +71,10 @@ class LockVersion(Remedy, frozen=True):
         """Start with a clause such as "To lock it". The TUI's text needs none, because it states the purpose."""
         return Hint(f"{purpose}, " + self.offer(), Action.UPGRADE, version=self.version or "another version")
 
+    def offer_to(self, verb: str, target: str) -> Hint:
+        """End with a purpose. `target` describes the version, as in "an available version"."""
+        return Hint(self.offer() + f" to {verb} {target}", Action.UPGRADE, version=target)
+
 
 class ReviewMismatch(Remedy, frozen=True):
     """Compare a mirror's package with the origin registry's."""

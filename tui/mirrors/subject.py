@@ -45,6 +45,12 @@ def find_hash_subject(hashes: AbstractSet[Hash], provider: ProviderReview) -> Mi
     return _build_subject([offer for offer in _iter_offers(provider) if offer.hash in hashes], provider)
 
 
+def has_mismatch(provider: ProviderReview, subject: MirrorSubject) -> bool:
+    """Return whether one of the subject's packages is an unapproved mismatch for this entry of its release."""
+    mismatches = {ReviewMismatch(subject.mirror.id, platform) for platform in subject.platforms}
+    return any(find_remedy(problem.hint, ReviewMismatch) in mismatches for problem in provider.problems)
+
+
 def _iter_offers(provider: ProviderReview) -> Iterator[_Offer]:
     if provider.audit is None:
         return

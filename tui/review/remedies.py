@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from functools import partial
+from pathlib import Path
 
 from msgspec.structs import replace
 
@@ -15,7 +16,7 @@ from lockwarden.core.values.remedies import PinKey
 from lockwarden.tui.keys.items import ListedKey, collect_key_items
 from lockwarden.tui.keys.rotation import render_comparison
 from lockwarden.tui.keys.tab import KeyTab
-from lockwarden.tui.mirrors.subject import MirrorSubject, find_hash_subject
+from lockwarden.tui.mirrors.subject import MirrorSubject, find_hash_subject, has_mismatch
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.review.availability import order_footer
@@ -103,7 +104,7 @@ class Remedies:
         if subject is None:
             reviews, mirror = list(iter_reviews(view.files)), next(iter(mirrors), None)
         else:
-            reviews, mirror = _list_row_reviews(view, subject), _find_spec(mirrors, subject)
+            reviews, mirror = _list_affected_reviews(view, subject), _find_spec(mirrors, subject)
         self._screen.app.push_screen(MirrorScreen(access(), reviews, mirror, view.session.platforms, subject=subject))
 
     def _find_package(self, view: View) -> MirrorSubject | None:
@@ -117,14 +118,22 @@ class Remedies:
         return None
 
 
-def _list_row_reviews(view: View, subject: MirrorSubject) -> list[Review]:
-    """Other roots may lock the same release without this package. They must not gain its hash."""
-    if view.row is None:
-        return []
+def _list_affected_reviews(view: View, subject: MirrorSubject) -> list[Review]:
+    """Return the row's roots, and those with the same mismatch. No other root may gain the package's hash.
+
+    The approval ends the error of a mismatch in every root, but `init` works there only with the hash.
+    """
+    in_row: set[Path] = set()
+    if view.row is not None:
+        in_row.update(view.row.paths)
     release = (subject.address, subject.version)
-    entries = (entry for entry in view.row.entries if (entry.key.address, entry.key.version) == release)
-    sessions = (view.files.sessions[view.overview.paths[entry.path]] for entry in entries)
-    return [session.review for session in sessions if session.review is not None]
+    reviews = []
+    for review in iter_reviews(view.files):
+        for provider in review.providers:
+            is_same_release = (provider.address, provider.entry.version) == release
+            if is_same_release and (Path(review.lock_file.path) in in_row or has_mismatch(provider, subject)):
+                reviews.append(review)
+    return reviews
 
 
 def _find_spec(mirrors: Sequence[SourceSpec], subject: MirrorSubject) -> SourceSpec:

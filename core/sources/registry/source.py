@@ -302,7 +302,7 @@ def _report_missing_version(
         # `--upgrade` lowers a version only if it is given one.
         hint += ". If it was withdrawn and you accept a downgrade, " + LockVersion(address, latest).offer()
     elif latest is not None:
-        hint += ". If it was withdrawn, " + LockVersion(address).offer() + " to lock an available version"
+        hint += ". If it was withdrawn, " + LockVersion(address).offer_to("lock", "an available version")
     return Problem(
         code=ProblemCode.VERSION_WITHDRAWN,
         severity=Severity.ERROR,

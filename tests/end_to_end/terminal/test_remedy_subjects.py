@@ -138,3 +138,21 @@ def test_preview_has_no_key_for_two_different_pins(project: Project) -> None:
         assert "press t" not in d.prose.lower()
 
     repository.open(scenario, size=(120, 70))
+
+
+@pytest.mark.integration
+def test_root_with_the_same_mismatch_gets_the_hash_too(project: Project) -> None:
+    repository = open_repository(project, "old", "new", mirrored=["linux replaced", "new, rebuilt"])
+    rebuilt = project.releases["linux replaced"].packages[LINUX]
+    repository.lock("network", "old", rebuilt.h1)
+    repository.add_root("storage")
+    repository.lock("storage", "new")
+
+    async def scenario(d: Driver) -> None:
+        await d.select(WIDGET, NETWORK)
+        await follow(d, "review and approve")
+        await approve(d)
+
+    repository.open(scenario, source=WITH_MIRROR)
+    assert project.read_lock("billing") == project.render("old", rebuilt.h1)
+    assert project.read_lock("storage") == project.render("new")
