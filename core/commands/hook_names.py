@@ -7,6 +7,7 @@ from pathlib import Path
 from lockwarden.core.commands.hook_paths import filter_in_scope
 from lockwarden.core.commands.hook_range import HookRange, list_differences, read_hook_range
 from lockwarden.core.git.listing import list_commit_files, list_tracked_files
+from lockwarden.core.git.merge_sides import read_announced_heads
 from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.revisions import find_merge_base
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
@@ -33,9 +34,14 @@ def select_changed_names(names: Sequence[str], finder: ContextFinder) -> Sequenc
         return names
 
     # After a conflict, pre-commit leaves out the files that the merge has taken from the other branch as they are.
+    is_clean_merge = bool(read_announced_heads(finder.environ))
+
+    def is_added(path: bytes) -> bool:
+        return not is_clean_merge or is_lock_file(path)
+
     repository = baseline.repository
-    committed = set(list_commit_files(repository.git, baseline.tip.id, is_lock_file))
-    staged = (file for file in list_tracked_files(repository.git, is_lock_file) if file not in committed)
+    committed = set(list_commit_files(repository.git, baseline.tip.id, is_added))
+    staged = (file for file in list_tracked_files(repository.git, is_added) if file not in committed)
     return _add_files(names, (repository.root / os.fsdecode(file.path) for file in staged))
 
 

@@ -93,7 +93,7 @@ async def select_version(
         selector.format_constraints(version),
         too_new,
         denied=selector.list_denied_above(version, await releases.list_versions(address)),
-        warnings=selector.warn_about_unknown(version),
+        warnings=(*selector.warn_about_unknown(version), *selector.warn_about_variable(version)),
     )
 
     # 5. The user did not ask for a major upgrade, so name the way to avoid it.
@@ -193,6 +193,18 @@ class _Selector:
             return ()
         reason = self._unknown.describe(self._target.format_path)
         return (f"{reason}, so `init` may reject version {version}. Test it with `init -lockfile=readonly`",)
+
+    def warn_about_variable(self, version: Version) -> tuple[str, ...]:
+        """A pipeline can override a variable with `-var`, and the newer locked version suggests that it does."""
+        is_downgrade = self.previous is not None and version < self.previous.version
+        uses_variable = any(requirement.uses_variable for requirement in self._target.list_requirements(self._address))
+        if not is_downgrade or not uses_variable:
+            return ()
+        warning = (
+            "this downgrade follows a constraint that comes from a variable. If your pipeline sets that variable, "
+            "restore the lock file, and set `TF_VAR_name` for Lockwarden"
+        )
+        return (warning,)
 
     def _require_recorded_bounds(self, previous: LockedProvider, version: Version) -> None:
         """An upgrade obeys the bounds that may come from an unread part. A repair follows the readable ones."""

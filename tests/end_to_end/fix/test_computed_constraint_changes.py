@@ -75,3 +75,12 @@ def test_input_of_a_remote_module_is_compared_with_the_base(project: Project) ->
     assert list_codes(project.check(*CHANGE).out) == []
     project.write({"terraform.tfvars": 'v = "1.1.0"\n'})
     assert list_codes(project.check(*CHANGE).out) == ["module-change-unchecked"]
+
+
+@pytest.mark.parametrize(("locked", "default", "warns"), [("new", "1.0.0", True), ("old", "1.1.0", False)])
+def test_downgrade_to_a_variables_default_warns(project: Project, locked: str, default: str, warns: bool) -> None:
+    variable = f'variable "pin" {{\n  const = true\n  default = "{default}"\n}}\n'
+    project.write({"main.tf": variable + require_widget("PIN").replace('"PIN"', "var.pin")})
+    project.lock_file.write_text(project.render(locked))
+    assert ("TF_VAR_name" in project.run("fix").out) is warns
+    assert f'"{default}"' in project.lock_file.read_text()

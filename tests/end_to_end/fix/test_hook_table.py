@@ -108,13 +108,14 @@ def test_inherited_problem_keeps_its_own_warning(project: Project, event: str, c
     assert (run.code, run.codes) == (0, codes)
 
 
-def test_lock_file_that_main_added_cannot_be_deleted_after_the_merge(project: Project) -> None:
+def test_lock_file_that_main_added_cannot_be_deleted_in_the_merge(project: Project) -> None:
     history = History(project, "wider list")
-    *steps, push = TABLE["later push, main merged"]["steps"]
-    history.play(*steps, f"git rm new/{LOCK_FILE}", "git commit")
-    run = history.run_hook(push)
-    assert run.code == 1
-    assert "entry-removed" in run.codes
+    history.play(*TABLE["merge main"]["steps"][:-1], "git merge --no-commit main", f"git rm --force new/{LOCK_FILE}")
+    for step in ("git commit", "git push origin work"):
+        run = history.run_hook(step)
+        assert run.code == 1
+        assert "entry-removed" in run.codes
+        history.play(step)
 
 
 def test_lock_file_that_only_the_merge_makes_stale_blocks(project: Project) -> None:
@@ -133,7 +134,11 @@ def test_force_push_is_not_compared_with_the_commit_that_it_drops(project: Proje
 
 @pytest.mark.parametrize(
     ("flow", "event", "is_repaired"),
-    [("merge main, bad second entry", "none", True), ("merge colleague", "bad hash", False)],
+    [
+        ("merge main, bad second entry", "none", True),
+        ("merge colleague", "bad hash", False),
+        ("later push, main merged, upgrade", "bad hash", False),
+    ],
 )
 def test_fix_hook_repairs_only_the_authors_work(project: Project, flow: str, event: str, is_repaired: bool) -> None:
     history, run = play(project, flow, event, "lockwarden-fix")
@@ -162,3 +167,11 @@ def test_own_ban_is_corrected_by_pushing_the_policy_first(project: Project) -> N
     assert history.run_hook("git push origin HEAD:work").code == 0
     history.play("git switch work")
     assert history.run_hook("git push origin work").code == 0
+
+
+@pytest.mark.integration
+def test_inherited_hash_that_a_reachable_mirror_cannot_confirm_still_blocks(project: Project) -> None:
+    history = History(project, "bad hash")
+    *steps, merge = TABLE["merge colleague"]["steps"]
+    history.play(*steps)
+    assert history.run_hook(merge, "lockwarden", f"--source={MIRROR_URL}").code == 3
