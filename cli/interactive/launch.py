@@ -93,7 +93,7 @@ def _print_result(app: LockwardenApp) -> None:
         lines.append(Line(label=verdict.text, styles=(Style.BOLD, Style.GREEN)))
     elif verdict.text:
         lines.append(Line(label=verdict.text, styles=(Style.BOLD,)))
-    lines += map(Line, verdict.steps)
+    lines += (Line(step, wrap=False) for step in verdict.steps)
     print_styled(StyledText.from_blocks(lines))
 
 

@@ -1,9 +1,10 @@
 """Work out the Git commands that commit a reviewed change. They are only shown, never run."""
 
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
+from typing import Final
 
 from lockwarden.core.approvals.model import SIGNATURE_FILES
 from lockwarden.core.commands.hook_checks import validate_policy
@@ -16,12 +17,20 @@ from lockwarden.core.tfconfig.names import UNIT_FILE, is_configuration
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.workspace.edited_files import FileKind
-from lockwarden.core.workspace.roots import resolve_path
+from lockwarden.core.workspace.roots import RepositoryModel, resolve_path
 from lockwarden.core.workspace.uncommitted import PendingCommit, UnstagedWork
 
+_CACHES: Final = frozenset({".terraform", ".terragrunt-cache"})
+_HOOK_CONFIGURATION: Final = ".pre-commit-config.yaml"
 
-def find_unstaged_work(state: LoadedState, changed: ChangedPaths, index: StagedPaths) -> UnstagedWork | None:
-    """Return None if Git would not find the repository from the current directory. Raises GitError."""
+
+def find_unstaged_work(
+    state: LoadedState, lock_files: Iterable[Path], model: RepositoryModel, changed: ChangedPaths, index: StagedPaths
+) -> UnstagedWork | None:
+    """`lock_files` are those of the reviewed roots that the commit affects. Raises GitError.
+
+    Return None if Git would not find the repository from the current directory.
+    """
     repository, directory = changed.repository, resolve_path(Path())
     if not directory.is_relative_to(repository.root):
         return None
@@ -29,17 +38,51 @@ def find_unstaged_work(state: LoadedState, changed: ChangedPaths, index: StagedP
     def format_paths(paths: Iterable[Path]) -> tuple[str, ...]:
         return tuple(sorted({os.path.relpath(path, directory) for path in paths}))
 
+    # 1. Find the rules. pre-commit refuses every commit while its own configuration has unstaged edits.
     unstaged = UnstagedPaths(repository)
     rules = set(_iter_rule_files(state, changed))
-    # Other untracked files may be state or secrets, so no command adds everything.
-    inputs = (Path(path) for path in unstaged.iter_paths() if _is_part_of_root(path.rpartition("/")[2]))
+    configuration = repository.root / _HOOK_CONFIGURATION
+    if unstaged.needs_adding(configuration) and not unstaged.is_untracked(configuration):
+        rules.add(configuration)
+
+    # 2. Find what the roots read, or have read before it was deleted. Other files may be state or secrets.
+    differing = [path for path in map(Path, unstaged.found) if _CACHES.isdisjoint(path.parts)]
+    roots = [path for path in map(resolve_parent, lock_files) if not _is_draft(path, unstaged)]
+    inputs = {path for lock_file in roots for path in _iter_inputs(lock_file, model)}
+    inputs.update(path for path in differing if _is_part_of_root(path.name) and not os.path.lexists(path))
+    pending = {path for path in inputs - rules if _CACHES.isdisjoint(path.parts) and unstaged.needs_adding(path)}
+    untracked = set(filter(unstaged.is_untracked, pending))
+
+    # 3. A root's directory stands for its tracked files. The top would also stand for unrelated ones.
+    directories = {path.parent for path in inputs if path.name == LOCK_FILE_NAME}
+    below_top = directories - {repository.root}
+    tracked = (path.parent if path.parent in below_top else path for path in pending - untracked)
+    others = (path for path in differing if unstaged.is_untracked(path) and path not in untracked and path not in rules)
     return UnstagedWork(
         rules=format_paths(rules),
         unstaged_rules=format_paths(filter(unstaged.needs_adding, rules)),
-        untracked=format_paths(path for path in inputs if unstaged.is_untracked(path) and path not in rules),
+        tracked=format_paths(tracked),
+        untracked=format_paths(untracked),
+        left_out=format_paths(path for path in others if not directories.isdisjoint(path.parents)),
         has_staged=bool(index.changed),
         is_merging=bool(repository.find_merge_sides()),
     )
+
+
+def _is_draft(lock_file: Path, unstaged: UnstagedPaths) -> bool:
+    """A new directory without a lock file has nothing that the review has verified."""
+    return not os.path.lexists(lock_file) and not unstaged.list_tracked(str(lock_file.parent))
+
+
+def _iter_inputs(lock_file: Path, model: RepositoryModel) -> Iterator[Path]:
+    yield lock_file
+    yield resolve_path(lock_file)
+    for root in model.find_use(lock_file).roots:
+        for name in model.read(root, model.guess_client(root)).inputs.opened:
+            path = model.files.resolve(Path(name).parent) / Path(name).name
+            yield path
+            if path.is_symlink():
+                yield resolve_path(path)
 
 
 def _is_part_of_root(name: str) -> bool:
@@ -59,44 +102,51 @@ def _iter_rule_files(state: LoadedState, changed: ChangedPaths) -> Iterator[Path
             yield from (file for file in signatures if file.exists() and changed.touches(file))
 
 
-def list_git_commands(commit: PendingCommit, *, needs_rules_first: bool) -> tuple[str, ...]:
-    """Return a command line for each commit. Return none if they would not commit exactly what was reviewed."""
+def list_git_commands(commit: PendingCommit, *, needs_rules_first: bool) -> list[list[str]]:
+    """Return the quoted words of a command line for each commit, or nothing if we cannot tell what to commit."""
     work = commit.work
     # Git refuses to commit only some files during a merge.
     if work is None or commit.unstaged or (needs_rules_first and work.is_merging):
-        return ()
+        return []
 
     lines = []
-    to_add = [path for path in commit.files_to_add if path not in work.rules]
+    to_add = [path for path in (*commit.files_to_add, *work.untracked) if path not in work.rules]
     if not needs_rules_first:
         to_add += work.unstaged_rules
     elif work.has_staged:  # Naming the files keeps the staged lock files out of the first commit.
-        lines.append([*_add(work.unstaged_rules), f"git commit {_quote(work.rules)}"])
+        lines.append(_chain(_build_command("git add", work.unstaged_rules), _build_command("git commit", work.rules)))
     else:
-        lines.append([*_add(work.unstaged_rules), "git commit"])
+        lines.append(_chain(_build_command("git add", work.unstaged_rules), ["git commit"]))
 
-    # If nothing is staged, the verdict is about the whole working tree.
+    # A user who has staged something has left the other edits out on purpose.
+    commands = [_build_command("git add", to_add)]
     if not work.has_staged:
-        lines.append([*_add([*to_add, *work.untracked]), "git commit -a"])
-    elif commit.has_changes:
-        lines.append([*_add(to_add), "git commit"])
-    else:  # The repair has taken back the only change.
-        lines.append(_add(to_add))
-    return tuple(" && ".join(commands) for commands in lines)
+        commands.append(_build_command("git add -u", work.tracked))
+    # A repair may have taken back the only change.
+    if commit.has_changes and (work.has_staged or any(commands)):
+        commands.append(["git commit"])
+    if any(commands):
+        lines.append(_chain(*commands))
+    return lines
 
 
-def _add(paths: Iterable[str]) -> list[str]:
-    if words := _quote(paths):
-        return [f"git add {words}"]
-    return []
+def _chain(*commands: list[str]) -> list[str]:
+    words: list[str] = []
+    for command in filter(None, commands):
+        if words:
+            words.append("&&")
+        words += command
+    return words
 
 
-def _quote(paths: Iterable[str]) -> str:
-    words = []
-    for path in paths:
-        # Git would read these as an option and as pathspec magic.
-        if path.startswith(("-", ":")):
-            words.append(f"./{path}")
-        else:
-            words.append(path)
-    return " ".join(map(quote_word, words))
+def _build_command(command: str, paths: Collection[str]) -> list[str]:
+    if not paths:
+        return []
+    return [command, *map(_quote_path, dict.fromkeys(paths))]
+
+
+def _quote_path(path: str) -> str:
+    # Git would read these as an option and as pathspec magic.
+    if path.startswith(("-", ":")):
+        path = f"./{path}"
+    return quote_word(path)

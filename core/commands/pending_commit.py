@@ -119,7 +119,9 @@ class _CommitLoader:
             unopened=(*commit.unopened, *sorted(unopened)),
         )
         if len(self._repositories) == 1 and (commit.has_changes or commit.files_to_add):
-            return replace(commit, work=find_unstaged_work(self._state, changed, index))
+            affected = filter(self._affected.affects_lock_file, judged)
+            work = find_unstaged_work(self._state, affected, self._finder.get_model(), changed, index)
+            return replace(commit, work=work)
         return commit
 
     def _name_invalid_rules(self, top: Path, index: StagedPaths) -> str:

@@ -46,8 +46,12 @@ class UnstagedWork(Struct, frozen=True, kw_only=True):
     rules: tuple[str, ...] = ()
     """The edited policies and approvals, with the files that belong to them."""
     unstaged_rules: tuple[str, ...] = ()
+    tracked: tuple[str, ...] = ()
+    """The directories of the edited roots, and their edited inputs elsewhere."""
     untracked: tuple[str, ...] = ()
-    """The new lock files and configuration files."""
+    """The new lock files, and the new files that the roots are known to read."""
+    left_out: tuple[str, ...] = ()
+    """The other untracked files in those roots."""
     has_staged: bool = False
     is_merging: bool = False
 

@@ -33,13 +33,6 @@ def describe_older_problems(overview: Overview) -> str:
     return f", {format_count(len(problems), 'older problem')}"
 
 
-def introduce_commands(overview: Overview) -> str:
-    """Return the line above the Git commands of `overview.finish`."""
-    if overview.verdict is not None and overview.verdict.answer is Answer.RULES_FIRST:
-        return "Make two commits. Merge the first on its own, as CI uses the base's policy:"
-    return "To finish, run:"
-
-
 def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
     """Return ways to state the result, longest first. Even the shortest one names a limit of a pass."""
     summary, verdict = overview.summary, overview.verdict

@@ -1,27 +1,22 @@
 """Render the review screen's banner and placeholders."""
 
-from collections.abc import Iterator
 from types import MappingProxyType
 from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.reports.model.concerns import Attention
-from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
+from lockwarden.tui.render.git_commands import render_finish
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import render_hint, render_message, wrap_hanging
-from lockwarden.tui.render.result_line import introduce_commands
-from lockwarden.tui.render.styles import ATTENTION, SEVERITIES, WAITING, ColorRole, Indicator
+from lockwarden.tui.render.styles import WAITING, ColorRole, Indicator
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.state.files import Freshness
-from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.placeholders import Placeholder, PlaceholderKind
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.session import Session
 from lockwarden.tui.state.view import View
 
-_MAX_COMMAND_LINES: Final = 4
 _INDICATORS: Final = MappingProxyType(
     {
         PlaceholderKind.LOADING: WAITING,
@@ -42,7 +37,7 @@ def render_banner(view: View, activity: str, width: int) -> Content:
     if activity:
         lines.append(render_plain(f"{WAITING.glyph} {activity}", "$text-accent"))
     elif view.files.freshness is Freshness.CURRENT:
-        lines += _render_finish(view.overview, width)
+        lines += render_finish(view.overview, width)
     if (branch := view.unreviewed_branch) is not None:
         ahead = f"{format_count(branch.commits, 'commit')} ahead of {branch.default_branch}"
         step = expand_keys("Press ⟨compare branch⟩ to compare")
@@ -53,21 +48,6 @@ def render_banner(view: View, activity: str, width: int) -> Content:
         text = f"· Based on an evidence bundle recorded on {evidence.when}{trust}"
         lines.append(render_plain(text, "$text-muted" if evidence.vouched else ""))
     return join_lines(*filter(None, lines))
-
-
-def _render_finish(overview: Overview, width: int) -> Iterator[Content]:
-    finish = overview.finish
-    if finish is None:
-        return
-    indicator = ATTENTION[Attention.PASSED]
-    if not finish.is_solved:
-        indicator = SEVERITIES[Severity.NOTE]
-    yield render_plain(f"{indicator.glyph} {introduce_commands(overview)}", indicator.style)
-    lines = [render_plain(f"  {command}", "$foreground") for command in finish.commands]
-    # Half a command would still run.
-    if sum(len(line.wrap(max(1, width))) for line in lines) > _MAX_COMMAND_LINES:
-        lines = [Content.styled("  The Git commands are too long for this space. Quit to print them.", "$foreground")]
-    yield from lines
 
 
 def _render_audit_end(session: Session) -> Content:

@@ -15,7 +15,8 @@ from lockwarden.core.reports.text.conclusion import build_conclusion, conclude
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.tui.render.checked_sources import list_sources
-from lockwarden.tui.render.result_line import describe_older_problems, introduce_commands, list_results, rate_result
+from lockwarden.tui.render.git_commands import list_printed_steps
+from lockwarden.tui.render.result_line import describe_older_problems, list_results, rate_result
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
 from lockwarden.tui.state.overview import Overview, OverviewBuilder
 from lockwarden.tui.state.ports import ReviewSetup
@@ -84,14 +85,11 @@ def state_commit_verdict(files: Files) -> CommitStatement:
     overview = OverviewBuilder().build(files)
     if overview.verdict is None:
         return CommitStatement()
-    steps: tuple[str, ...] = ()
-    if overview.finish is not None:
-        steps = (introduce_commands(overview), *(f"  {command}" for command in overview.finish.commands))
     return CommitStatement(
         text=list_results(overview)[0] + describe_older_problems(overview),
         is_objection=not overview.verdict.is_ready,
         has_passed=rate_result(overview) is Attention.PASSED,
-        steps=steps,
+        steps=list_printed_steps(overview),
         other_failure=_explain_exit_code(files, overview),
     )
 

@@ -26,6 +26,7 @@ from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hints import Command, find_remedy, suggests
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.remedies import LockVersion, PinKey
+from lockwarden.core.workspace.uncommitted import NO_COMMIT
 from lockwarden.tui.file_edits import add_written_files
 from lockwarden.tui.render.explanation import Refusal, Situation
 from lockwarden.tui.review.fix_preview import FixPlan, FixScreen, only_upgrades
@@ -38,6 +39,7 @@ from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
 from lockwarden.tui.screens.hint_keys import HintKeysScreen
 from lockwarden.tui.screens.workers import run_in_worker
+from lockwarden.tui.state.files import Freshness
 from lockwarden.tui.state.history import Write, WrittenFile
 from lockwarden.tui.state.listing import RowKind
 from lockwarden.tui.state.ports import Fixes
@@ -67,6 +69,9 @@ class Fixer:
     def explain_disabled(self, view: View) -> str:
         if self._screen.lockwarden.setup.fixes is None:
             return "fixing needs live registry data, but this session uses an evidence bundle"
+        # Until the first load has ended, the change cannot be told from the older problems.
+        if view.files.freshness is Freshness.RELOADING and view.files.commit is NO_COMMIT:
+            return "the files are still being read"
         if view.overview.unsaved:
             return "write or undo your unsaved changes before fixing the lock file"
         return ""

@@ -205,7 +205,8 @@ class OverviewBuilder:
         verdict = self._decide_commit(files, roots)
         finish = None
         if verdict is not None and not overview.unsaved:
-            finish = find_finish(files, verdict, overview.summarize_section(Section.CHANGE))
+            entries = (entry for group in overview.list_groups(Section.CHANGE) for entry in group.entries)
+            finish = find_finish(files, verdict, overview.summarize_section(Section.CHANGE), entries)
         # The Git commands replace the warnings that ask for them.
         if finish is not None and finish.is_solved:
             overview = self._summarize(files, {path: _drop_git_steps(root) for path, root in roots.items()})
@@ -309,8 +310,7 @@ def _postpone_staging(root: RootResult) -> RootResult:
     has_error = any(is_rejection(concern) or concern.consequence == WOULD_FAIL for concern in others)
     if not has_error and not any(may_block_commit(entry.summary) for entry in changed):
         return root
-    postponed = (replace(concern, hint="solve this root's other problems before you stage it") for concern in staging)
-    return replace(root, problems=root.problems._replace(concerns=(*others, *postponed)))
+    return replace(root, problems=root.problems._replace(concerns=tuple(others)))
 
 
 def _summarize_file(path: Path, session: Session, own_pins: frozenset[str]) -> RootResult:

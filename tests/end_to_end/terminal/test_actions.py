@@ -221,7 +221,7 @@ def test_denied_key_fails_its_releases_and_is_not_offered_for_pinning(repository
         assert repository.fingerprint("new, other key") in Path(POLICY).read_text()
         assert ProblemCode.KEY_DENIED in d.codes
         await d.press("escape")
-        assert "inspect the key" not in d.detail
+        assert "to pin it" not in d.detail
         await d.press("K", "t")
         assert "is denied" in d.lines[-1]
 

@@ -68,7 +68,7 @@ def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
             await step(driver)
             await driver.settle()
         assert "warning" not in driver.prose
-        await expect(driver, "git add .lockwarden.hcl .lockwarden/approvals.hcl && git commit", "git commit -a")
+        await expect(driver, "git add .lockwarden.hcl .lockwarden/approvals.hcl && git commit", "git add -u envs/dev")
         await driver.press("q")
 
     assert drive(app, scenario, size=(80, 24)) == 0

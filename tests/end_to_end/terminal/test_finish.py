@@ -5,8 +5,8 @@ from contextlib import chdir
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import PLANTED_ZH, drop_zh
-from end_to_end.rule_changes import POLICY, Team
+from end_to_end.fix_project import PLANTED_ZH, drop_zh, require_widget
+from end_to_end.rule_changes import BACKEND, POLICY, Team
 from end_to_end.tui_state import audit_in_tui_state
 from msgspec.structs import replace
 
@@ -30,6 +30,11 @@ def rotate_key(team: Team) -> None:
     team.lock("dev", ROTATED)
 
 
+def list_lines(statement: CommitStatement) -> list[str]:
+    """Join the continued lines, as a shell does."""
+    return "\n".join(step for step in statement.steps if step.startswith(" ")).replace("\\\n", "").splitlines()
+
+
 def run_line(team: Team, line: str) -> None:
     for command in line.split(" && "):
         _, name, *arguments = shlex.split(command)
@@ -47,7 +52,7 @@ def test_commands_commit_the_rules_and_then_the_roots(two_roots: Team, is_staged
     two_roots.project.write({"dev/secret.tfvars": ""})
     statement = finish(two_roots)
     assert statement.has_passed
-    _, rules, roots = statement.steps
+    rules, roots = list_lines(statement)
 
     run_line(two_roots, rules)
     assert two_roots.git("show", "--name-only", "--format=").split() == [POLICY]
@@ -63,7 +68,7 @@ def test_repair_of_a_staged_file_is_staged_too(two_roots: Team) -> None:
     assert not finish(two_roots, is_own_work=False).steps
     statement = finish(two_roots)
     assert statement.has_passed
-    run_line(two_roots, statement.steps[1])
+    run_line(two_roots, *list_lines(statement))
     assert not two_roots.git("status", "--short")
 
 
@@ -81,3 +86,18 @@ def test_no_commands_if_the_second_commit_would_fail(two_roots: Team) -> None:
     two_roots.git("commit", "--message=Pin", POLICY)
     two_roots.git("add", "--all")
     two_roots.run_hook(expected=1)
+
+
+def test_commands_commit_what_the_changed_roots_read_and_nothing_else(two_roots: Team) -> None:
+    project = two_roots.project
+    two_roots.merge({"README.md": "", ".pre-commit-config.yaml": "", "prod/app/run.sh": ""})
+    (project.directory / "prod/app").rename(project.directory / "prod/web")
+    unit = 'include "env" {\n  path = find_in_parent_folders("env.hcl")\n}\n'
+    project.write({"prod/web/terragrunt.hcl": unit, "prod/env.hcl": "", ".pre-commit-config.yaml": "repos: []"})
+    unrelated = ["README.md", "draft/main.tf", "prod/web/.terraform/modules/vpc/main.tf", "prod/web/run.sh"]
+    project.write(dict.fromkeys(unrelated, require_widget() + BACKEND))
+
+    statement = finish(two_roots)
+    run_line(two_roots, *list_lines(statement))
+    assert two_roots.git("status", "--short", "--untracked-files=all").split()[1::2] == unrelated
+    assert statement.steps[0].endswith(": prod/web/run.sh")

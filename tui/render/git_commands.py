@@ -1,0 +1,67 @@
+"""Show the Git commands that end a review, so that they still work when they are pasted."""
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from textual.content import Content
+
+from lockwarden.core.commands.commit_verdict import Answer
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.values import Severity
+from lockwarden.core.values.amounts import summarize_names
+from lockwarden.tui.render.prose import QUIET
+from lockwarden.tui.render.styles import ATTENTION, SEVERITIES
+from lockwarden.tui.render.text import measure_width, render_plain
+from lockwarden.tui.state.finish import Finish
+from lockwarden.tui.state.overview import Overview
+
+_MAX_COMMAND_LINES: Final = 4
+_PRINTED_WIDTH: Final = 80
+_CONTINUATION: Final = " \\"
+
+
+def render_finish(overview: Overview, width: int) -> Iterator[Content]:
+    finish = overview.finish
+    if finish is None:
+        return
+    indicator = ATTENTION[Attention.PASSED]
+    if not finish.is_solved:
+        indicator = SEVERITIES[Severity.NOTE]
+    yield render_plain(f"{indicator.glyph} {_introduce(overview)}", indicator.style)
+    lines = [line for words in finish.commands for line in _wrap_command(words, width)]
+    # Half a command would still run.
+    if len(lines) > _MAX_COMMAND_LINES or max(map(measure_width, lines)) > width:
+        lines = ["  The Git commands are too long for this space. Quit to print them."]
+    yield from (render_plain(line, "$foreground") for line in lines)
+    yield from (render_plain(note, QUIET) for note in _note_left_out(finish))
+
+
+def list_printed_steps(overview: Overview) -> tuple[str, ...]:
+    """Return the lines to print after quitting. They must not be wrapped again."""
+    finish = overview.finish
+    if finish is None:
+        return ()
+    lines = (line for words in finish.commands for line in _wrap_command(words, _PRINTED_WIDTH))
+    return *_note_left_out(finish), _introduce(overview), *lines
+
+
+def _introduce(overview: Overview) -> str:
+    """Return the line above the Git commands of `overview.finish`."""
+    if overview.verdict is not None and overview.verdict.answer is Answer.RULES_FIRST:
+        return "Make two commits. Merge the first on its own, as CI uses the base's policy:"
+    return "To finish, run:"
+
+
+def _note_left_out(finish: Finish) -> Iterator[str]:
+    if finish.left_out:
+        yield f"Left untracked: {summarize_names(finish.left_out, 2)}"
+
+
+def _wrap_command(words: Sequence[str], width: int) -> Iterator[str]:
+    line = f"  {words[0]}"
+    for word in words[1:]:
+        if measure_width(f"{line} {word}{_CONTINUATION}") > width:
+            yield line + _CONTINUATION
+            line = "   "
+        line += f" {word}"
+    yield line
