@@ -16,7 +16,6 @@ from lockwarden.tui.state.finish import Finish
 from lockwarden.tui.state.overview import Overview
 
 _MAX_COMMAND_LINES: Final = 4
-_PRINTED_WIDTH: Final = 80
 _CONTINUATION: Final = " \\"
 
 
@@ -37,11 +36,11 @@ def render_finish(overview: Overview, width: int) -> Iterator[Content]:
 
 
 def list_printed_steps(overview: Overview) -> tuple[str, ...]:
-    """Return the lines to print after quitting. They must not be wrapped again."""
+    """Return the lines to print after quitting. They must not be wrapped."""
     finish = overview.finish
     if finish is None:
         return ()
-    lines = (line for words in finish.commands for line in _wrap_command(words, _PRINTED_WIDTH))
+    lines = (f"  {' '.join(words)}" for words in finish.commands)
     return *_note_left_out(finish), _introduce(overview), *lines
 
 

@@ -224,7 +224,7 @@ def _list_facts(view: View) -> Iterator[Fact]:
         yield Fact("Showing", render_plain(f"{release}, 1 of the {format_count(count, 'release')} in this row"))
     is_older_error = view.section is Section.OTHER and row is not None and row.attention is Attention.FAILED
     if is_older_error and view.overview.verdict is not None:
-        yield Fact("Older", Content("does not stop this commit, but a full `lockwarden check` fails"))
+        yield Fact("Older", Content("does not stop this commit, but fails a check of all roots"))
     if review is not None and entry is not None:
         yield from list_facts(review, entry, view.upgrade)
     if row is not None and is_folded and not has_several_releases:

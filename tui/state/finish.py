@@ -36,6 +36,9 @@ def find_finish(files: Files, verdict: CommitVerdict, change: Summary, entries: 
     remaining = [problem.concern for problem in change.problems if not is_git_step(problem.concern)]
     if any(map(is_rejection, remaining)):
         return None
+    # A package mismatch stays a warning after the user has approved it.
+    if any(write.approved for write in files.history):
+        remaining = [concern for concern in remaining if concern.code is not ProblemCode.OTHER_BYTES]
     from lockwarden.core.commands.commit_steps import list_git_commands  # Not needed for the first screen.
 
     if commands := list_git_commands(files.commit, needs_rules_first=needs_rules_first):

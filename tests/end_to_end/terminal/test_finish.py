@@ -10,8 +10,12 @@ from end_to_end.rule_changes import BACKEND, POLICY, Team
 from end_to_end.tui_state import audit_in_tui_state
 from msgspec.structs import replace
 
+from lockwarden.tui.render.git_commands import render_finish
 from lockwarden.tui.render.run_result import CommitStatement, state_commit_verdict
+from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.finish import Finish
 from lockwarden.tui.state.history import Write
+from lockwarden.tui.state.overview import OverviewBuilder
 
 ROTATED = "new, other key"
 
@@ -31,8 +35,7 @@ def rotate_key(team: Team) -> None:
 
 
 def list_lines(statement: CommitStatement) -> list[str]:
-    """Join the continued lines, as a shell does."""
-    return "\n".join(step for step in statement.steps if step.startswith(" ")).replace("\\\n", "").splitlines()
+    return [step for step in statement.steps if step.startswith(" ")]
 
 
 def run_line(team: Team, line: str) -> None:
@@ -101,3 +104,13 @@ def test_commands_commit_what_the_changed_roots_read_and_nothing_else(two_roots:
     run_line(two_roots, *list_lines(statement))
     assert two_roots.git("status", "--short", "--untracked-files=all").split()[1::2] == unrelated
     assert statement.steps[0].endswith(": prod/web/run.sh")
+
+
+def test_command_on_a_narrow_screen_has_the_same_words_or_is_not_shown() -> None:
+    words = ["git add", "'a long name'", "network", "billing", "&&", "git commit"]
+    overview = replace(OverviewBuilder().build(Files()), finish=Finish([words], (), is_solved=True))
+    _, *lines = (line.plain for line in render_finish(overview, 26))
+    assert max(map(len, lines)) <= 26
+    (command,) = "\n".join(lines).replace("\\\n", "").splitlines()
+    assert shlex.split(command) == shlex.split(" ".join(words))
+    assert not any("git add" in line.plain for line in render_finish(overview, 14))
