@@ -98,7 +98,7 @@ def _explain_exit_code(files: Files, overview: Overview) -> str:
     failures = [problem for problem in overview.summary.problems if is_rejection(problem.concern)]
     if not overview.can_commit or not failures:
         return ""
-    text = f"A full `lockwarden check` still exits with {int(files.exit_code)}. {failures[0].describe()}"
+    text = f"A check of all roots still exits with {int(files.exit_code)}. {failures[0].describe()}"
     if len(failures) > 1:
         text += f", and {len(failures) - 1:,} more"
     return text

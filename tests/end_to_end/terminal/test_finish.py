@@ -4,10 +4,13 @@ import shlex
 from contextlib import chdir
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import PLANTED_ZH, drop_zh, require_widget
+from builders.versioned_releases import DARWIN, LOCK_FILE
+from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, Project, drop_zh, require_widget
+from end_to_end.hint_following import approve
+from end_to_end.live_review import LiveRepository
 from end_to_end.rule_changes import BACKEND, POLICY, Team
 from end_to_end.tui_state import audit_in_tui_state
+from fakes.driver import Driver
 from msgspec.structs import replace
 
 from lockwarden.tui.render.git_commands import render_finish
@@ -114,3 +117,20 @@ def test_command_on_a_narrow_screen_has_the_same_words_or_is_not_shown() -> None
     (command,) = "\n".join(lines).replace("\\\n", "").splitlines()
     assert shlex.split(command) == shlex.split(" ".join(words))
     assert not any("git add" in line.plain for line in render_finish(overview, 14))
+
+
+@pytest.mark.integration
+def test_approved_mismatch_is_solved_only_with_the_sources_that_the_policy_saves(project: Project) -> None:
+    repository = LiveRepository.create(project)
+    repository.world = project.publish("old", "new", mirrored=["old", "new, darwin replaced"])
+    repository.lock("network", "new", project.releases["new, darwin replaced"].packages[DARWIN].h1)
+
+    async def scenario(d: Driver) -> None:
+        await d.press("O")
+        await d.settle()
+        await d.press("C")
+        await approve(d)
+        await d.until_shown("All solved")
+        assert not state_commit_verdict(replace(d.app.files, hook_sources=())).steps
+
+    repository.open(scenario, source=(MIRROR_URL,))
