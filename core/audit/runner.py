@@ -33,7 +33,7 @@ from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.releases import ReleaseCache
 from lockwarden.core.cache.size_limit import read_cache_size
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
-from lockwarden.core.cli_config.method_selection import contains_provider
+from lockwarden.core.cli_config.method_selection import list_local_versions
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.evidence.source_answers import Audit, RegistryDate, SourceKind, SourceRef
 from lockwarden.core.sources.interface import VersionedSource
@@ -238,7 +238,7 @@ class AuditRunner:
         return tuple(
             replace(
                 apply_dev_override(release, configured.installation),
-                hidden_mirrors=self.find_hidden_mirrors(release.address),
+                hidden_mirrors=self._find_hidden_mirrors(release),
                 has_all_methods=chained,
             )
             for release in planned
@@ -251,9 +251,13 @@ class AuditRunner:
         kinds = {spec.kind for spec in select_serving_sources(address, by_id, reader=settings.reader).values()}
         return bool(kinds) and SourceKind.DIRECT not in kinds
 
-    def find_hidden_mirrors(self, address: ProviderAddress) -> tuple[str, ...]:
-        """Return the plugin directories that have the provider, but that `provider_installation` turns off. Blocks."""
-        return tuple(directory for directory in self._hidden_directories if contains_provider(directory, address))
+    def list_hidden_versions(self, address: ProviderAddress) -> dict[str, frozenset[Version]]:
+        """Return the provider's versions in each plugin directory that `provider_installation` turns off. Blocks."""
+        return {directory: list_local_versions(directory, address) for directory in self._hidden_directories}
+
+    def _find_hidden_mirrors(self, release: ReleasePlan) -> tuple[str, ...]:
+        hidden = self.list_hidden_versions(release.address)
+        return tuple(directory for directory, versions in hidden.items() if release.version in versions)
 
     @cached_property
     def _hidden_directories(self) -> list[str]:

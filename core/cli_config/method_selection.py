@@ -5,7 +5,7 @@ from pathlib import Path, PurePath
 
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment, list_implied_mirrors
 from lockwarden.core.cli_config.parser.settings import CliConfig, Direct, FilesystemMirror, Method, ProviderInstallation
-from lockwarden.core.values import Client, ProviderAddress
+from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.origins import BY_DEFAULT
 
@@ -28,14 +28,18 @@ def build_implied_installation(directories: Iterable[PurePath]) -> ProviderInsta
     return ProviderInstallation(methods=(*mirrors, direct), origin=BY_DEFAULT, implied=True)
 
 
-def contains_provider(directory: str, address: ProviderAddress) -> bool:
-    """Return whether a directory has a package of the provider. As in the clients, unreadable means no."""
+def list_local_versions(directory: str, address: ProviderAddress) -> frozenset[Version]:
+    """Return the provider's versions in a directory. As in the clients, an unreadable directory has none."""
     try:
         from lockwarden.core.sources.local.layout import find_provider
 
-        return bool(find_provider(Path(directory), address).packages)
+        return frozenset(package.version for package in find_provider(Path(directory), address).packages)
     except SourceError:
-        return False
+        return frozenset()
+
+
+def contains_provider(directory: str, address: ProviderAddress) -> bool:
+    return bool(list_local_versions(directory, address))
 
 
 def serves_provider(

@@ -34,6 +34,7 @@ from lockwarden.core.fix.model import (
     FixTarget,
     OutdatedRoot,
 )
+from lockwarden.core.fix.outages import has_outage
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.steps import fix_entries, review_file, uses_any
 from lockwarden.core.fix.targets import load_targets
@@ -172,7 +173,7 @@ async def fix_lock_files(
     run = replace(run, is_partial=bool(affected.skipped or unchanged.skipped))
 
     # 5. Write.
-    result = FixResult(run=run, files=tuple(files))
+    result = FixResult(run=run, files=tuple(files), has_outage=has_outage(jobs, run.exit_code))
     return result if dry_run else save_fixes(result)
 
 

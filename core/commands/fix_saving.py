@@ -41,7 +41,7 @@ def save_fixes(result: FixResult, is_interrupted: Callable[[], bool] = lambda: F
         failures = list(map(save, groups))
     failed = {file.result.path: file for group in failures for file in group}
     files = tuple(failed.get(file.result.path, file) for file in result.files)
-    return FixResult(run=replace(result.run, files=tuple(file.result for file in files)), files=files)
+    return replace(result, run=replace(result.run, files=tuple(file.result for file in files)), files=files)
 
 
 def _try_saving(group: Sequence[FixedFile], is_interrupted: Callable[[], bool]) -> list[FixedFile]:

@@ -19,6 +19,42 @@ _RELEASE_CODES: Final = frozenset(
     }
 )
 """Failures that leave a request without a response although the host is available."""
+_NO_RESPONSE_CODES: Final = frozenset(
+    {
+        ProblemCode.CONNECTION_REFUSED,
+        ProblemCode.CONNECTION_RESET,
+        ProblemCode.DNS_FAILURE,
+        ProblemCode.HOST_PAUSED,
+        ProblemCode.NO_CONNECTION,
+        ProblemCode.NOT_CONTINUED,
+        ProblemCode.NOT_HTTP,
+        ProblemCode.SHORT_BODY,
+        ProblemCode.TIMEOUT,
+        ProblemCode.TLS_CERTIFICATE,
+        ProblemCode.TLS_FAILURE,
+        ProblemCode.TOO_SLOW,
+        ProblemCode.UNREACHABLE,
+    }
+)
+_NO_ACCESS_CODES: Final = frozenset(
+    {
+        ProblemCode.ACCESS_REFUSED,
+        ProblemCode.AUTHENTICATION_UNKNOWN,
+        ProblemCode.CREDENTIALS_REJECTED,
+        ProblemCode.CREDENTIALS_REQUIRED,
+        ProblemCode.CREDENTIALS_WITHHELD,
+        ProblemCode.HELPER_FAILED,
+        ProblemCode.HELPER_TIMEOUT,
+        ProblemCode.PROXY_REFUSED,
+        ProblemCode.TLS_CLIENT_CERTIFICATE,
+    }
+)
+_OUTAGE_STATUSES: Final = frozenset({401, 403, 407, 408, 429, *range(500, 600)})
+
+
+def is_outage(code: ProblemCode | None, status: int | None) -> bool:
+    """Return whether a host did not respond or refused access. A missing or invalid file is not an outage."""
+    return code in _NO_RESPONSE_CODES or code in _NO_ACCESS_CODES or status in _OUTAGE_STATUSES
 
 
 class Cause(Struct, frozen=True, kw_only=True):

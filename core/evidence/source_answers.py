@@ -319,6 +319,8 @@ class RegistryDate(Struct, frozen=True, kw_only=True):
     at: datetime | None = None
     error: str = ""
     """Why the query failed."""
+    is_outage: bool = False
+    """Whether the host did not respond or refused access."""
 
 
 class InstalledCopy(Struct, frozen=True, kw_only=True):
@@ -357,7 +359,7 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
     unstartable_copies: tuple[tuple[str, Problem], ...] = ()
     """A warning for each `.terraform/providers` directory whose copy the client cannot run."""
     hidden_mirrors: tuple[str, ...] = ()
-    """Plugin directories that have the provider, but that a `provider_installation` block turns off."""
+    """Plugin directories that have this version, but that a `provider_installation` block turns off."""
     has_all_methods: bool = False
     """Whether the sources include every method that `init` uses. `--source` and a skipped mirror make that unknown."""
     package_probe: Outcome | None = None

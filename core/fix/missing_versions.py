@@ -304,15 +304,22 @@ async def blame_lagging_mirror(
     return error
 
 
-def name_hidden_directory(error: FixRefusedError, address: ProviderAddress, releases: Releases) -> FixRefusedError:
-    """If no source knows the provider but a plugin directory has it, its `source` is correct."""
-    hidden = releases.find_hidden_mirrors(address)
-    if not hidden or releases.has_listed(address):
+def name_hidden_directory(
+    error: FixRefusedError, address: ProviderAddress, choose: Callable[[Sequence[Version]], Version], releases: Releases
+) -> FixRefusedError:
+    """If no source knows the provider, suggest a plugin directory that has a version which `choose` accepts."""
+    if releases.has_listed(address):
         return error
-    hint = suggest_adding_directory(address, hidden[0])
-    if isinstance(error, FixIncompleteError):
-        return FixIncompleteError(error.message, hint=hint)
-    return FixRefusedError(error.message, hint=hint)
+    for directory, versions in releases.list_hidden_versions(address).items():
+        try:
+            choose(versions)
+        except FixRefusedError:
+            continue
+        hint = suggest_adding_directory(address, directory)
+        if isinstance(error, FixIncompleteError):
+            return FixIncompleteError(error.message, hint=hint)
+        return FixRefusedError(error.message, hint=hint)
+    return error
 
 
 async def find_mirror_lag(

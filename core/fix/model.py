@@ -248,6 +248,8 @@ class FixResult(Struct, frozen=True, kw_only=True):
     run: RunResult
     """The audit result of all files after the fix, including the entries that could not be fixed."""
     files: tuple[FixedFile, ...]
+    has_outage: bool = False
+    """Whether a source that did not respond, or refused access, may have changed the result."""
 
     @property
     def changed(self) -> tuple[FixedFile, ...]:

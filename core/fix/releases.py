@@ -137,6 +137,10 @@ class Releases:
             )
         return list(versions)
 
+    def list_version_errors(self) -> list[SourceError]:
+        """Return the failures of `list_versions` so far."""
+        return [result for result in self._versions.values() if isinstance(result, SourceError)]
+
     def list_installation_sources(self, address: ProviderAddress) -> list[SourceSpec]:
         """Return the sources that `init` would install the provider from."""
         return [spec for spec in self._select_sources(address).values() if not spec.added]
@@ -160,8 +164,10 @@ class Releases:
     def is_behind_mirror(self, address: ProviderAddress) -> bool:
         return self._runner.is_behind_mirror(address, self.settings)
 
-    def find_hidden_mirrors(self, address: ProviderAddress) -> tuple[str, ...]:
-        return self._runner.find_hidden_mirrors(address)
+    def list_hidden_versions(self, address: ProviderAddress) -> dict[str, list[Version]]:
+        """Return the versions, newest first, in each plugin directory that `provider_installation` turns off."""
+        hidden = self._runner.list_hidden_versions(address)
+        return {directory: _sort_newest_first(versions) for directory, versions in hidden.items()}
 
     async def list_origin_versions(self, address: ProviderAddress) -> list[Version] | None:
         """Return the versions at an origin registry that `--with-origin` added, or None if they are unknown."""

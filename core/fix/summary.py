@@ -55,6 +55,7 @@ def summarize_edits(result: FixResult, *, is_dry_run: bool, is_limited_to_provid
         holds=tuple(hold for file in result.files for hold in file.holds),
         remarks=remarks,
         outcomes=_count_outcomes(result.files),
+        has_outage=result.has_outage,
     )
 
 

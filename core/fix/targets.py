@@ -46,7 +46,8 @@ def load_targets(
     finder = replace(finder, configurations=None)  # The files are checked after the fix.
     if recursive:
         roots = tuple(find_unlocked_roots(paths, map(str, files), finder, checker.model))
-        files += [root.file.with_name(LOCK_FILE_NAME) for root in roots if should_create_lock_file(root, finder)]
+        named = {resolve_path(Path(path)) for path in paths if is_directory(path)}
+        files += [root.file.with_name(LOCK_FILE_NAME) for root in roots if should_create_lock_file(root, finder, named)]
         # The search may have reported that a tree has no lock files, where `fix` is about to create some.
         errors = [error for error in errors if not any(Path(error.path) in file.parents for file in files)]
 

@@ -85,9 +85,9 @@ async def select_version(
         version, too_new = await select_candidate(address, selector.choose, selector.previous, denied, target, releases)
     except NoMatchingVersionError as error:
         refusal = await blame_lagging_mirror(error, address, upgrade, selector.choose, releases, entry)
-        raise name_hidden_directory(refusal, address, releases) from None
+        raise name_hidden_directory(refusal, address, selector.choose, releases) from None
     except FixIncompleteError as error:
-        raise name_hidden_directory(error, address, releases) from None
+        raise name_hidden_directory(error, address, selector.choose, releases) from None
     selection = Selection(
         version,
         selector.format_constraints(version),

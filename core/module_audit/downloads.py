@@ -240,6 +240,7 @@ class _Downloader:
                 host=result.host,
                 status=result.status,
                 is_host_down=result.unreachable,
+                is_outage=result.is_outage,
             )
         else:
             self._results.directories[call] = result

@@ -155,7 +155,7 @@ class BlobClient:
             code=ProblemCode.HTTP_STATUS,
             hint="ask the registry's administrator to redirect only to URLs that need no credentials, such as "
             "pre-signed URLs",
-        )
+        ).with_response(status=error.status)
 
     async def read_small(
         self, descriptor: Descriptor, *, stage: Stage = Stage.METADATA, limit: int = MAX_CONFIG_SIZE

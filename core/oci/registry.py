@@ -159,7 +159,7 @@ def make_status_error(document: HttpDocument, access: RepositoryAuth, *, stage: 
                 code=ProblemCode.HTTP_STATUS,
                 hint="ask the registry's administrator to redirect only to URLs that need no credentials, such "
                 "as pre-signed URLs",
-            )
+            ).with_response(status=document.status)
         return access.make_access_error(document.status, describe_response(document), stage=stage)
     if 400 <= document.status < 500:
         return BadAnswerError(

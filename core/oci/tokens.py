@@ -108,7 +108,7 @@ def _make_status_error(
             stage=stage,
             code=ProblemCode.HTTP_STATUS,
             hint="check the registry address, and whether a proxy or login page is intercepting the request",
-        )
+        ).with_response(status=document.status)
     if credential is None:
         return NoAnswerError(
             f"the token server {server} requires credentials for “{request.scope}”: {describe_response(document)}",

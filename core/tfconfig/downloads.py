@@ -67,6 +67,8 @@ class CallFailure(Struct, frozen=True, kw_only=True):
     status: int | None = None
     """The HTTP status, if there was a response."""
     is_host_down: bool = False
+    is_outage: bool = False
+    """Whether the host did not respond or refused access."""
 
 
 class MountedFiles:

@@ -242,8 +242,7 @@ def check_unlocked_roots(
 
 
 def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult:
-    path = str(root.file.with_name(LOCK_FILE_NAME))
-    empty = LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
+    empty = _build_empty_lock_file(root)
     context = replace(finder, configurations=None).load_context(empty)
     scope = decide_scope(None, context.change)
     if scope.treatment is Treatment.SKIP:
@@ -265,9 +264,24 @@ def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult
     return replace(result, problems=(*losses, *result.problems))
 
 
-def should_create_lock_file(root: UnlockedRoot, finder: ContextFinder) -> bool:
-    """Return whether a search by `fix` creates this root's lock file. Raises InputError for an unusable policy."""
-    return root.may_get_lock_file and not check_unlocked_root(root, finder).wants_no_lock_file
+def should_create_lock_file(root: UnlockedRoot, finder: ContextFinder, named: Collection[Path] = ()) -> bool:
+    """Return whether a search by `fix` creates this root's lock file. Raises InputError for an unusable policy.
+
+    `named` has the real paths of the directories that the user named.
+    """
+    if not root.may_get_lock_file:
+        return False
+    is_named = resolve_path(root.file.parent) in named
+    if is_named or not check_unlocked_root(root, finder).wants_no_lock_file:
+        return True
+    # Ignoring `lock-file-missing` does not permit deleting a lock file that the base or HEAD has.
+    empty = _build_empty_lock_file(root)
+    return any(side.read_committed(empty) is not None for side in (finder, finder.with_base("")))
+
+
+def _build_empty_lock_file(root: UnlockedRoot) -> LockFile:
+    path = str(root.file.with_name(LOCK_FILE_NAME))
+    return LockFile(path=path, data=b"", providers=(), warnings=(), client=Client.OPENTOFU)
 
 
 def _apply_rules(root: UnlockedRoot, scope: Scope, context: ReviewContext, model: RepositoryModel) -> FileResult:

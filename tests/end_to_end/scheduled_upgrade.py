@@ -13,7 +13,8 @@ from fakes.git_commands import git
 from servers.warm import CLIENT, ensure_fork_server
 
 BRANCH = "upgrade-providers"
-(_SCRIPT,) = re.findall(r"```sh\n(.*?)```", (ROOT / "docs/renovate.md").read_text(encoding="utf-8"), re.DOTALL)
+_PAGE = (ROOT / "docs/renovate.md").read_text(encoding="utf-8")
+(_SCRIPT,) = re.findall(r"```sh\n(.*?)```", _PAGE, re.DOTALL)
 _GH = """
 set -eu
 for last; do :; done
@@ -61,6 +62,8 @@ class UpgradeJob:
         for directory in (self.checkout, environment["XDG_CACHE_HOME"]):
             shutil.rmtree(directory, ignore_errors=True)
         git(self.project.directory, "clone", "--config=user.useConfigOnly=true", ".", str(self.checkout))
+        if "submodules: recursive" in _PAGE:
+            git(self.checkout, "-c", "protocol.file.allow=always", "submodule", "update", "--init", "--recursive")
         result = subprocess.run(
             ["sh", "-c", _SCRIPT],
             cwd=self.checkout,

@@ -6,6 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.causes import is_outage
 from lockwarden.core.git.errors import extract_git_message
 from lockwarden.core.git.process import GitOutput
 from lockwarden.core.modules.model.resolution import Unresolved
@@ -25,6 +26,20 @@ _HOST_FAILURES: Final = (
     "permission denied (publickey",
 )
 """Messages of Git and SSH that concern a host, not one repository. Git has no exit codes for these."""
+_INTERRUPTIONS: Final = (
+    "connection closed",
+    "connection reset",
+    "early eof",
+    "empty reply",
+    "gnutls",
+    "operation too slow",
+    "rpc failed; curl",
+    "ssl_connect",
+    "ssl_read",
+    "timed out",
+    "transfer closed",
+)
+"""Messages about a connection that broke or stalled. The next one may work."""
 _SSH_FAILURE: Final = re.compile(r"ssh: |kex_exchange|Host key verification failed|\S+: Permission denied \(")
 _HTTP_STATUS: Final = re.compile(r"returned error: (\d{3})")
 _LOGIN_FAILURES: Final = ("could not read username", "could not read password", "authentication failed")
@@ -69,10 +84,13 @@ def describe_git_failure(
         hint = scoping_hint
     if ignored:
         hint = f"Lockwarden ignored {', '.join(sorted(ignored))}. Use files and programs outside the working tree"
+    is_unreachable = any(marker in stderr for marker in _HOST_FAILURES)
+    is_interrupted = any(marker in stderr for marker in _INTERRUPTIONS)
     return Unresolved(
         reason=f"git could not {operation}: {_extract_message(result, environ)}",
         hint=hint,
-        unreachable=any(marker in stderr for marker in _HOST_FAILURES),
+        unreachable=is_unreachable,
+        is_outage=is_unreachable or is_interrupted or is_outage(None, status),
         status=status,
     )
 
@@ -80,7 +98,7 @@ def describe_git_failure(
 def describe_git_error(error: GitError | ToolError, timeout_hint: str) -> Unresolved:
     """Describe a Git process that could not start, or that exceeded a limit."""
     if isinstance(error, GitError) and error.code == "timeout":
-        return Unresolved(reason=error.message, hint=timeout_hint, unreachable=True)
+        return Unresolved(reason=error.message, hint=timeout_hint, unreachable=True, is_outage=True)
     return Unresolved(reason=error.message, hint=error.hint)
 
 

@@ -91,6 +91,8 @@ class Unresolved(Struct, frozen=True, kw_only=True):
     """The host whose request failed, if any."""
     status: int | None = None
     """The HTTP status of the failed request, if known."""
+    is_outage: bool = False
+    """Whether the host did not respond or refused access."""
 
 
 def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:

@@ -133,6 +133,11 @@ class EditsJson(Struct, frozen=True, kw_only=True):
     """Other reasons why a newer version was not selected, such as its age."""
     only_named_providers: bool
     """Whether other providers, and the lock files that have only those, were left out without being checked."""
+    outage: bool = False
+    """Whether a registry, mirror or module host that did not respond, or refused access, may have changed the result.
+
+    Examples are a timeout and HTTP 401, 403, 429 or 5xx. HTTP 404 and an unreadable configuration are not outages.
+    """
 
     @classmethod
     def from_model(cls, edits: Edits) -> Self:
@@ -148,4 +153,5 @@ class EditsJson(Struct, frozen=True, kw_only=True):
             holds=list(map(HoldJson.from_model, edits.holds)),
             remarks=list(map(str, edits.remarks)),
             only_named_providers=edits.is_limited_to_providers,
+            outage=edits.has_outage,
         )

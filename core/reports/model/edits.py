@@ -171,6 +171,8 @@ class Edits(Struct, frozen=True, kw_only=True):
     """Other reasons why a newer version was not selected."""
     outcomes: str = ""
     """Text such as "19 upgraded, 2 need review", which counts each lock file once."""
+    has_outage: bool = False
+    """Whether a source that did not respond, or refused access, may have changed the result."""
 
     @property
     def configuration_files(self) -> tuple[FileEdit, ...]:

@@ -6,7 +6,7 @@ from types import MappingProxyType
 from typing import Final
 
 from lockwarden.core.cache.packages import PackageStore
-from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.causes import Cause, is_outage
 from lockwarden.core.evidence.events import EventCallback, LookupStarted
 from lockwarden.core.evidence.source_answers import (
     DIRECT,
@@ -202,7 +202,8 @@ class RegistrySource:
         try:
             return await self._client.fetch_release_dates(address)
         except SourceError as error:
-            return ReleaseDates({}, default=RegistryDate(error=error.message))
+            failure = RegistryDate(error=error.message, is_outage=is_outage(error.code, error.status))
+            return ReleaseDates({}, default=failure)
 
     async def open(
         self, address: ProviderAddress, version: Version, *, platforms: Sequence[Platform], report: EventCallback

@@ -1,5 +1,7 @@
 """What a team meets when it adopts Lockwarden: an old provider, templates and vendored packages."""
 
+from pathlib import Path
+
 import pytest
 from builders.versioned_releases import (
     DARWIN,
@@ -174,6 +176,30 @@ def test_tui_creates_no_unwanted_lock_file(two_roots: Team) -> None:
     assert not has_lock_file(two_roots, TEMPLATE)
 
 
+def test_search_creates_an_optional_lock_file_if_it_is_named_or_deleted(two_roots: Team) -> None:
+    add_unlocked_roots(two_roots, ignore_templates())
+    two_roots.project.commit()
+    two_roots.run("fix", "-r", "templates", expected=None)
+    assert not has_lock_file(two_roots, TEMPLATE)
+    two_roots.run("fix", "-r", f"./{TEMPLATE}/")
+    two_roots.project.commit()
+
+    # First only HEAD has the lock file, then only the base.
+    for is_committed in (False, True):
+        (two_roots.project.directory / TEMPLATE / LOCK_FILE).unlink()
+        if is_committed:
+            two_roots.project.commit()
+        two_roots.run("fix", "-r", "--base=HEAD~")
+        assert has_lock_file(two_roots, TEMPLATE)
+
+
+def test_search_without_a_path_does_not_name_the_top(two_roots: Team) -> None:
+    policy = render_rule("ignore", 'codes = ["lock-file-missing"]', 'reason = "never applied"')
+    two_roots.project.write({POLICY: policy, "main.tf": require_widget() + BACKEND})
+    two_roots.run("fix", "-r")
+    assert not has_lock_file(two_roots, ".")
+
+
 # Reports
 
 
@@ -227,3 +253,17 @@ def test_check_names_the_hidden_plugin_directory(project: Project, method: str) 
     project.copy_package("old", project.directory / "dev/terraform.d/plugins")
     (hint,) = set(list_hints(team.run("check", "dev", expected=3).out))
     assert "dev/terraform.d/plugins" in hint
+
+
+@pytest.mark.parametrize(("command", "is_locked"), [("check", True), ("fix", True), ("fix", False)])
+def test_hidden_directory_needs_the_right_version(project: Project, command: str, is_locked: bool) -> None:
+    configure(project, NETWORK_MIRROR)
+    project.require("1.0.0")
+    if not is_locked:
+        project.lock_file.unlink()
+    project.copy_package("new", project.directory / "terraform.d/plugins")
+    assert "terraform.d" not in project.run(command, expected=None).out
+
+    plugins = Path(project.lockwarden.environment["HOME"], ".terraform.d/plugins")
+    project.copy_package("old", plugins)
+    assert str(plugins) in project.run(command, expected=None).out

@@ -101,6 +101,8 @@ def test_hidden_plugin_directory_does_not_replace_the_hint_of_a_ban(project: Pro
     project.write({POLICY: render_ban("1.0.0")})
     assert str(plugins) not in list_hints(project.check(expected=1).out)[0]
     project.lock_file.unlink()
+    assert str(plugins) not in project.run("fix", expected=1).out
+    project.copy_package("new", plugins)
     assert str(plugins) in project.run("fix", expected=1).out
 
 

@@ -2,6 +2,7 @@
 
 import re
 import shutil
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,7 @@ from lockwarden.demo.world import Response, World
 
 pytestmark = [pytest.mark.integration, pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")]
 
+COLLEAGUE = ("-c", "user.name=Colleague", "-c", "user.email=colleague@example.com")
 MODULE = build_zip({"main.tf": render_configuration({"acme/gadget": "< 1.2.0"}).encode()})
 MODULE_SITE = (MODULE_HOST, {"/net.zip": Response.from_bytes(MODULE)})
 
@@ -156,7 +158,7 @@ def test_failures_leave_the_pull_request_unchanged(project: Project, job: Upgrad
     assert job.read_pull_request() == proposed
 
     publish(project, "new", "new gadget")
-    project.write({f"pinned/{LOCK_FILE}": "provider {"})
+    project.write({".lockwarden.hcl": "require {"})
     project.commit()
     job.run(expected=1)
     assert job.read_pull_request() == proposed
@@ -167,11 +169,89 @@ def test_failures_leave_the_pull_request_unchanged(project: Project, job: Upgrad
     assert job.read_pull_request() == proposed
 
 
-def test_deleted_files_stop_the_job_but_a_withdrawn_version_does_not(project: Project, job: UpgradeJob) -> None:
+def test_deleted_or_withdrawn_old_release_is_upgraded(project: Project, job: UpgradeJob) -> None:
     fail_requests(project, publish(project, "new gadget"), "releases/acme/gadget/1.0.0/", status=404)
-    job.run(expected=1)
-    assert not job.read_head()
+    job.run()
+    assert job.read_version("network") == "1.1.0"
+    assert "404" in job.body.read_text()
 
     project.publish("old", "new gadget", sites=[MODULE_SITE])
     job.run()
     assert job.read_version("network") == "1.1.0"
+
+
+def test_deleted_new_release_does_not_stop_other_upgrades(project: Project, job: UpgradeJob) -> None:
+    fail_requests(project, publish(project, "new", "new gadget"), "releases/acme/gadget/1.1.0/", status=404)
+    job.run(expected=3)
+    assert read_versions(job) == ["1.1.0", "1.1.0", "1.0.0"]
+    assert re.search(r"fix-incomplete.*acme/gadget", job.body.read_text())
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "code"), [(LOCK_FILE, "provider {", 2), ("call.tf", render_call("../missing"), 3)]
+)
+def test_unreadable_root_does_not_stop_other_upgrades(
+    project: Project, job: UpgradeJob, name: str, text: str, code: int
+) -> None:
+    project.write({f"pinned/{name}": text})
+    project.commit()
+    publish(project, "new", "new gadget")
+    job.run(expected=code)
+    assert job.read_version("network") == "1.1.0"
+    assert git(project.directory, "diff", "HEAD", BRANCH, "--", "pinned") == ""
+    assert "pinned" in job.body.read_text()
+
+
+@pytest.mark.parametrize("options", [(), ("--amend",)])
+def test_commit_of_a_colleague_is_kept(project: Project, job: UpgradeJob, options: tuple[str, ...]) -> None:
+    publish(project, "new")
+    job.run()
+    (job.checkout / "main.tf").write_text(require_widget(">= 1.1"))
+    git(job.checkout, *COLLEAGUE, "commit", "--all", "--message=Adapt", *options)
+    git(job.checkout, "push", "--force", "origin", BRANCH)
+    proposed = job.read_pull_request()
+
+    for releases in ((), ("new", "new gadget")):
+        publish(project, *releases)
+        assert "#7" in job.run(expected=1)
+        assert job.read_pull_request() == proposed
+
+    job.body.unlink()
+    job.run()
+    assert job.read_version("network") == "1.1.0"
+
+
+def test_merge_of_main_does_not_stop_the_job(project: Project, job: UpgradeJob) -> None:
+    publish(project, "new")
+    job.run()
+    project.write({"README.md": "Infrastructure"})
+    project.commit()
+    git(job.checkout, *COLLEAGUE, "pull", "--no-rebase", "--no-edit", "origin", "HEAD")
+    git(job.checkout, "push", "origin", BRANCH)
+    publish(project, "new", "new gadget")
+    job.run()
+    assert job.read_version("network") == "1.1.0"
+
+
+def test_submodule_limits_the_upgrade(project: Project, job: UpgradeJob, tmp_path: Path) -> None:
+    """The submodule also has an outdated root, whose upgrade the job cannot commit."""
+    library = replace(project, directory=tmp_path / "library")
+    library.write(
+        {
+            "module/main.tf": render_configuration({"acme/gadget": "~> 1.0.0"}),
+            "root/main.tf": require_widget(),
+            f"root/{LOCK_FILE}": project.render("old"),
+        }
+    )
+    library.commit()
+    git(project.directory, "-c", "protocol.file.allow=always", "submodule", "add", str(library.directory), "library")
+    project.write({"network/library.tf": 'module "library" {\n  source = "../library/module"\n}\n'})
+    project.commit()
+    publish(project, "new", "new gadget")
+    job.run()
+    assert read_versions(job) == ["1.1.0", "1.1.0", "1.0.0"]
+
+    git(project.directory, "merge", BRANCH)
+    job.body.unlink()
+    job.run()
+    assert not job.body.exists()

@@ -1,0 +1,69 @@
+"""`edits.outage` tells an unavailable source from a lasting problem."""
+
+import json
+
+import pytest
+from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, configure
+from end_to_end.fix_project import Project, render_rule
+from end_to_end.project.test_scheduled_upgrade import fail_requests
+from end_to_end.remote_modules import MODULE_HOST, render_call
+
+from lockwarden.core.git.process import GitOutput
+from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure
+
+STATUSES = [pytest.param(status, marks=pytest.mark.integration) for status in (401, 404, 429, 503)]
+
+
+def reports_outage(project: Project, expected: int | None = None) -> bool:
+    result = project.run("upgrade", "--all", "--fetch-modules", "--format=json", expected=expected)
+    return json.loads(result.out)["edits"]["outage"]
+
+
+@pytest.mark.parametrize("status", [403, *STATUSES])
+@pytest.mark.parametrize("pattern", ["/versions", "1.0.0/SHA256SUMS$", "_1.1.0_darwin"])
+def test_registry(project: Project, pattern: str, status: int) -> None:
+    fail_requests(project, project.publish("old", "new"), pattern, status)
+    assert reports_outage(project) is (status != 404)
+
+
+@pytest.mark.parametrize("status", [403, *STATUSES])
+def test_module(project: Project, status: int) -> None:
+    project.require("", render_call(f"https://{MODULE_HOST}/net.zip"))
+    fail_requests(project, project.publish("old", "new"), MODULE_HOST, status)
+    assert reports_outage(project, expected=3) is (status != 404)
+
+
+@pytest.mark.parametrize("status", STATUSES)
+def test_mirror(project: Project, status: int) -> None:
+    configure(project, NETWORK_MIRROR)
+    fail_requests(project, project.publish(mirrored=["old", "new"]), "1.1.0.json", status)
+    assert reports_outage(project) is (status != 404)
+
+
+@pytest.mark.parametrize("status", STATUSES)
+def test_release_date(project: Project, status: int) -> None:
+    project.write({".lockwarden.hcl": render_rule("require", "min_age_days = 1")})
+    fail_requests(project, project.publish("old", "new"), "/v2/", status)
+    assert reports_outage(project) is (status != 404)
+
+
+@pytest.mark.parametrize(("release", "code"), [("new", 0), ("new, other key", 1)])
+def test_available_registry(project: Project, release: str, code: int) -> None:
+    project.publish("old", release)
+    assert reports_outage(project, expected=code) is False
+
+
+@pytest.mark.parametrize(
+    ("message", "is_outage"),
+    [
+        ("Could not resolve host: git.example.test", True),
+        ("Recv failure: Connection reset by peer", True),
+        ("The requested URL returned error: 502", True),
+        ("Authentication failed for 'https://git.example.test/net/'", True),
+        ("repository 'https://git.example.test/net/' not found", False),
+        ("couldn't find remote ref v9", False),
+    ],
+)
+def test_git_module(message: str, is_outage: bool) -> None:
+    output = GitOutput(exit_code=128, stdout=b"", stderr=f"fatal: {message}")
+    assert describe_git_failure(output, "fetch", "", environ={}, ignored=(), scoping_hint="").is_outage is is_outage
