@@ -3,6 +3,7 @@
 import json
 
 import pytest
+from builders.versioned_releases import LOCK_FILE, render_configuration
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, configure
 from end_to_end.fix_project import Project, render_rule
 from end_to_end.project.test_scheduled_upgrade import fail_requests
@@ -67,3 +68,15 @@ def test_available_registry(project: Project, release: str, code: int) -> None:
 def test_git_module(message: str, is_outage: bool) -> None:
     output = GitOutput(exit_code=128, stdout=b"", stderr=f"fatal: {message}")
     assert describe_git_failure(output, "fetch", "", environ={}, ignored=(), scoping_hint="").is_outage is is_outage
+
+
+def test_clean_upgrade_does_not_hide_an_unavailable_old_release(project: Project) -> None:
+    project.write(
+        {
+            "gadget/main.tf": render_configuration({"acme/gadget": ""}),
+            f"gadget/{LOCK_FILE}": project.render("old gadget"),
+        }
+    )
+    fail_requests(project, project.publish("old", "new", "old gadget", "new gadget"), "gadget/1.0.0/SHA256SUMS$", 403)
+    report = json.loads(project.run("upgrade", "--all", "-r", "--format=json").out)
+    assert report["edits"]["outage"] is True
