@@ -28,7 +28,7 @@ def is_locked_on_some_side(directory: Path, finder: ContextFinder) -> bool:
 
 
 def check_lost_lock_file(missing: LockFile, sides: Sequence[BaseSide], finder: ContextFinder) -> tuple[Problem, ...]:
-    """The loss is an error, unless a side already has the root without its lock file. Raises GitError."""
+    """The loss is an error, unless another side already has the root without its lock file. Raises GitError."""
     # `removed_lock_files.py` reports a file that every side has.
     if all(side.lock_file is not None for side in sides):
         return ()
@@ -41,7 +41,8 @@ def check_lost_lock_file(missing: LockFile, sides: Sequence[BaseSide], finder: C
     repository = baseline.repository
     problems = check_removed_entries(repository, missing, [old], allowed=finder.allowed_removals, model=finder.model)
     for side in sides:
-        if side.lock_file is None and had_configuration(path.parent, repository, side.commit):
+        is_other_side = side.role is not SideRole.BASE
+        if is_other_side and side.lock_file is None and had_configuration(path.parent, repository, side.commit):
             # Whether a partly read root still needs an entry is a question for that side's review.
             certain = (problem for problem in problems if not problem.code.is_incomplete)
             return tuple(relax_inherited(certain, side.name))

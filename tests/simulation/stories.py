@@ -186,6 +186,16 @@ _STORIES = (
         setup=SetUp(),
         steps=[Step("root deleted with its lock file"), Step("lock file deleted", opens_tui="before git add")],
     ),
+    Story(
+        "a merge edits a root that has moved without its lock file",
+        promise=5,
+        setup=SetUp(),
+        steps=[
+            Step("pin"),
+            Step("bump by constraint"),
+            Step("root moved without its lock file", branch="merges main"),
+        ],
+    ),
     # 6. Writes stay home.
     Story(
         "fix stays out of an ignored clone",
