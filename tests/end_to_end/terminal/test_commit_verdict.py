@@ -18,7 +18,8 @@ from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from end_to_end.tui_state import audit_in_tui_state, tui_without_screen
 from msgspec.structs import replace
 
-from lockwarden.core.commands.commit_verdict import Answer
+from lockwarden.core.commands.commit_verdict import Answer, CommitJudge, ReviewedFile
+from lockwarden.core.values import Client, ClientSettings
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.overview import OverviewBuilder
 
@@ -366,6 +367,14 @@ def test_sources_of_the_session_do_not_predict_the_hook(two_roots: Team) -> None
     upgrade(two_roots)
     files = open_tui(two_roots, "dev")
     assert OverviewBuilder().build(replace(files, hook_sources=())).verdict.answer is Answer.OTHER_SOURCES
+
+
+def test_entry_that_only_the_hook_reads_is_not_called_ready(two_roots: Team) -> None:
+    upgrade(two_roots)
+    files = open_tui(two_roots, "dev")
+    unaudited = replace(files.session.review, providers=(), settings=ClientSettings(client=Client.OPENTOFU))
+    verdict = CommitJudge().decide(files.commit, {files.current: ReviewedFile(unaudited)}, has_hook_sources=True)
+    assert verdict.answer is Answer.OTHER_CLIENT
 
 
 def list_changed_roots(team: Team, *paths: str) -> set[str]:

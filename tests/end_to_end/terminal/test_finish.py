@@ -55,7 +55,7 @@ def test_commands_commit_the_rules_and_then_the_roots(two_roots: Team, is_staged
     two_roots.lock("-new root", "old")
     if is_staged:
         two_roots.git("add", "dev", "./-new root")
-    two_roots.project.write({"dev/secret.tfvars": ""})
+    two_roots.project.write({"dev/secret.tfvars": "", ".pre-commit-config.yaml": ""})
     statement = finish(two_roots)
     assert statement.has_passed
     rules, roots = list_lines(statement)
@@ -64,7 +64,7 @@ def test_commands_commit_the_rules_and_then_the_roots(two_roots: Team, is_staged
     assert two_roots.git("show", "--name-only", "--format=").split() == [POLICY]
     two_roots.run("check", "--base=HEAD", expected=0)
     run_line(two_roots, roots)
-    assert two_roots.git("status", "--short").split() == ["??", "dev/secret.tfvars"]
+    assert two_roots.git("status", "--short").split() == ["??", ".pre-commit-config.yaml", "??", "dev/secret.tfvars"]
 
 
 def test_repair_of_a_staged_file_is_staged_too(two_roots: Team) -> None:
