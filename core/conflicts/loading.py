@@ -31,6 +31,7 @@ from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.gate.content import permit_content
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.side_rules import RULES_DISAGREE
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError, LockFileError, LockFileInvalidError, ToolError
@@ -133,7 +134,11 @@ def _review_result(after: LockFile, resolution: Resolution, options: AuditOption
     audits, choice = collect_audits(*resolution.reviews), add_policy_platforms(options.platforms, [context])
     review = build_review(after, audits, ours.settings, choice, context)
 
-    warnings = {provider.address: provider.problems for provider in resolution.providers}
+    # The new review knows best whether the rules disagree on the result.
+    warnings = {
+        provider.address: [problem for problem in provider.problems if problem != RULES_DISAGREE]
+        for provider in resolution.providers
+    }
     providers = tuple(
         replace(provider, problems=(*warnings.get(provider.address, ()), *provider.problems))
         for provider in review.providers

@@ -27,6 +27,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import find_h1_platforms
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.side_rules import RULES_DISAGREE
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProviderAddress, Version
@@ -272,14 +273,18 @@ def resolve_provider(
         is_of_other_version = all(row.hash not in side.entry.hash_set for side in same_release)
         omitted.append(OmittedHash(row=row, sides=sides, other_version=is_of_other_version))
     notes = list(_check_constraints(candidates, evaluated.entry, required))
+    problems = [*ruling.problems, *report_withheld_hashes(ruling, evaluated)]
     if ruling.entry is not None:
         notes += _check_lost_platforms(candidates, retained)
+        # The choice of a side must not look clean if it passes only under some of the rules.
+        if any(RULES_DISAGREE in side.problems for side in same_release):
+            problems.append(RULES_DISAGREE)
     return ResolvedProvider(
         candidates=candidates,
         version=version,
         reason=reason,
         ruling=ruling,
-        problems=(*ruling.problems, *report_withheld_hashes(ruling, evaluated)),
+        problems=tuple(problems),
         retained=tuple(retained),
         omitted=tuple(omitted),
         notes=tuple(notes),

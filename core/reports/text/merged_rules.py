@@ -1,6 +1,6 @@
 """Sum up the rules that a merge brings in one short warning. Most such merges are honest."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Final
 
 from msgspec.structs import replace
@@ -29,14 +29,14 @@ def fold_merged_rules(report: Report, result: RunResult) -> Report:
         return report
 
     if failing:
-        roots = summarize_roots((root.path for root in failing), _MAX_ROOTS)
+        roots = _name_roots(root.path for root in failing)
         message = f"the merged rules reject {roots}"
         texts = _list_edits(result)
         # Of several rules, only the failure shows which one matters.
         if len(texts) != 1:
             texts = [reason for root in failing for reason in root.reasons]
     else:
-        roots = summarize_roots(_iter_warned_paths(result), _MAX_ROOTS)
+        roots = _name_roots(_iter_warned_paths(result))
         message = f"the merged branches' rules disagree on {roots}"
         texts = _list_merged_rules(result)
     summary = ReportDiagnostic(
@@ -46,6 +46,13 @@ def fold_merged_rules(report: Report, result: RunResult) -> Report:
         notes=_summarize(list(dict.fromkeys(texts))),
     )
     return replace(report, diagnostics=(*others, summary))
+
+
+def _name_roots(lock_files: Iterable[str]) -> str:
+    names = summarize_roots(lock_files, _MAX_ROOTS)
+    if names == ".":
+        return "this root"
+    return names
 
 
 def _iter_failing_roots(result: RunResult) -> Iterator[RootOutcome]:

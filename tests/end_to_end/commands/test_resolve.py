@@ -143,11 +143,15 @@ def unpinning_merge(three_providers: ThreeProviders, lockwarden: Lockwarden, tmp
     return merge
 
 
-def test_merged_branch_cannot_override_policy(
+def test_dropped_pin_warns_and_a_pin_that_the_merge_keeps_refuses(
     upgrade_server: HttpsServer, unpinning_merge: Merge, lockwarden: Lockwarden
 ) -> None:
     merge = unpinning_merge
     directory, before = merge.repository.folder, merge.lock_file.read_bytes()
+    preview = lockwarden.run("resolve", folder=directory, expected=0, TF_CLI_CONFIG_FILE=CONFIGURATION)
+    assert "warning[merged-rules-used]" in preview.out
+
+    merge.repository.git("checkout", "HEAD", "--", POLICY)
     options = ("--platform", AMD, "--platform", ARM)
     result = lockwarden.run(
         "resolve", *options, "--write", folder=directory, expected=1, TF_CLI_CONFIG_FILE=CONFIGURATION
@@ -165,7 +169,7 @@ def test_merged_branch_cannot_override_sources_in_tui(
     directory, before = merge.repository.folder, merge.lock_file.read_bytes()
     with lockwarden.in_terminal(folder=directory, TF_CLI_CONFIG_FILE=CONFIGURATION) as terminal:
         terminal.wait_for(b"ignoring", seconds=COMMAND_TIMEOUT)
-        terminal.wait_for(b"no confirmed hashes", seconds=COMMAND_TIMEOUT)
+        terminal.wait_for(b"different rules", seconds=COMMAND_TIMEOUT)
         terminal.press(b"qq")
         terminal.process.wait(timeout=COMMAND_TIMEOUT)
     assert "/v1/providers/acme/one/versions" in {request.path for request in upgrade_server.journal.requests}
