@@ -213,7 +213,7 @@ def test_commit_of_a_colleague_is_kept(project: Project, job: UpgradeJob, option
 
     for releases in ((), ("new", "new gadget")):
         publish(project, *releases)
-        assert "#7" in job.run(expected=1)
+        assert "request 7" in job.run(expected=1)
         assert job.read_pull_request() == proposed
 
     job.body.unlink()
