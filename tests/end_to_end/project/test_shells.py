@@ -21,12 +21,17 @@ needs_zsh = pytest.mark.skipif(shutil.which("zsh") is None, reason="needs zsh")
 
 
 def find_commands() -> list[str]:
-    """Return each shell block without its sample output, and each command in the text."""
+    """Return each shell block that users paste, without its sample output, and each command in the text."""
     commands = []
     for page in (*PAGES, ROOT / "fuzz/README.md", ROOT / "benchmarks/RESULTS.md"):
         text = page.read_text(encoding="utf-8")
         for block in _BLOCK.findall(text):
             lines = textwrap.dedent(block).replace("\\\n", "")
+            # A script is saved to a file and run by `sh`, so the user's shell never reads it.
+            # test_scheduled_upgrade.py runs the documented one.
+            is_script = lines.startswith("set -eu\n")
+            if is_script:
+                continue
             commands += re.findall(r"^\$ (.*)", lines, re.MULTILINE) or [lines]
         commands += _INLINE.findall(text)
     return list(dict.fromkeys(commands))
