@@ -113,15 +113,17 @@ def test_approval_applies_once_committed_to_base(tmp_path: Path) -> None:
     assert context.find_approval(anvil, MADE_UP, frozenset()) is not None
 
 
-def test_trust_key_writes_policy_and_detects_concurrent_edit(tmp_path: Path) -> None:
+def test_trust_key_writes_policy_and_detects_concurrent_edit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     lock_file = create_repository(tmp_path)
     policy = tmp_path / ".lockwarden.hcl"
+    # From elsewhere, the title has the absolute path, which may not fit.
+    monkeypatch.chdir(tmp_path)
 
     async def scenario(d: Driver) -> None:
         await d.select(ANVIL.address)
         await d.press("K", "t", "tab", "right", "enter")
         await d.reach(FileDiffScreen)
-        assert str(policy) in "".join(d.prose.split())
+        assert policy.name in d.prose.split()
         await d.press("right", "enter")
         await d.settle()
         written = policy.read_bytes()
