@@ -145,6 +145,7 @@ def test_pathological_input_is_rejected_with_bounded_output(scene: Scene, kind: 
     assert len(result.out + result.err) < 200_000
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(
     "kind", [*MEASURED[:2], *(pytest.param(kind, marks=pytest.mark.thorough) for kind in MEASURED[2:])]
 )
@@ -154,6 +155,7 @@ def test_pathological_input_stays_within_resource_limits(scene: Scene, kind: str
     assert len(result.out + result.err) < 200_000
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize(("providers", "hashes"), [pytest.param(100, 30, marks=pytest.mark.thorough), (1, 2_000)])
 def test_large_lock_file_stays_within_resource_limits(scene: Scene, providers: int, hashes: int) -> None:
     entries = [

@@ -257,6 +257,7 @@ def test_new_directory_gets_new_keys_and_same_packages(built_demo: DemoWorld, tm
         }
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "damage",
     [

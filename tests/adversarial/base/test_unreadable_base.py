@@ -16,6 +16,7 @@ BROKEN = ["provider {\n", pytest.param("<<<<<<< HEAD\n", marks=pytest.mark.thoro
 REQUIRED = 'terraform {\n  required_providers {\n    widget = { source = "acme/widget" }\n  }\n}\n'
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("broken", BROKEN)
 def test_unreadable_base_lock_file_gets_a_full_audit(
     scene: Scene, parties: Parties, commit: Commit, broken: str

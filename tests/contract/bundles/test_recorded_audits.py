@@ -147,6 +147,7 @@ SCENARIOS: dict[str, Callable[[DemoWorld, ThreeProviders, Path], Case]] = {
 }
 
 
+@pytest.mark.integration_after(2)
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_replay_matches_live_audit_except_for_age(
     name: str, demo_world: DemoWorld, three: ThreeProviders, tmp_path: Path

@@ -275,7 +275,7 @@ def make_change(
     return base, find_problems(project, base) - before
 
 
-@pytest.mark.integration_after(1)
+@pytest.mark.integration
 @pytest.mark.parametrize("seed", SEEDS)
 def test_affected_only_finds_every_new_problem(project: Project, seed: int) -> None:
     generator = Generator(project, seed)

@@ -67,6 +67,7 @@ def test_no_signature_waits_for_a_package_and_the_changed_release_goes_first(pro
     assert [path.split("_")[1] for path in downloads] == ["1.1.0"] * 2 + ["2.0.0"] + ["1.0.0"] * 4
 
 
+@pytest.mark.integration
 def test_errors_are_printed_while_every_download_stalls(project: Project) -> None:
     stall_packages(project, project.publish("old", "new"), lambda _: True)
     write_root(project, "planted", project.render("new", PLANTED_ZH))

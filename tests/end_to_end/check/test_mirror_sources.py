@@ -183,6 +183,7 @@ def test_saved_mirror_gets_only_its_own_credentials(
     assert collect_logins(TF_TOKEN_mirror_example_test="own") == {"", "Bearer own"}
 
 
+@pytest.mark.integration
 @pytest.mark.usefixtures("served")
 def test_tui_names_what_was_checked(project: Path, lockwarden: Lockwarden) -> None:
     with lockwarden.in_terminal("--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
@@ -192,6 +193,7 @@ def test_tui_names_what_was_checked(project: Path, lockwarden: Lockwarden) -> No
         terminal.wait_for(MIRROR_HOST.encode(), seconds=COMMAND_TIMEOUT)
 
 
+@pytest.mark.integration
 @pytest.mark.usefixtures("served")
 def test_tui_labels_mirror_only_results_of_several_roots(project: Path, lockwarden: Lockwarden) -> None:
     (project / "copy").mkdir()

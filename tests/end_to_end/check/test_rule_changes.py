@@ -21,6 +21,7 @@ def team(project: Project) -> Team:
     return team
 
 
+@pytest.mark.integration
 def test_repair_passes_although_the_base_fails(team: Team) -> None:
     team.project.write({POLICY: team.render_pins(OLD, ROTATED)})
     report = team.review(*JSON).report

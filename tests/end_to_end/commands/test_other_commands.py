@@ -306,6 +306,7 @@ class TestUsage:
             "policy.hcl",
         ]
 
+    @pytest.mark.integration
     @pytest.mark.skipif(shutil.which("zsh") is None, reason="there is no zsh here to ask for completions")
     def test_zsh_completes_option_values(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         (tmp_path / "policy.hcl").touch()

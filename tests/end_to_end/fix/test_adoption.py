@@ -217,6 +217,7 @@ def test_title_counts_the_roots_that_it_does_not_name(two_roots: Team, planted: 
     assert title.endswith("3 roots fail") is is_counted
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("before", "after", "named"),
     [

@@ -88,6 +88,7 @@ def restore(project: Project) -> None:
     git(project.directory, "clean", "-fdx")
 
 
+@pytest.mark.integration
 def test_edit_affects_the_roots_that_read_the_file(repository: Project) -> None:
     expected = {
         "README.md": set(),

@@ -16,6 +16,7 @@ def roots(project: Project) -> PinnedRoots:
     return PinnedRoots.publish(project)
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("arguments", "ban"),
     [

@@ -80,6 +80,7 @@ def list_hosts(team: Team) -> set[str]:
     return {request.host for request in team.project.server.journal.requests}
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "bump",
     [

@@ -145,6 +145,7 @@ def test_modified_or_missing_installed_module_is_reported(
     assert "directory .terraform/modules/vpc" in result.out
 
 
+@pytest.mark.integration
 def test_explain_shows_one_module(sources: Sources, tree: PullRequest) -> None:
     def run_check(*arguments: str, expected: int) -> tuple[str, str]:
         result = tree.lockwarden.run("check", *arguments, folder=tree.folder, expected=expected)

@@ -218,6 +218,7 @@ def test_invalid_template_is_rejected_without_leaking_password(folder: Path, loc
     assert "CLI configuration" in result.err
 
 
+@pytest.mark.integration
 def test_source_picker_lists_registry_repositories(folder: Path, registry: Registry, lockwarden: Lockwarden) -> None:
     with lockwarden.in_terminal("--no-cache", *http_source_args(registry), ".", folder=folder) as terminal:
         terminal.wait_for(b"confirmed", seconds=COMMAND_TIMEOUT)

@@ -84,6 +84,7 @@ def test_only_true_enables_the_cache(inputs: dict[str, str], code: int, tmp_path
     assert service.calls == []
 
 
+@pytest.mark.integration
 def test_release_that_main_has_checked_costs_no_download(repository: Repository) -> None:
     assert repository.count_downloads(PUSH) == EVERY_PACKAGE
     assert len(list(repository.runner.temporary.rglob("*.zip"))) <= 1

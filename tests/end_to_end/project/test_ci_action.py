@@ -240,6 +240,7 @@ def test_hook_checks_given_lock_files(change: PullRequest) -> None:
     assert PLANTED in result.out
 
 
+@pytest.mark.integration
 def test_hook_and_action_check_modules_when_enabled(change: PullRequest, runner: Runner) -> None:
     secret = 'module "m" {\n  source = "git::https://ada:s3cret@example.test/m.git"\n}\n'
     change.write({"infra/main.tf": secret, "other/main.tf": "", "other/--help.tf": secret})

@@ -57,6 +57,7 @@ async def list_choices(d: Driver) -> dict[str, tuple[set[Obstacle], int, bool]]:
     return {str(item.version): (set(item.obstacles), len(item.newest_allowed_in), item.is_latest) for item in choices}
 
 
+@pytest.mark.integration
 def test_version_is_chosen_for_every_root_of_the_release(repository: LiveRepository) -> None:
     repository.add_root("storage")
     repository.lock("storage", "new, other key")
@@ -81,6 +82,7 @@ def test_version_is_chosen_for_every_root_of_the_release(repository: LiveReposit
     repository.open(scenario)
 
 
+@pytest.mark.integration
 def test_root_that_shares_the_constraint_moves_too_from_another_release(project: Project) -> None:
     repository = LiveRepository.create(project, "old", "new", "newest")
     repository.add_root("storage")
@@ -258,6 +260,7 @@ def test_unpinning_warns_about_a_needed_key_and_about_the_last_pin(repository: L
     repository.open(scenario)
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(("base", "directory"), [("", "."), ("", "billing"), ("main", ".")])
 def test_deleted_lock_file_is_restored_from_the_base(repository: LiveRepository, base: str, directory: str) -> None:
     committed = repository.project.read_lock("billing")
@@ -311,6 +314,7 @@ def test_version_list_is_wrapped_again_in_a_narrower_terminal(repository: LiveRe
     repository.open(scenario)
 
 
+@pytest.mark.integration
 def test_upgrade_preview_shows_the_evidence_and_keeps_the_raw_diff(repository: LiveRepository) -> None:
     new_h1 = repository.project.releases["newest"].packages[LINUX].h1
 
@@ -331,6 +335,7 @@ def test_upgrade_preview_shows_the_evidence_and_keeps_the_raw_diff(repository: L
     repository.open(scenario)
 
 
+@pytest.mark.integration
 def test_next_problem_opens_the_key_tab_and_details_explain_the_code(repository: LiveRepository) -> None:
     repository.pin("old")
     repository.project.commit()
@@ -395,6 +400,7 @@ def test_leaked_key_is_replaced_without_leaving(repository: LiveRepository, clie
         subprocess.run(command, cwd=project.directory / "billing", env=project.lockwarden.environment, check=True)
 
 
+@pytest.mark.integration
 def test_denied_version_can_be_left_without_a_new_key(project: Project) -> None:
     repository = LiveRepository.create(project, "old", "new", "newest, other key")
     repository.pin("old")
@@ -420,6 +426,7 @@ def test_denied_version_can_be_left_without_a_new_key(project: Project) -> None:
     assert project.read_lock("billing") == project.read_lock("network") == project.render("new")
 
 
+@pytest.mark.integration
 def test_other_roots_of_the_commit_are_opened_on_request(repository: LiveRepository) -> None:
     repository.add_root("storage")
     repository.project.commit()
@@ -438,6 +445,7 @@ def test_other_roots_of_the_commit_are_opened_on_request(repository: LiveReposit
     repository.open(scenario, directory="network")
 
 
+@pytest.mark.integration
 @pytest.mark.parametrize("width", [120, 140])
 def test_long_row_does_not_narrow_the_evidence(repository: LiveRepository, width: int) -> None:
     repository.add_root("a_root_with_a_name_that_is_long_enough_to_fill_half_of_a_wide_terminal")

@@ -123,7 +123,7 @@ def move_to_unsigned_release(team: Team) -> None:
     move_to_opentofu(team, offered=())
 
 
-@pytest.mark.integration_after(15)
+@pytest.mark.integration_after(5)
 @pytest.mark.parametrize(
     ("change", "verdict", "hook"),
     [
@@ -396,7 +396,7 @@ def test_ignored_lock_file_is_no_change(two_roots: Team) -> None:
     assert list_changed_roots(two_roots, "dev", "stage") == set()
 
 
-@pytest.mark.integration_after(3)
+@pytest.mark.integration_after(2)
 @pytest.mark.parametrize(
     ("is_required", "is_forced", "extra", "exit_code"),
     [(False, False, [PLANTED_ZH], 0), (False, True, [PLANTED_ZH], 1), (True, False, [], 1), (True, True, [], 0)],

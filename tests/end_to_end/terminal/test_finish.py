@@ -49,6 +49,7 @@ def run_line(team: Team, line: str) -> None:
         team.git(name, *arguments)
 
 
+@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("is_staged", [False, True])
 def test_commands_commit_the_rules_and_then_the_roots(two_roots: Team, is_staged: bool) -> None:
     rotate_key(two_roots)

@@ -224,6 +224,7 @@ def test_invalid_policy_is_reported_with_line() -> None:
     )
 
 
+@pytest.mark.integration
 def test_verdicts_and_top_finding_fit_small_terminals() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(GAUGE.address)
