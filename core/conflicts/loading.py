@@ -134,7 +134,7 @@ def _review_result(after: LockFile, resolution: Resolution, options: AuditOption
     audits, choice = collect_audits(*resolution.reviews), add_policy_platforms(options.platforms, [context])
     review = build_review(after, audits, ours.settings, choice, context)
 
-    # The new review knows best whether the rules disagree on the result.
+    # `build_review` has added `RULES_DISAGREE` again if it applies to the resolved entry.
     warnings = {
         provider.address: [problem for problem in provider.problems if problem != RULES_DISAGREE]
         for provider in resolution.providers

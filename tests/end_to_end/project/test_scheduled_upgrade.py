@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from builders.versioned_releases import make_key, make_release, render_configuration
 from end_to_end.fix_project import ADDRESS, LOCK_FILE, Project, list_codes, require_widget
+from end_to_end.incidents import POLICY, get_fingerprint
 from end_to_end.module_packages import build_zip
 from end_to_end.remote_modules import MODULE_HOST, render_call
 from end_to_end.scheduled_upgrade import BRANCH, UpgradeJob
@@ -178,6 +179,22 @@ def test_deleted_or_withdrawn_old_release_is_upgraded(project: Project, job: Upg
     project.publish("old", "new gadget", sites=[MODULE_SITE])
     job.run()
     assert job.read_version("network") == "1.1.0"
+
+
+def test_new_signer_after_a_deleted_release_is_refused_with_a_pin(project: Project, job: UpgradeJob) -> None:
+    fingerprint = get_fingerprint(project.releases["old"])
+    project.write({POLICY: f'signing_key "{fingerprint}" {{\n  providers = ["{ADDRESS}"]\n}}\n'})
+    project.commit()
+    fail_requests(project, publish(project, "new signer"), "releases/acme/widget/1.0.0/", status=404)
+    assert "fix-refused" in list_codes(job.run(expected=1))
+    assert not job.read_head()
+
+
+def test_new_signer_after_a_deleted_release_only_warns_without_a_pin(project: Project, job: UpgradeJob) -> None:
+    fail_requests(project, publish(project, "new signer"), "releases/acme/widget/1.0.0/", status=404)
+    job.run()
+    assert job.read_version(".") == "1.2.0"
+    assert re.search(r"warning.*signing keys.*could not be compared", job.body.read_text())
 
 
 def test_deleted_new_release_does_not_stop_other_upgrades(project: Project, job: UpgradeJob) -> None:
