@@ -10,8 +10,10 @@ from typing import Final, NamedTuple
 from lockwarden.core.hcl.writing import quote_hcl_string
 from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.json_parser import parse_json_body
+from lockwarden.core.tfconfig.names import STACK_SUFFIXES, is_configuration
 from lockwarden.core.tfconfig.native_parser import parse_native_body
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Span, Table, Text, UnreadableProblem
+from lockwarden.core.tfconfig.terragrunt_literals import iter_template_bodies
 from lockwarden.core.values.errors import OwnFileEditError
 
 _MAX_OCCURRENCES: Final = 20
@@ -113,6 +115,8 @@ def find_version_spans(data: bytes, name: str, literal: VersionLiteral) -> tuple
 
 
 def _list_version_literals(data: bytes, name: str) -> list[VersionLiteral]:
+    if not is_configuration(name) and not name.endswith(STACK_SUFFIXES):
+        return [literal for body in iter_template_bodies(data, name) for literal in _iter_version_literals(body)]
     try:
         return list(_iter_version_literals(parse_configuration(data, name, outline=True)))
     except UnreadableProblem:
@@ -126,7 +130,11 @@ def _iter_version_literals(body: Body) -> Iterator[VersionLiteral]:
     for entry in (entry for block in declarations for entry in block.body.attributes):
         value = entry.value
         if isinstance(value, Table):
-            value = dict(value.entries).get("version", value)
+            # A template can have a `version` in each branch, and the entry's line does not tell them apart.
+            versions = [member for key, member in value.entries if key == "version"]
+            if len(versions) != 1:
+                continue
+            (value,) = versions
         if isinstance(value, Text):
             yield VersionLiteral(entry.name.lower(), entry.line, value.value)
 

@@ -9,12 +9,13 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple, TypeAlias, TypeVar
 
 from msgspec import Struct
 
-from lockwarden.core.tfconfig.lexer import ConfigScanner, ConfigToken, ConfigTokenKind
+from lockwarden.core.tfconfig.lexer import MAX_DEPTH, ConfigScanner, ConfigToken, ConfigTokenKind
 from lockwarden.core.tfconfig.syntax import UnreadableProblem
 
 
@@ -28,6 +29,28 @@ class Rendered(Struct, frozen=True):
     """The file that the whole text came from, if any."""
     line: int = 0
     """The number of lines before the text in that file."""
+    template: Template | None = None
+    """What the text was rendered from, if it has an interpolation or a directive."""
+
+
+class Template(Struct, frozen=True):
+    source: str
+    resolve: Resolver
+    is_quoted: bool
+
+
+class Piece(NamedTuple):
+    """Literal text of a template, or the value of an interpolation.
+
+    A directive that cannot be evaluated has a number. It is "on" if its condition holds, or if its loop runs.
+    """
+
+    value: Rendered
+    line: int
+    """The template's line on which the piece starts."""
+    is_literal: bool = False
+    needs_on: frozenset[int] = frozenset()
+    needs_off: frozenset[int] = frozenset()
 
 
 class LazyObject(Struct, frozen=True):
@@ -50,11 +73,12 @@ CONDITION: Final = "?"
 """Resolve this name to True or False to guess the result of every condition that is unknown."""
 TRUNCATED: Final = "\n# truncated at a template directive"
 
-_HEREDOC: Final = re.compile(r"<<-?[\w-]+\r?\n(|.*\n)[^\n]*", re.DOTALL)
-_TEMPLATE_MARK: Final = re.compile(r"\$\$\{|%%\{|[$%]\{")
+HEREDOC: Final = re.compile(r"<<-?[\w-]+\r?\n(|.*\n)[^\n]*", re.DOTALL)
+TEMPLATE_MARK: Final = re.compile(r"\$\$\{|%%\{|[$%]\{")
 _REFERENCE: Final = re.compile(r"\b(?:local|var)(?:\.[\w-]+)+")
 _SPACE_TO_LINE_END: Final = re.compile(r"[ \t\r]*\n?")
 _IF: Final = re.compile(r"if\b")
+_FOR: Final = re.compile(r"for\s+([\w-]+)(?:\s*,\s*([\w-]+))?\s+in\b")
 MAX_LENGTH: Final = 256 * 1024
 MAX_STORED_LENGTH: Final = 4 * 1024 * 1024
 """Limit on the evaluated text that one scope retains. A short file can define very many long strings."""
@@ -219,7 +243,7 @@ def _parse(expression: str) -> list[_Item]:
             groups.append(inner)
         elif is_mark and token.value == _CLOSING.get(group.bracket):
             groups.pop()
-        elif heredoc := _HEREDOC.fullmatch(text[start : scanner.position].lstrip()):
+        elif heredoc := HEREDOC.fullmatch(text[start : scanner.position].lstrip()):
             group.items.append(_Heredoc(heredoc[1]))
         else:
             group.items.append(token)
@@ -246,7 +270,7 @@ def _iter_terms(items: list[_Item]) -> Iterator[list[_Item]]:
 
 
 def _iter_template_terms(template: str, *, quoted: bool) -> Iterator[list[_Item]]:
-    for mark, source in _iter_parts(template, quoted=quoted):
+    for mark, source, _ in _iter_parts(template, quoted=quoted):
         if mark:
             yield from _iter_terms(_parse(source))
 
@@ -406,6 +430,21 @@ class _Part(NamedTuple):
     mark: str
     """`${`, `%{`, or empty for literal text."""
     text: str
+    line: int
+
+
+class _Directive(NamedTuple):
+    """An `if` or a `for` that is still open."""
+
+    number: int
+    closer: str
+    condition: bool | None = None
+    is_in_else: bool = False
+    variables: tuple[str, ...] = ()
+
+    @property
+    def is_skipped(self) -> bool:
+        return self.condition is self.is_in_else
 
 
 def render_template(template: str, resolve: Resolver, *, quoted: bool = False) -> Rendered:
@@ -413,51 +452,96 @@ def render_template(template: str, resolve: Resolver, *, quoted: bool = False) -
 
     The result stops at a `for` directive and at an `if` whose condition is unknown.
     """
+    origin = Template(template, resolve, quoted)
     text = ""
     is_complete = True
-    branches: list[bool] = []
-    """For each open `if`, whether its current branch is selected."""
-    parts = [part for part in _iter_parts(template, quoted=quoted) if part.mark or part.text]
-    for mark, source in parts:
-        if mark == "%{":
-            if not _apply_directive(source, branches, resolve):
-                return Rendered(text + TRUNCATED, is_complete=False)
-        elif all(branches):
-            value = to_rendered(evaluate_expression(source, resolve)) if mark else Rendered(source)
-            if value is not None and len(parts) == 1:
-                return value  # `"${file(…)}"` is still the contents of that file.
-            value = value or Rendered(UNKNOWN_TEXT, is_complete=False)
-            text += value.text
-            is_complete &= value.is_complete
-            if len(text) > MAX_LENGTH or (not value.is_complete and text.endswith(TRUNCATED)):
-                return Rendered(text.removesuffix(TRUNCATED) + TRUNCATED, is_complete=False)
-    return Rendered(text, is_complete)
+    parts = _list_parts(origin)
+    for piece in _evaluate_parts(parts, resolve):
+        value = piece.value
+        if len(parts) == 1 and not piece.needs_on:
+            return value  # `"${file(…)}"` is still the contents of that file.
+        text += value.text
+        is_complete &= value.is_complete
+        if piece.needs_on or len(text) > MAX_LENGTH or (not value.is_complete and text.endswith(TRUNCATED)):
+            return Rendered(text.removesuffix(TRUNCATED) + TRUNCATED, is_complete=False, template=origin)
+    return Rendered(text, is_complete, template=origin)
 
 
-def _apply_directive(directive: str, branches: list[bool], resolve: Resolver) -> bool:
-    """Update the open branches. Return False if the rest of the template cannot be rendered."""
-    if _IF.match(directive):
-        condition = evaluate_expression(directive.removeprefix("if"), resolve) if all(branches) else False
-        branches.append(condition is True)
-        return isinstance(condition, bool)
-    if directive == "else" and branches:
-        branches[-1] = not branches[-1]
-        return True
-    if directive == "endif" and branches:
-        branches.pop()
-        return True
-    return False
+def iter_pieces(template: Template) -> Iterator[Piece]:
+    """Yield every piece that a template may produce, with the body of each loop once."""
+    return _evaluate_parts(_list_parts(template), template.resolve)
+
+
+def _list_parts(template: Template) -> list[_Part]:
+    return [part for part in _iter_parts(template.source, quoted=template.is_quoted) if part.mark or part.text]
+
+
+def _evaluate_parts(parts: Sequence[_Part], outer: Resolver) -> Iterator[Piece]:
+    """A directive yields an empty piece, so that a caller can stop before its body is evaluated."""
+    directives: list[_Directive] = []
+    for number, (mark, source, line) in enumerate(parts):
+        resolve = partial(_resolve_in_loops, tuple(directives), outer)
+        if mark == "%{" and not _apply_directive(source, number, directives, resolve):
+            yield Piece(Rendered(TRUNCATED, is_complete=False), line)
+            return
+        if any(directive.is_skipped for directive in directives):
+            continue
+
+        if mark == "${":
+            value = to_rendered(evaluate_expression(source, resolve)) or Rendered(UNKNOWN_TEXT, is_complete=False)
+        elif mark == "%{":
+            value = Rendered("")
+        else:
+            value = Rendered(source)
+        unknown = [directive for directive in directives if directive.condition is None]
+        yield Piece(
+            value,
+            line,
+            is_literal=not mark,
+            needs_on=frozenset(directive.number for directive in unknown if not directive.is_in_else),
+            needs_off=frozenset(directive.number for directive in unknown if directive.is_in_else),
+        )
+
+
+def _resolve_in_loops(
+    directives: Sequence[_Directive], resolve: Resolver, name: str, arguments: Sequence[Evaluated] | None
+) -> Evaluated:
+    """A loop's variable is unknown, and hides a variable of `templatefile` that has its name."""
+    if arguments is None and any(name in directive.variables for directive in directives):
+        return None
+    return resolve(name, arguments)
+
+
+def _apply_directive(source: str, number: int, directives: list[_Directive], resolve: Resolver) -> bool:
+    """Update the open directives. Return False if the rest of the template cannot be rendered."""
+    if _IF.match(source):
+        condition = None
+        if not any(directive.is_skipped for directive in directives):
+            condition = evaluate_expression(source.removeprefix("if"), resolve)
+        if not isinstance(condition, bool):
+            condition = None
+        directives.append(_Directive(number, "endif", condition))
+    elif loop := _FOR.match(source):
+        directives.append(_Directive(number, "endfor", variables=loop.groups("")))
+    elif directives and source == "else":
+        directives[-1] = directives[-1]._replace(is_in_else=True)
+    elif directives and source == directives[-1].closer:
+        directives.pop()
+    else:
+        return False
+    return len(directives) <= MAX_DEPTH
 
 
 def _iter_parts(template: str, *, quoted: bool) -> Iterator[_Part]:
     scanner = ConfigScanner(template)
     decode = scanner.unescape if quoted else str
-    position = 0
-    while mark := _TEMPLATE_MARK.search(template, position):
+    position, line = 0, 1
+    while mark := TEMPLATE_MARK.search(template, position):
         literal = decode(template[position : mark.start()])
+        mark_line = line + template.count("\n", position, mark.start())
         if mark[0] in {"$${", "%%{"}:
-            yield _Part("", literal + mark[0][1:])
-            position = mark.end()
+            yield _Part("", literal + mark[0][1:], line)
+            position, line = mark.end(), mark_line
             continue
         position = scanner.find_interpolation_end(mark.start())
         source = template[mark.end() : position - 1]
@@ -467,6 +551,7 @@ def _iter_parts(template: str, *, quoted: bool) -> Iterator[_Part]:
             literal = literal.rstrip() if quoted else earlier_lines + newline + (last_line + literal[-1:]).rstrip()
         if source.endswith("~") and (space := _SPACE_TO_LINE_END.match(template, position)):
             position = space.end()
-        yield _Part("", literal)
-        yield _Part(mark[0], source.strip("~").strip())
-    yield _Part("", decode(template[position:]))
+        yield _Part("", literal, line)
+        yield _Part(mark[0], source.strip("~").strip(), mark_line)
+        line = mark_line + template.count("\n", mark.start(), position)
+    yield _Part("", decode(template[position:]), line)

@@ -229,6 +229,8 @@ class ModuleReader:
             raise UnreadableProblem("the file's contents are not known until Terragrunt generates them")
         else:
             body = parse_configuration(entry.contents.encode(errors="replace"), name, outline=outline)
+            if entry.source_lines:
+                body = _renumber(body, entry.source_lines)
             path, offset = entry.path, entry.line
         if body is None:
             return None
@@ -242,6 +244,16 @@ class ModuleReader:
             override=is_override(name),
             test=is_test(name),
         )
+
+
+def _renumber(body: Body, lines: Sequence[int]) -> Body:
+    """Use the template's line numbers. Units that share a constraint must agree on its line, whatever they render."""
+    attributes = (dataclasses.replace(attribute, line=lines[attribute.line - 1]) for attribute in body.attributes)
+    blocks = (
+        dataclasses.replace(block, body=_renumber(block.body, lines), line=lines[block.line - 1])
+        for block in body.blocks
+    )
+    return Body(tuple(attributes), tuple(blocks))
 
 
 def add_gaps(module: Module, gaps: Sequence[UnreadPart]) -> Module:

@@ -24,7 +24,7 @@ from lockwarden.core.tfconfig.expressions import (
 )
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.lexer import ConfigScanner, ConfigTokenKind
-from lockwarden.core.tfconfig.names import UNIT_FILE
+from lockwarden.core.tfconfig.names import UNIT_FILE, is_configuration
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.stacks import Copy, place_unit
 from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Table, Text, UnreadableProblem
@@ -36,6 +36,7 @@ from lockwarden.core.tfconfig.terragrunt_arguments import (
 )
 from lockwarden.core.tfconfig.terragrunt_scope import Evaluation, Scope
 from lockwarden.core.tfconfig.terragrunt_settings import UnknownSetting, iter_unknown_settings
+from lockwarden.core.tfconfig.terragrunt_templates import read_contents
 from lockwarden.core.tfconfig.terragrunt_unit import GeneratedFile, TerragruntSource, TerragruntUnit
 from lockwarden.core.tfconfig.unknown_paths import PathPattern, build_pattern, may_be_local
 from lockwarden.core.tfconfig.unread_parts import UnreadPart, describe_unread_path
@@ -377,7 +378,7 @@ def _build_generated_file(
         contents = None
     if contents is not None and contents.path is not None:
         path, line = contents.path, contents.line
-    return GeneratedFile(
+    file = GeneratedFile(
         name=name,
         contents=None if contents is None else contents.text,
         overwrites=if_exists != "skip" or (disabled != "false" and if_disabled != "skip"),
@@ -385,3 +386,7 @@ def _build_generated_file(
         line=line,
         trace=trace,
     )
+    if contents is None or name is None or not is_configuration(Path(name).name):
+        return file
+    text, source_lines = read_contents(contents, name)
+    return replace(file, contents=text, source_lines=source_lines)

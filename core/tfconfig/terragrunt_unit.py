@@ -64,6 +64,8 @@ class GeneratedFile(Struct, frozen=True, kw_only=True):
     """The file that holds the contents: a Terragrunt file, or a file that the block copies."""
     line: int
     """The number of lines before the contents in that file."""
+    source_lines: tuple[int, ...] = ()
+    """The template's line for each line of the contents. Empty if they are the same."""
     only_if_generated: bool = False
     """Whether it replaces only a file that Terragrunt has signed."""
     trace: Callable[[], str] = str

@@ -67,8 +67,8 @@ def test_expression(expression: str, value: str | None) -> None:
     [
         (generate('file("./common/a.tf")'), "common/a.tf", 3),
         (generate('"${file("${get_repo_root()}/common/a.tf")}"'), "common/a.tf", 3),
-        (generate('templatefile("common/a.tpl", { on = true, v = local.v, x = get_env("X") })'), "common/a.tpl", 4),
-        (generate('templatefile("common/a.tpl", { on = true, v = trimspace(file("V")) })'), "common/a.tpl", 4),
+        (generate('templatefile("common/a.tpl", { on = true, v = local.v, x = get_env("X") })'), "common/a.tpl", 5),
+        (generate('templatefile("common/a.tpl", { on = true, v = trimspace(file("V")) })'), "common/a.tpl", 5),
         ('generate = read_terragrunt_config("../../common/a.hcl").generate\n', "common/a.hcl", 7),
         (generate('read_terragrunt_config("../../common/a.hcl").inputs.text'), "common/a.tf", 3),
     ],

@@ -25,7 +25,7 @@ def loop(body: str) -> str:
     ("template", "cause"),
     [
         (required(loop('${n} = { version = "${v}" }')), COMPUTED),
-        (loop("") + declare("1"), COMPUTED),
+        (loop("${v}") + declare("1"), COMPUTED),
         (declare("1") + loop(""), None),
         (loop('provider "${n}" {}'), None),
     ],

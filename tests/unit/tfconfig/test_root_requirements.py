@@ -77,7 +77,7 @@ def test_terragrunt_local_source_is_followed(tmp_path: Path, source: str) -> Non
         (generate(declare("2.0"), settings='if_exists = "skip"'), "1.0", True),
         (generate(declare("2.0"), settings="disable = true"), "1.0", True),
         (generate('provider "cloud" {\n  ids = [${local.id}]\n}\n', "provider.tf"), "1.0", True),
-        (generate(declare("2.0") + "%{ if local.x }\n%{ endif }\n"), "2.0", False),
+        (generate(declare("2.0") + "%{ if local.x }\nprovider other {}\n%{ endif }\n"), "2.0", False),
         (generate(declare("2.0"), settings="disable = local.x"), None, False),
         (generate("${local.x}\n", "a_override.tf"), None, False),
         (generate("", "${local.x}"), None, False),

@@ -147,7 +147,7 @@ def test_directories_that_a_pattern_may_lead_into(pattern: PathPattern, expected
 
 @pytest.mark.parametrize(
     ("contents", "is_template"),
-    [("${f()}\n", True), ('provider "a" {\n%{ for a in [] }%{ endfor }}\n', True), ("provider {{\n", False)],
+    [("${f()}\n", True), ('provider "a" {\n%{ for a in [] }${a}%{ endfor }}\n', True), ("provider {{\n", False)],
 )
 def test_only_an_evaluated_template_can_have_a_syntax_error(tmp_path: Path, contents: str, is_template: bool) -> None:
     required = read(tmp_path, {"root/terragrunt.hcl": generate(contents), "root/main.tf": ""})
