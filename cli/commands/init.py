@@ -13,13 +13,17 @@ from lockwarden.cli.shared.output import print_diagnostic, print_load_errors, wr
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.batch import collect_audits
-from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.requested_platforms import resolve_platforms
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.edit import parse_generated_policy, with_sources
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.model.suggested_commands import complete_commands
+from lockwarden.core.reports.model.summary import summarize_run
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.checks.official_signers import find_unofficial_signers
 from lockwarden.core.review.exit_codes import ExitCode
@@ -29,8 +33,10 @@ from lockwarden.core.review.signers.policy_evidence import summarize_entries
 from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
 from lockwarden.core.system.project_files import save_project_file
+from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.hints import quote_command
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.policy_files import FoundPolicy, find_policy
@@ -58,14 +64,19 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
         loaded += _load_other_roots(target, loaded, finder)
     lock_files = _get_lock_files(loaded)
 
-    result = run_audits(loaded, options, runtime)
+    # `--platform` selects what the policy requires. The pins still need every locked hash to be verified.
+    result = run_audits(loaded, replace(options, platforms=replace(options.platforms, explain=True)), runtime)
     audits = collect_audits(*result.reviews)
-    proposed = propose_policy(audits.values(), lock_files, today=runtime.now().astimezone(UTC).date())
+    platforms = _select_platforms(options, audits.values())
+    proposed = propose_policy(
+        audits.values(), lock_files, today=runtime.now().astimezone(UTC).date(), platforms=platforms
+    )
     content = b"\n".join(filter(None, (proposed, _propose_signers(lock_files, finder))))
     if options.with_origin or _installs_from_mirrors(runtime):
         content = _save_origin_check(content, audits.values())
     _warn_about_unofficial_keys(audits.values())
-    _warn_about_missing_platforms(audits.values(), lock_files)
+    _warn_about_missing_platforms(audits.values(), lock_files, options)
+    _explain_exit_code(result, options)
     if target is None:
         write_stdout(join_escaped(content.decode().splitlines()))
         return int(result.exit_code)
@@ -74,6 +85,28 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
     scope = format_count(len(lock_files), "lock file")
     write_stdout(join_escaped([f"{target}: written for {scope}. Review the policy before you commit it."]))
     return int(result.exit_code)
+
+
+def _select_platforms(options: AuditOptions, audits: Iterable[Audit]) -> frozenset[Platform]:
+    """Return the platforms that the user asked for, or none if the lock files decide."""
+    if not options.named_platforms and not options.platforms.all_platforms:
+        return frozenset()
+    return frozenset(platform for audit in audits for platform in resolve_platforms(options.platforms, audit))
+
+
+def _explain_exit_code(result: RunResult, options: AuditOptions) -> None:
+    """Stdout is for the policy, so there is no report that would give the reason."""
+    paths = [file.path for file in result.files if file.review is not None and file.exit_code is not ExitCode.OK]
+    if not paths:
+        return
+    summary, repeated = summarize_run(result), options.repeated
+    if not options.platforms.is_automatic:  # `check` must verify the same hashes as this run.
+        repeated = replace(repeated, platforms=(*repeated.platforms, "--platform", "auto"))
+    hint = "run " + quote_command("check") + " for the details"
+    print_diagnostic(
+        f"the check of the lock files did not pass: {summary.sentence}",
+        hint=complete_commands(hint, paths, repeated),
+    )
 
 
 def _installs_from_mirrors(runtime: Runtime) -> bool:
@@ -110,8 +143,19 @@ def _warn_about_unofficial_keys(audits: Iterable[Audit]) -> None:
         )
 
 
-def _warn_about_missing_platforms(audits: Iterable[Audit], lock_files: Iterable[LockFile]) -> None:
-    for requirement in propose_platforms(summarize_entries(audits, lock_files)).partial:
+def _warn_about_missing_platforms(
+    audits: Collection[Audit], lock_files: Collection[LockFile], options: AuditOptions
+) -> None:
+    proposal = propose_platforms(summarize_entries(audits, lock_files), _select_platforms(options, audits))
+    required = set(proposal.common).union(*(requirement.platforms for requirement in proposal.partial))
+    if missing := sorted(set(map(str, options.named_platforms)) - required):
+        hint = "run " + quote_command("lock") + ", then add each platform to `platforms` in the policy"
+        print_diagnostic(
+            f"the policy does not require {', '.join(missing)}, for which some providers lack a confirmed hash",
+            hint=complete_commands(hint, [file.path for file in lock_files], options.repeated),
+            prefix="lockwarden: warning: ",
+        )
+    for requirement in proposal.partial:
         print_diagnostic(
             f"a `require` block of the policy leaves out {requirement.describe()}",
             hint="when you add a provider, make sure that the block's `providers` list matches it",

@@ -1,7 +1,7 @@
 """Choose the hash schemes and platforms that a proposed policy requires."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from itertools import chain
 from typing import Final, NamedTuple
 
@@ -32,13 +32,20 @@ class PlatformProposal(NamedTuple):
     partial: tuple[PartialRequirement, ...]
 
 
-def propose_platforms(entries: Sequence[EntrySigners]) -> PlatformProposal:
+def propose_platforms(entries: Sequence[EntrySigners], named: Collection[Platform] = ()) -> PlatformProposal:
+    """Require only platforms that are locked now. If the user has `named` some, require no others."""
     usable = [{hash_.scheme for hash_ in entry.entry.hash_set if hash_.usable} for entry in entries]
     schemes = tuple(scheme for scheme in (H1, ZH) if all(scheme in entry_schemes for entry_schemes in usable))
     known = [entry for entry in entries if any(entry.platforms.values())]
 
+    wanted = sorted(named, key=by_popularity) or list(map(Platform.parse, _TEAM_PLATFORMS))
+    common = _find_common_platforms(known, schemes)
+    # Requiring a rare platform that no one chose would refuse the next provider that lacks it.
+    if named or any(_locks_every_platform(entry, schemes) for entry in known):
+        common = common.intersection(wanted)
+
     partial: defaultdict[frozenset[ProviderAddress], list[str]] = defaultdict(list)
-    for platform in map(Platform.parse, _TEAM_PLATFORMS):
+    for platform in wanted:
         # A `require` block applies to every version, so one version without the package leaves out its provider.
         left_out = frozenset(entry.entry.address for entry in known if _has_no_package(entry, platform))
         others = [entry for entry in known if entry.entry.address not in left_out]
@@ -47,9 +54,15 @@ def propose_platforms(entries: Sequence[EntrySigners]) -> PlatformProposal:
 
     return PlatformProposal(
         schemes=schemes,
-        common=tuple(map(str, sorted(_find_common_platforms(known, schemes), key=by_popularity))),
+        common=tuple(map(str, sorted(common, key=by_popularity))),
         partial=tuple(PartialRequirement(tuple(names), left_out) for left_out, names in partial.items()),
     )
+
+
+def _locks_every_platform(entry: EntrySigners, schemes: Iterable[str]) -> bool:
+    """A short list is someone's choice even if it is complete, as in a mirror with only the team's platforms."""
+    covered = _find_covered_platforms(entry, schemes)
+    return len(covered) > len(_TEAM_PLATFORMS) and covered.issuperset(entry.available or ())
 
 
 def _has_no_package(entry: EntrySigners, platform: Platform) -> bool:

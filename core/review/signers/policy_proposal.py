@@ -3,7 +3,7 @@
 It pins the current signing keys. This is trust on first use: an audit cannot prove that they are the right keys.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import date
 from itertools import chain
 from typing import Final
@@ -20,7 +20,7 @@ from lockwarden.core.review.checks.official_signers import find_unofficial_signe
 from lockwarden.core.review.signers.platform_proposal import PartialRequirement, propose_platforms
 from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entries
 from lockwarden.core.review.signers.signers_proposal import propose_other_signers
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.core.values.official_keys import OFFICIAL_KEYS, find_official_key
 from lockwarden.core.values.printable import escape_controls
@@ -36,7 +36,9 @@ _HEADER: Final = """\
 _MAX_USER_IDS: Final = 3
 
 
-def propose_policy(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, today: date) -> bytes:
+def propose_policy(
+    audits: Iterable[Audit], lock_files: Iterable[LockFile], *, today: date, platforms: Collection[Platform] = ()
+) -> bytes:
     """Return a policy that the lock files satisfy, as far as the audits could confirm.
 
     A key is pinned only if its accepted signature covers the locked hashes and none contradicts it. If a provider has
@@ -51,7 +53,7 @@ def propose_policy(audits: Iterable[Audit], lock_files: Iterable[LockFile], *, t
     parts = [_HEADER.format(day=today.isoformat())]
     parts += [block for _, block in sorted(_render_key_blocks(entries, keys, today))]
     parts += [_render_comment(lines) for lines in propose_other_signers(by_release.values())]
-    parts += _render_requirements(entries)
+    parts += _render_requirements(entries, platforms)
     parts += _render_caveats(entries)
     return "\n".join(parts).encode("utf-8", "replace")
 
@@ -149,7 +151,7 @@ def _get_namespace(address: ProviderAddress) -> tuple[str, str]:
     return address.sort_key[:2]
 
 
-def _render_requirements(entries: Sequence[EntrySigners]) -> Iterator[str]:
+def _render_requirements(entries: Sequence[EntrySigners], named: Collection[Platform]) -> Iterator[str]:
     """Require what all entries already satisfy. Require signatures and platforms only of providers that have them."""
     if not entries:
         return
@@ -157,7 +159,7 @@ def _render_requirements(entries: Sequence[EntrySigners]) -> Iterator[str]:
     signed = [entry.entry.address for entry in entries if entry.covered]
     if len(signed) == len(entries):
         settings.append(("signed", True))
-    schemes, platforms, partial = propose_platforms(entries)
+    schemes, platforms, partial = propose_platforms(entries, named)
     settings += [("platforms", platforms)] if platforms else []
     settings += [("schemes", schemes)] if schemes else []
     hosts = {entry.entry.address.hostname.ascii: entry.entry.address.hostname.display for entry in entries}

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import ThreeProviders
+from end_to_end.fix_project import list_codes, list_commands, list_hints
 from servers.installed import Lockwarden
 from servers.terraform import Workspace
 
@@ -114,3 +115,20 @@ def test_invalid_lock_file_does_not_prevent_proposal(
     result = lockwarden.run("init", workspace.folder, tmp_path / "bad.hcl", folder=tmp_path, expected=2)
     assert "bad.hcl:1: error:" in result.err
     assert parse_policy_text(result.out).keys
+
+
+def test_named_platforms_are_required_once_they_are_locked(workspace: Workspace, lockwarden: Lockwarden) -> None:
+    command = "init", "--platform=darwin_arm64"
+    result = lockwarden.run(*command, folder=workspace.folder, expected=0)
+    assert not parse_policy_text(result.out).platforms
+    (lock,) = list_commands(result.err)
+    lockwarden.run(*lock, folder=workspace.folder, expected=0)
+    result = lockwarden.run(*command, "--no-cache", folder=workspace.folder, expected=0)
+    assert (set(map(str, parse_policy_text(result.out).platforms)), result.err) == ({"darwin_arm64"}, "")
+
+
+def test_failure_names_a_command_that_explains_it(workspace: Workspace, lockwarden: Lockwarden) -> None:
+    workspace.lock_file.write_text(workspace.lock_file.read_text().replace("  ]", f'    "zh:{"f" * 64}",\n  ]', 1))
+    (hint,) = list_hints(lockwarden.run("init", "--platform=linux_amd64", folder=workspace.folder, expected=1).err)
+    _, *check = hint.split("`")[1].split()
+    assert "disowned" in list_codes(lockwarden.run(*check, folder=workspace.folder, expected=1).out)

@@ -388,3 +388,26 @@ class TestOfficialKeys:
         text = propose([audit_release(self.AWS, signer=HASHICORP.fingerprint), other_version], make_lock(self.AWS))
         assert read_pins(text) == {}
         assert OTHER in text
+
+
+USUAL = "linux_amd64 darwin_arm64 darwin_amd64 linux_arm64 windows_amd64"
+WIDE = f"{USUAL} freebsd_amd64 solaris_amd64"
+
+
+@pytest.mark.parametrize(
+    ("published", "locked", "named", "expected"),
+    [
+        (WIDE, WIDE, "", USUAL),
+        (WIDE, f"{USUAL} freebsd_amd64", "", f"{USUAL} freebsd_amd64"),
+        ("linux_amd64 linux_s390x", "linux_amd64 linux_s390x", "", "linux_amd64 linux_s390x"),
+        (WIDE, WIDE, "linux_amd64 freebsd_amd64", "linux_amd64 freebsd_amd64"),
+        (WIDE, USUAL, "linux_amd64 freebsd_amd64", "linux_amd64"),
+    ],
+)
+def test_rare_platform_is_required_only_if_it_was_chosen(published, locked, named, expected) -> None:
+    def parse(names: str) -> set[Platform]:
+        return set(map(Platform.parse, names.split()))
+
+    audit, file = audit_release(WIDGET, *parse(published)), make_lock(WIDGET, platforms=parse(locked))
+    text = propose_policy([audit], [file], today=date(2026, 1, 1), platforms=parse(named)).decode()
+    assert parse_policy(text).platforms == parse(expected)
