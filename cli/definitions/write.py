@@ -82,6 +82,7 @@ def fix(
     With `--dry-run`, the exit code is the same as if the fixes had been written.
     """
     from lockwarden.cli.commands.fix import Output, run_fix
+    from lockwarden.cli.shared.top_lock_file import note_new_top_lock_file
     from lockwarden.core.audit.options import build_raw_options
     from lockwarden.core.workspace.recursion import add_own_lock_files
 
@@ -94,21 +95,22 @@ def fix(
 
         raw_options["base"], push = find_range_base(paths)
     fetch_modules_source = context.get_parameter_source("fetch_modules")
-    return run_fix(
-        paths,
-        build_raw_options(raw_options),
-        Output(output_format=output_format, reports=reports, quiet=quiet, verbose=verbose),
-        recursive=recursive,
-        dry_run=dry_run,
-        changed_only=affected_only or changed_only,
-        upgrade=upgrade,
-        upgrade_all=upgrade_all,
-        prune=prune,
-        drop_platforms=drop_platforms,
-        requires_modules=fetch_modules_source is not ParameterSource.DEFAULT,
-        is_hook=is_hook_run(),
-        push=push,
-    )
+    with note_new_top_lock_file(paths):
+        return run_fix(
+            paths,
+            build_raw_options(raw_options),
+            Output(output_format=output_format, reports=reports, quiet=quiet, verbose=verbose),
+            recursive=recursive,
+            dry_run=dry_run,
+            changed_only=affected_only or changed_only,
+            upgrade=upgrade,
+            upgrade_all=upgrade_all,
+            prune=prune,
+            drop_platforms=drop_platforms,
+            requires_modules=fetch_modules_source is not ParameterSource.DEFAULT,
+            is_hook=is_hook_run(),
+            push=push,
+        )
 
 
 @click.command(cls=Command)
@@ -205,7 +207,7 @@ def init(paths: tuple[str, ...], recursive: bool, write: bool, **raw_options: ob
     """Generate a starter policy from your lock files.
 
     The policy pins the keys that currently sign your providers. It is printed, or saved with `--write`. An existing
-    policy is never replaced.
+    policy is never replaced. `--platform` selects the platforms that it requires.
     """
     from lockwarden.cli.commands.init import run_init
     from lockwarden.core.audit.options import build_raw_options

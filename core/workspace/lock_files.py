@@ -265,17 +265,14 @@ def _note_roots_below(paths: Sequence[str], finder: ContextFinder) -> Iterator[S
     """If the top of a repository is itself a root, its path means only that root. The user may expect all of them."""
     tops = [Path(path) for path in paths if is_directory(path) and os.path.lexists(Path(path, ".git"))]
     for top in tops:
+        from lockwarden.core.workspace.roots_below import list_roots_below
         from lockwarden.core.workspace.unlocked_roots import find_ignored
 
         model = finder.get_model()
         named = {model.files.resolve(Path(path.removesuffix(LOCK_FILE_NAME))) for path in paths if "\0" not in path}
-        directories = model.get_index(model.files.resolve(top)).directories
-        below = {path / LOCK_FILE_NAME for path, found in directories.items() if found.lock_file and path not in named}
-        if count := len(below.difference(find_ignored(below, finder))):
-            roots = format_count(count, "root")
-            yield SkippedPaths(
-                count=count, message=f"left out {roots} in subdirectories. Add `-r` to include every root"
-            )
+        if count := len(list_roots_below(top, model, partial(find_ignored, finder=finder)) - named):
+            message = f"left out {format_count(count, 'root')} in subdirectories. Add `-r` to include every root"
+            yield SkippedPaths(count=count, message=message, needs_recursion=True)
 
 
 def _explain_empty_tree(error: LockFileError, finder: ContextFinder) -> LockFileError:

@@ -1,17 +1,26 @@
 """Decide whether a command searches the subdirectories of its paths. The CLI, the TUI and the API share this rule."""
 
 import os
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
+from contextlib import suppress
 from enum import Enum, auto
+from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.system.environment import get_environ
 from lockwarden.core.system.lock_file_search import FoundLockFile, walk_lock_files
 from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.tfconfig.names import TERRAGRUNT_FILES, UNIT_FILE, may_define_root
+from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
-from lockwarden.core.workspace.roots import LIBRARY_DIRECTORIES
+from lockwarden.core.workspace.roots import LIBRARY_DIRECTORIES, RepositoryModel, resolve_path
+from lockwarden.core.workspace.roots_below import list_roots_below
+
+if TYPE_CHECKING:
+    from lockwarden.core.git.repository import Repository
 
 
 class WithoutLockFile(Enum):
@@ -35,14 +44,68 @@ def add_own_lock_files(paths: Iterable[str]) -> tuple[str, ...]:
     `fix` takes such a directory for a root because the user named it. A search would also require a backend or a
     `provider` block.
     """
-    paths = tuple(paths) or (".",)
-    directories = [Path(path) for path in paths if _has_terraform_files(path)]
-    return (*paths, *(str(directory / LOCK_FILE_NAME) for directory in directories))
+    paths = tuple(paths)
+    named = paths or (".",)
+    lock_files = [str(Path(path, LOCK_FILE_NAME)) for path in named if _is_named_root(path)]
+    if not lock_files:
+        return paths
+    return (*named, *lock_files)
+
+
+def is_repository_top(directory: Path) -> bool:
+    return os.path.lexists(directory / ".git")
+
+
+def count_roots_below(top: Path) -> int:
+    return len(list_roots_below(top, RepositoryModel(get_environ(), None), partial(_select_ignored, top)))
+
+
+def _is_named_root(path: str) -> bool:
+    if not _has_terraform_files(path):
+        return False
+    # A new lock file beside a stray `.tf` file would hide the roots below from every later command.
+    # One that Git still tracks is not new: the user has deleted it to regenerate it.
+    return not count_roots_below(Path(path)) or _tracks_lock_file(Path(path))
+
+
+def _has_stray_lock_file(directory: Path) -> bool:
+    """An `init` at the top leaves a lock file. If Git ignores it, a command must select the same roots as in CI."""
+    if not is_repository_top(directory):
+        return False
+    is_ignored = bool(_select_ignored(directory, [resolve_path(directory) / LOCK_FILE_NAME]))
+    return is_ignored and count_roots_below(directory) > 0
+
+
+def _select_ignored(top: Path, paths: Collection[Path]) -> Collection[Path]:
+    from lockwarden.core.workspace.files.tracked_lock_files import find_ignore_rules
+
+    # Git refuses a path inside a submodule.
+    real_top = resolve_path(top)
+    own = [path for path in paths if find_git_root(path) == real_top]
+    with suppress(GitError, ToolError):  # A command that needs Git reports the failure.
+        return find_ignore_rules(_open_repository(top), own)
+    return ()
+
+
+def _tracks_lock_file(top: Path) -> bool:
+    from lockwarden.core.git.tracked_files import TrackedFiles
+
+    with suppress(GitError, ToolError):
+        return TrackedFiles(_open_repository(top)).has_entry(resolve_path(top) / LOCK_FILE_NAME)
+    return False
+
+
+def _open_repository(top: Path) -> "Repository":
+    from lockwarden.core.git.repository import open_repository  # Only needed at the top of a repository.
+
+    return open_repository(resolve_path(top), get_environ())
 
 
 def _stands_for_subdirectories(path: str, without_lock_file: WithoutLockFile) -> bool:
     directory = Path(path)
-    if not is_directory(path) or os.path.lexists(directory / LOCK_FILE_NAME):
+    if not is_directory(path):
+        return False
+    if os.path.lexists(directory / LOCK_FILE_NAME) and not _has_stray_lock_file(directory):
         return False
 
     # A change can replace a lock file with a directory. That is an error, whatever the directory contains.
@@ -62,8 +125,7 @@ def _stands_for_subdirectories(path: str, without_lock_file: WithoutLockFile) ->
         return False
 
     # The top of a repository often has files that its roots share, such as a parent `terragrunt.hcl`.
-    is_repository_top = os.path.lexists(directory / ".git")
-    if is_repository_top:
+    if is_repository_top(directory):
         return _has_nested_lock_file(directory) or _has_nested_root(directory)
 
     # A root that lost its lock file must not pass because its modules have lock files.

@@ -114,6 +114,8 @@ class SkippedPaths(Struct, frozen=True, kw_only=True):
     is_in_other_repository: bool = False
     is_unaffected: bool = False
     """Whether these are the roots that `--affected-only` leaves out."""
+    needs_recursion: bool = False
+    """Whether these are the roots below the top of a repository, which `--recursive` would include."""
 
 
 class RunResult(Struct, frozen=True, kw_only=True, dict=True):
@@ -128,6 +130,8 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     left_out: tuple[SkippedPaths, ...] = ()
     skipped_roots: int = 0
     """The number of lock files that `--affected-only` left out."""
+    roots_below: int = 0
+    """The number of roots that were left out because the top of the repository has its own lock file."""
     is_partial: bool = False
     """Whether the run may have left out lock files because the change does not affect them, as a hook does too."""
     affected_only: bool = False
@@ -146,7 +150,12 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     def with_left_out(self, left_out: tuple[SkippedPaths, ...]) -> RunResult:
         # `-r` in a suggested command would write in the repositories that this run has skipped.
         names_every_path = any(skipped.is_in_other_repository for skipped in left_out)
-        return replace(self, left_out=left_out, options=replace(self.options, names_every_path=names_every_path))
+        return replace(
+            self,
+            left_out=left_out,
+            roots_below=sum(skipped.count for skipped in left_out if skipped.needs_recursion),
+            options=replace(self.options, names_every_path=names_every_path),
+        )
 
     def with_rules(self, rules: RuleComparison) -> RunResult:
         """Add the comparison of the rules. It replaces the note about the edit that each lock file has."""

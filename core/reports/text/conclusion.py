@@ -121,6 +121,9 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         live = " and ".join(result.evidence.live_sources)
         queries = f" and live queries to {live}" if live else ", without querying any source"
         yield f"Based on an evidence bundle{queries}"
+    if result.roots_below:
+        roots = format_count(result.roots_below, "root in a subdirectory was", "roots in subdirectories were")
+        yield f"{roots} not checked (add `-r`)"
 
 
 def _is_about_change(result: RunResult) -> bool:

@@ -85,10 +85,45 @@ def test_parent_terragrunt_file_does_not_hide_the_roots(repository: Project) -> 
     assert "envs/dev" in run(repository, "modules").out
 
 
-def test_fix_still_creates_the_lock_file_of_a_root_at_the_top(repository: Project) -> None:
-    repository.write({"main.tf": require_widget("1.0.0")})
-    run(repository, "fix")
-    assert repository.lock_file.exists()
+class TestConfigurationAtTheTop:
+    def test_stray_file_gets_no_lock_file(self, repository: Project) -> None:
+        repository.write({"main.tf": require_widget("1.0.0")})
+        assert "`-r`" not in run(repository, "fix").err
+        remove_lock_files(repository)
+        run(repository, "fix")
+        assert not repository.lock_file.exists()
+
+    def test_root_gets_one_and_later_commands_count_what_they_leave_out(self, repository: Project) -> None:
+        repository.write({"main.tf": ROOT})
+        assert "`-r`" in run(repository, "fix").err
+        repository.write({"envs/new/main.tf": ROOT, "unused/main.tf": require_widget(), "examples/a/main.tf": ROOT})
+        for arguments in (["check"], ["lock"], ["upgrade", "--all", "-q"]):
+            assert "3 roots" in run(repository, *arguments).out.rpartition("Passed:")[2]
+
+    def test_named_or_tracked_lock_file_is_created(self, repository: Project) -> None:
+        repository.write({"main.tf": require_widget("1.0.0")})
+        run(repository, "fix", LOCK_FILE)
+        repository.commit()
+        repository.lock_file.unlink()
+        run(repository, "fix")
+        assert repository.lock_file.exists()
+
+    def test_lock_file_of_a_called_module_is_no_root(self, project: Project) -> None:
+        project.publish("old", "old for tofu")
+        project.lock_file.unlink()
+        module = {"modules/a/main.tf": require_widget(), f"modules/a/{LOCK_FILE}": project.render("old")}
+        project.write({"main.tf": 'module "a" {\n  source = "./modules/a"\n}\n', **module})
+        project.commit()
+        run(project, "fix")
+        assert project.lock_file.exists()
+
+    def test_ignored_lock_file_does_not_hide_the_roots(self, repository: Project) -> None:
+        top = {".gitignore": f"{LOCK_FILE}\n", "main.tf": require_widget(), LOCK_FILE: repository.render("old")}
+        repository.write({**top, "envs/prod/main.tf": require_widget("1.1.0")})
+        assert "version-not-allowed" in list_codes(run(repository, "check", expected=1).out)
+        # If Git ignores every lock file, a search would find none.
+        remove_lock_files(repository)
+        run(repository, "check")
 
 
 class TestWithoutAnyLockFile:

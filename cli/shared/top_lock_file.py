@@ -1,0 +1,26 @@
+"""Tell the user when a new lock file at the top of a repository changes what later commands select."""
+
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+
+from lockwarden.cli.shared.output import print_diagnostic
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.values.amounts import format_count
+from lockwarden.core.workspace.recursion import count_roots_below, is_repository_top, should_recurse
+
+
+@contextmanager
+def note_new_top_lock_file(paths: Sequence[str]) -> Iterator[None]:
+    directories = dict.fromkeys(Path(path.removesuffix(LOCK_FILE_NAME)) for path in paths or (".",))
+    unlocked = [top for top in directories if is_repository_top(top) and not os.path.lexists(top / LOCK_FILE_NAME)]
+    yield
+    for top in unlocked:
+        stops_recursion = os.path.lexists(top / LOCK_FILE_NAME) and not should_recurse([str(top)])
+        if stops_recursion and (count := count_roots_below(top)):
+            print_diagnostic(
+                "the top of the repository now has a lock file. "
+                f"Later commands there need `-r` to include the {format_count(count, 'root')} in subdirectories",
+                prefix="lockwarden: note: ",
+            )
