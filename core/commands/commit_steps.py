@@ -53,17 +53,19 @@ def find_unstaged_work(
     pending = {path for path in inputs - rules if _CACHES.isdisjoint(path.parts) and unstaged.needs_adding(path)}
     untracked = set(filter(unstaged.is_untracked, pending))
 
-    # 3. A root's directory stands for its tracked files. The top would also stand for unrelated ones.
+    # 3. Name each file, because a root's directory may have unrelated edits. Only a deleted root is named as a whole.
     directories = {path.parent for path in inputs if path.name == LOCK_FILE_NAME}
-    below_top = directories - {repository.root}
-    tracked = (path.parent if path.parent in below_top else path for path in pending - untracked)
-    others = (path for path in differing if unstaged.is_untracked(path) and path not in untracked and path not in rules)
+    deleted = {path for path in directories if not os.path.lexists(path)}
+    tracked = {path for path in pending - untracked if path.parent not in deleted}
+    tracked.update(path.parent for path in pending if path.parent in deleted)
+    others = (path for path in differing if path not in pending and path not in rules and unstaged.needs_adding(path))
+    remaining_roots = directories - deleted
     return UnstagedWork(
         rules=format_paths(rules),
         unstaged_rules=format_paths(filter(unstaged.needs_adding, rules)),
         tracked=format_paths(tracked),
         untracked=format_paths(untracked),
-        left_out=format_paths(path for path in others if not directories.isdisjoint(path.parents)),
+        left_out=format_paths(path for path in others if not remaining_roots.isdisjoint(path.parents)),
         has_staged=bool(index.changed),
         is_merging=bool(repository.find_merge_sides()),
     )

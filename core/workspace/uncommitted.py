@@ -47,11 +47,11 @@ class UnstagedWork(Struct, frozen=True, kw_only=True):
     """The edited policies and approvals, with the files that belong to them."""
     unstaged_rules: tuple[str, ...] = ()
     tracked: tuple[str, ...] = ()
-    """The directories of the edited roots, and their edited inputs elsewhere."""
+    """The edited inputs of the changed roots, and the directories of the deleted roots."""
     untracked: tuple[str, ...] = ()
     """The new lock files, and the new files that the roots are known to read."""
     left_out: tuple[str, ...] = ()
-    """The other untracked files in those roots."""
+    """The other new or edited files in those roots."""
     has_staged: bool = False
     is_merging: bool = False
 

@@ -53,7 +53,7 @@ def _introduce(overview: Overview) -> str:
 
 def _note_left_out(finish: Finish) -> Iterator[str]:
     if finish.left_out:
-        yield f"Left untracked: {summarize_names(finish.left_out, 2)}"
+        yield f"Not added: {summarize_names(finish.left_out, 2)}"
 
 
 def _wrap_command(words: Sequence[str], width: int) -> Iterator[str]:

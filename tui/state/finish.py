@@ -6,12 +6,16 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.audit.added_sources import add_origin
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.commit_verdict import Answer, CommitVerdict
+from lockwarden.core.policy.model import SavedSources
 from lockwarden.core.reports.model.commit_concerns import is_rejection
 from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.reports.model.summary import Summary
+from lockwarden.core.review.gate.responses import is_at_origin
 from lockwarden.core.values import ProblemCode
+from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.tui.state.files import Files
 
 
@@ -19,7 +23,7 @@ class Finish(NamedTuple):
     commands: Sequence[Sequence[str]]
     """The words of a command line for each commit."""
     left_out: Sequence[str]
-    """The untracked files in the changed roots that the commands do not add."""
+    """The new or edited files in the changed roots that the commands do not add."""
     is_solved: bool
     """False if the change still has a warning, which does not stop the commit."""
 
@@ -31,7 +35,7 @@ def find_finish(files: Files, verdict: CommitVerdict, change: Summary, entries: 
     work = files.commit.work
     if not (needs_rules_first or is_repaired) or work is None or files.commit.unmerged:
         return None
-    if not files.has_hook_sources and not _has_saved_origin(files, entries):
+    if not files.has_hook_sources and not _predicts_hook(files, list(entries)):
         return None
     remaining = [problem.concern for problem in change.problems if not is_git_step(problem.concern)]
     if any(map(is_rejection, remaining)):
@@ -46,15 +50,34 @@ def find_finish(files: Files, verdict: CommitVerdict, change: Summary, entries: 
     return None
 
 
-def _has_saved_origin(files: Files, entries: Iterable[RootEntry]) -> bool:
-    """Return whether the user has only added the origin registry, and the policy now does so for these entries."""
-    if files.session.sources != add_origin(files.hook_sources or ()):
-        return False
-    for entry in entries:
-        blocks = (block for block in entry.review.context.rules.editable_policy.sources if block.with_origin)
-        if not any(pattern.matches(entry.key.address) for block in blocks for pattern in block.providers):
+def _predicts_hook(files: Files, entries: Sequence[RootEntry]) -> bool:
+    """Return whether the user has only added sources, which the hook will use too or does not need."""
+    hook_sources, sources = files.hook_sources or (), files.session.sources
+    mirrors = [source for source in sources if source.kind.traits.is_mirror and source not in hook_sources]
+    others = tuple(source for source in sources if source not in mirrors)
+    if others != hook_sources:
+        has_saved_origin = all(any(block.with_origin for block in _list_saved(entry)) for entry in entries)
+        if others != add_origin(hook_sources) or not has_saved_origin:
             return False
-    return True
+    return all(_is_saved(mirror, entry) or _needs_no_mirror(entry) for mirror in mirrors for entry in entries)
+
+
+def _list_saved(entry: RootEntry) -> list[SavedSources]:
+    blocks = entry.review.context.rules.editable_policy.sources
+    return [block for block in blocks if any(pattern.matches(entry.key.address) for pattern in block.providers)]
+
+
+def _is_saved(mirror: SourceSpec, entry: RootEntry) -> bool:
+    saved = {comparable_location(location) for block in _list_saved(entry) for location in block.mirrors}
+    return comparable_location(mirror.location) in saved
+
+
+def _needs_no_mirror(entry: RootEntry) -> bool:
+    """Beside the origin registry, only a trusted mirror can confirm a hash."""
+    if entry.provider is None:
+        return True
+    trusts_a_mirror = any(rule.trusted for rule in entry.review.context.rules.editable_policy.mirrors)
+    return is_at_origin(entry.provider) and not trusts_a_mirror
 
 
 def is_git_step(concern: Concern) -> bool:

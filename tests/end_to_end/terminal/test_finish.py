@@ -132,6 +132,7 @@ def test_approved_mismatch_is_solved_only_with_the_sources_that_the_policy_saves
         await d.press("C")
         await approve(d)
         await d.until_shown("All solved")
-        assert not state_commit_verdict(replace(d.app.files, hook_sources=())).steps
+        hook_sources = (d.app.setup.parse_source("https://other.example.test/"),)
+        assert not state_commit_verdict(replace(d.app.files, hook_sources=hook_sources)).steps
 
     repository.open(scenario, source=(MIRROR_URL,))
