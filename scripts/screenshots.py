@@ -68,7 +68,7 @@ _STORY: Final[_Shots] = (
 _SIGNED: Final[_Shots] = (("signers", (110, 30), ("K",)),)
 _PULL_REQUEST: Final[_Shots] = (
     ("pull-request", (100, 36), ()),
-    ("record", (100, 24), ("R", *_REASON, "enter", "enter")),
+    ("record", (100, 24), ("R", *_REASON, "enter")),
 )
 _APPEARANCES: Final = (
     ("theme-light", Appearance(theme=LIGHT.name)),

@@ -12,7 +12,7 @@ from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.network import open_network
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
-from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
+from lockwarden.core.audit.runner import AuditRunner, build_store_settings, open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.cache.packages import PackageStore
@@ -24,10 +24,10 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_unsettled_platforms
+from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_mirrored_hashes, find_unsettled_platforms
 from lockwarden.core.review.package_diff import PackageDiff, PackageTree, diff_packages
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
+from lockwarden.core.values import ClientSettings, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
@@ -36,8 +36,7 @@ class MirrorComparer:
     """Queries a mirror and the origin registries, regardless of the configured sources."""
 
     def __init__(self, options: AuditOptions, runtime: Runtime) -> None:
-        # A cached result would not show what the mirror serves now.
-        self._options, self._runtime = replace(options, fresh=True), runtime
+        self._options, self._runtime = options, runtime
 
     async def audit(
         self,
@@ -69,52 +68,70 @@ class MirrorComparer:
         platforms: PlatformChoice,
         report: EventCallback,
     ) -> list[Audit]:
-        """Download an origin package only if the mirror's archive does not match its checksum."""
-        audits = []
-        async with open_audit_runner(self._options, self._runtime.select_client(settings.client), report) as runner:
-
-            async def query_origin(releases: Sequence[ReleasePlan], download: Iterable[Platform]) -> tuple[Audit, ...]:
-                choice = PlatformChoice(requested=frozenset(download))
-                return await runner.audit(releases, specs=[ORIGINS], platforms=choice, settings=settings)
-
-            origins = await query_origin(plans, ())
-            mirrors = await runner.audit(plans, specs=[_serve_all(mirror)], platforms=platforms, settings=settings)
+        """Hash a release's packages at the origin only if an archive on the mirror does not match its checksum."""
+        runtime = self._runtime.select_client(settings.client)
+        # A cached result would not show what the mirror serves now. The origin's checksums identify its packages.
+        async with (
+            open_audit_runner(self._options, runtime, report) as origin_runner,
+            open_audit_runner(replace(self._options, fresh=True), runtime, report) as mirror_runner,
+        ):
+            query_origin = partial(origin_runner.audit, specs=[ORIGINS], settings=settings)
+            origins = await query_origin(plans, platforms=PlatformChoice(requested=frozenset()))
+            mirrors = await mirror_runner.audit(
+                plans, specs=[_serve_all(mirror)], platforms=platforms, settings=settings
+            )
+            audits = []
             for plan, at_origin, on_mirror in zip(plans, origins, mirrors, strict=True):
                 audit = _merge(at_origin, on_mirror, mirror)
                 if unsettled := find_unsettled_platforms(audit):
-                    audit = _merge((await query_origin([plan], unsettled))[0], on_mirror, mirror)
+                    # A locked hash that neither source has may belong to a replaced package, so look for each one.
+                    search = replace(plan, locked=plan.locked - find_mirrored_hashes(audit))
+                    [hashed] = await query_origin([search], platforms=PlatformChoice(requested=unsettled, explain=True))
+                    audit = _merge(hashed, on_mirror, mirror)
                 audits.append(audit)
         return audits
 
     async def diff(
         self, review: Review, mirror: SourceSpec, package: MirrorPackage, report: EventCallback
     ) -> PackageDiff:
-        """Download both packages and compare their files and builds. Raises LockwardenError if one is unreadable."""
+        """Compare the files and builds of both packages. Raises LockwardenError if one is unreadable."""
         original, mirrored = package.at_origin, package.on_mirror
         assert original is not None and mirrored is not None  # noqa: S101, PT018 - only downloaded packages have a diff
-        options, runtime = self._options, self._runtime.select_client(review.settings.client)
-        is_local = not mirror.kind.traits.is_remote
+        entry = package.provider.entry
+        before = await self._read_remote(ORIGINS, entry, original, review.settings, report)
+        if mirror.kind.traits.is_remote:
+            after = await self._read_remote(_serve_all(mirror), entry, mirrored, review.settings, report)
+        else:
+            after = await asyncio.to_thread(_read_local, mirrored, entry.address.type)
+        if mirrored.zh is None:  # Modes are not read from a directory.
+            before = replace(before, files={path: replace(file, mode=None) for path, file in before.files.items()})
+        return await asyncio.to_thread(diff_packages, before, after)
+
+    async def _read_remote(
+        self,
+        source: SourceSpec,
+        entry: LockedProvider,
+        package: PackageFacts,
+        settings: ClientSettings,
+        report: EventCallback,
+    ) -> PackageTree:
+        """Read the archive that has the package's `zh` from the cache, or else download it again."""
+        options, runtime = self._options, self._runtime.select_client(settings.client)
+        directory, key, limits = build_store_settings(options, runtime)
+        async with PackageStore(directory, key=key, limits=limits, now=lambda: runtime.now().timestamp()) as cache:
+            if tree := await _read_stored(cache, package, entry.address.type):
+                return tree
+
         async with (
             RetainingStore(None, now=lambda: runtime.now().timestamp(), fresh=True) as store,
             open_network(options, runtime, store, report) as network,
         ):
             runner = AuditRunner(options=options, runtime=runtime, network=network, store=store, report=report)
-            for spec in [ORIGINS] if is_local else [ORIGINS, _serve_all(mirror)]:
-                await runner.audit(
-                    [_plan_release(package.provider.entry)],
-                    specs=[spec],
-                    platforms=PlatformChoice(requested=frozenset(package.platforms)),
-                    settings=review.settings,
-                )
-            provider_type = package.provider.address.type
-            before = await _read_download(store, original, provider_type)
-            if is_local:
-                after = await asyncio.to_thread(_read_local, mirrored, provider_type)
-            else:
-                after = await _read_download(store, mirrored, provider_type)
-        if mirrored.zh is None:  # Modes are not read from a directory.
-            before = replace(before, files={path: replace(file, mode=None) for path, file in before.files.items()})
-        return await asyncio.to_thread(diff_packages, before, after)
+            platforms = PlatformChoice(requested=frozenset({package.platform}))
+            await runner.audit([_plan_release(entry)], specs=[source], platforms=platforms, settings=settings)
+            if tree := await _read_stored(store, package, entry.address.type):
+                return tree
+        raise _build_changed_error(package)
 
 
 def _evaluate(
@@ -156,12 +173,12 @@ def _merge(at_origin: Audit, on_mirror: Audit, mirror: SourceSpec) -> Audit:
     return replace(at_origin, source_answers=(*at_origin.source_answers, *(on_mirror.source_answers or [excluded])))
 
 
-async def _read_download(store: PackageStore, package: PackageFacts, provider_type: str) -> PackageTree:
+async def _read_stored(store: PackageStore, package: PackageFacts, provider_type: str) -> PackageTree | None:
     if package.zh is not None:
         inspect = partial(inspect_package_with_build, zh=package.zh, name=package.location, provider_type=provider_type)
         if stored := await store.read(package.zh, inspect):
             return stored.tree
-    raise _build_changed_error(package)
+    return None
 
 
 def _read_local(package: PackageFacts, provider_type: str) -> PackageTree:

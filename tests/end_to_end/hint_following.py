@@ -6,6 +6,7 @@ from end_to_end.fix_project import Project, render_rule
 from end_to_end.live_review import POLICY, LiveRepository
 from fakes.driver import Driver
 
+from lockwarden.tui.mirrors.screen import MirrorScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.approval import ApprovalScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
@@ -51,7 +52,11 @@ async def confirm(d: Driver) -> None:
     await d.settle()
 
 
-async def approve(d: Driver) -> None:
+async def approve(d: Driver, *keys: str) -> None:
+    """Approve what the mirror's review has selected after these keys."""
+    if d.shows(MirrorScreen):
+        await d.settle()
+        await d.press(*keys, "a")
     await d.reach(ApprovalScreen)
     await d.fill("our own build")
     await d.press("enter")

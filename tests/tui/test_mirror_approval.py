@@ -83,12 +83,12 @@ def test_preview_shows_the_evidence_and_every_edited_file(
         await driver.press("space", "a")
         await driver.until_shown("Reason")
         await driver.fill("patched build")
-        await driver.press("enter", "enter")
+        await driver.press("enter")
         await driver.until_shown("Write (y)")
         # The publisher's key did not sign the package that is approved.
         assert ferry.release.offered[0].fingerprint[-16:] not in driver.prose
         assert driver.prose.startswith("Approve 1 package")
-        assert re.search(r"linux_amd64 Signer none.* Differs 1 of \d+ files.* Reason patched build", driver.prose)
+        assert re.search(r"linux_amd64 EXECUTABLE differs Signer none.* Reason patched build", driver.prose)
         assert f'✗ + "{ferry.mirrored.packages["linux_amd64"].h1}"' in driver.prose
         for _ in ("evidence", "raw diff"):
             assert driver.prose.count('reason = "patched build"') == 1
@@ -104,10 +104,10 @@ def test_comparison_shows_progress_while_a_download_waits(
 ) -> None:
     app = open_app(demo_world, tmp_path)
     finish = asyncio.Event()
-    audit = app.setup.mirrors().audit
+    access = app.setup.mirrors()
 
     async def audit_then_wait(*arguments):
-        reviews = await audit(*arguments)
+        reviews = await access.audit(*arguments)
         await finish.wait()
         return reviews
 
@@ -123,7 +123,7 @@ def test_comparison_shows_progress_while_a_download_waits(
         await driver.until_shown("1 different")
         assert "packages read" not in driver.prose
 
-    app.setup = replace(app.setup, mirrors=lambda: SimpleNamespace(audit=audit_then_wait))
+    app.setup = replace(app.setup, mirrors=lambda: SimpleNamespace(audit=audit_then_wait, diff=access.diff))
     drive(app, scenario, size=(80, 24))
 
 
@@ -134,10 +134,10 @@ def test_mismatch_needs_a_reason(demo_world: DemoWorld, ferry: DemoScenario, tmp
         await driver.until_shown("changed: terraform-provider-ferry")
         await driver.press("q", "space", "a")
         await driver.until_shown("Reason")
-        await driver.press("enter", "enter")
+        await driver.press("enter")
         await driver.until_shown("enter a reason")
         await driver.fill("patched build")
-        await driver.press("enter", "enter")
+        await driver.press("enter")
         await write(driver)
         assert driver.review.exit_code == 0
         await driver.until_shown("Passed", "approved")

@@ -90,7 +90,7 @@ def test_approval_applies_once_committed_to_base(tmp_path: Path) -> None:
         await d.press("R")
         await d.settle()
         await d.fill("ours")
-        await d.press("enter", "enter")
+        await d.press("enter")
         await d.reach(FileDiffScreen)
         assert not record.exists()
         await d.press("right", "enter")

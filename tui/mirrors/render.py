@@ -7,12 +7,17 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
+from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.errors import LockwardenError
+from lockwarden.tui.mirrors.differences import ALARM, describe_files, render_difference
+from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
-from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
+from lockwarden.tui.render.styles import DASH, SEVERITIES, ColorRole, Indicator
 from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten, shorten_hash, shorten_start
 
 _INDICATORS: Final = {
@@ -29,7 +34,12 @@ _COUNT_LABELS: Final = {
     MirrorStatus.MISSING: "not mirrored (no approval needed)",
 }
 _PLATFORM_WIDTH: Final = 13
-_FIXED_COLUMNS_WIDTH: Final = 46
+_STATUS_WIDTH: Final = 12
+_MARKS_WIDTH: Final = 19
+"""The check box, the glyph and the status."""
+_MIN_NAME_WIDTH: Final = 16
+_MIN_NOTE_WIDTH: Final = 20
+_MAX_NAMED_ROOTS: Final = 4
 _INTRODUCTION: Final = (
     "Enter the mirror's URL or directory, and press enter.",
     "Review how its packages compare with the origin registry.",
@@ -42,8 +52,15 @@ def render_introduction(width: int) -> Iterator[Content]:
         yield from wrap_hanging(Content.styled(f"{number}. ", QUIET), render_plain(step), width)
 
 
-def render_counts(packages: Sequence[MirrorPackage], width: int) -> Iterator[Content]:
-    counts = Counter(package.status for package in packages for _ in package.platforms or (None,))
+def render_error(error: LockwardenError, width: int) -> Iterator[Content]:
+    yield from render_message(SEVERITIES[Severity.ERROR], error.message, width)
+    yield from render_hint(error.hint, width)
+
+
+def render_counts(review: MirrorReview, width: int) -> Iterator[Content]:
+    if not review.is_complete:
+        return render_message(SEVERITIES[Severity.WARNING], "the mirror's other packages were not compared", width)
+    counts = Counter(package.status for package in review.packages for _ in package.platforms or (None,))
     parts = (
         Content.styled(
             f"{_INDICATORS[status].glyph} {count} {_COUNT_LABELS.get(status, status)}", _INDICATORS[status].style
@@ -62,38 +79,74 @@ def format_platforms(package: MirrorPackage) -> str:
     return str(platforms[0]) if len(platforms) == 1 else f"{len(platforms) or 'all'} platforms"
 
 
-def is_selectable(package: MirrorPackage) -> bool:
-    return package.status is MirrorStatus.IDENTICAL or package.status.needs_reason
-
-
-def render_rows(packages: Sequence[MirrorPackage], selected: frozenset[int], width: int) -> Iterator[Content]:
-    """Render one aligned line per package. `selected` holds indexes into `packages`."""
+def _align_names(packages: Sequence[MirrorPackage], width: int) -> Iterator[str]:
+    """Yield each package's release and platform as two columns, leaving room for a note."""
     providers = abbreviate_addresses({package.provider.address for package in packages})
     names = [f"{providers[package.provider.address]} {package.provider.entry.version}" for package in packages]
-    longest = max(map(measure_width, names), default=0)
-    name_width = min(longest, max(16, width - _FIXED_COLUMNS_WIDTH))
-    for index, package in enumerate(packages):
+    platforms = [shorten(format_platforms(package), _PLATFORM_WIDTH) for package in packages]
+    platform_width = max(map(len, platforms), default=0)
+    room = max(_MIN_NAME_WIDTH, width - platform_width - _MIN_NOTE_WIDTH - 4)
+    name_width = min(max(map(measure_width, names), default=0), room)
+    for name, platform in zip(names, platforms, strict=True):
+        short = shorten_start(name, name_width)
+        padding = " " * (name_width - measure_width(short))
+        yield f"{short}{padding}  {platform:<{platform_width}}  "
+
+
+def render_rows(review: MirrorReview, width: int) -> Iterator[Content]:
+    """Render one aligned line per package."""
+    for package, name in zip(review.packages, _align_names(review.packages, width - _MARKS_WIDTH), strict=True):
         indicator = _INDICATORS[package.status]
-        name = shorten_start(names[index], name_width)
-        style = QUIET if package.status is MirrorStatus.MISSING else ""
-        missing = {hash_.scheme for hash_ in package.required_hashes - package.provider.entry.hash_set}
-        addition = f"adds {'+'.join(sorted(missing)) or 'none'}" if index in selected else ""
-        if index in selected and len(package.uses) > 1:
-            addition += f" in {format_count(sum(not use.locked for _, use in package.uses), 'root')}"
-        state = "approved" if package.approved else "locked" if package.locked else addition
-        yield Content.assemble(
-            "[x] " if index in selected else "[ ] " if is_selectable(package) else "    ",
-            (f"{indicator.glyph} {package.status:<12} ", indicator.style),
-            (name + " " * (name_width - measure_width(name) + 2), style),
-            (f"{shorten(format_platforms(package), _PLATFORM_WIDTH):<{_PLATFORM_WIDTH}}  ", style),
-            (state, QUIET),
-        ).truncate(width, ellipsis=True)
+        box, style = "    ", ""
+        if review.is_selected(package):
+            box = "[x] "
+        elif package.can_be_approved:
+            box = "[ ] "
+        elif package.status is MirrorStatus.MISSING:
+            style = QUIET
+        status = f"{indicator.glyph} {package.status:<{_STATUS_WIDTH}} "
+        row = Content.assemble(box, (status, indicator.style), (name, style))
+
+        # The first note is the most important. The others are shown only in full.
+        first, *others = [*_list_notes(review, package), _render_lock_state(review, package)]
+        row += first
+        for note in others:
+            if row.cell_length + 2 + note.cell_length <= width:
+                row = Content.assemble(row, "  ", note)
+        yield row.truncate(width, ellipsis=True)
 
 
-def render_detail(package: MirrorPackage, width: int, *, is_selected: bool) -> Iterator[Content]:
+def _list_notes(review: MirrorReview, package: MirrorPackage) -> Iterator[Content]:
+    if package.doubt:
+        yield Content.styled("may be a REPLACEMENT", ALARM)
+    if package.approved:
+        yield Content.styled("approved", QUIET)
+    if package.needs_decision:
+        yield render_difference(package, review.diffs.get(package.identity))
+
+
+def _render_lock_state(review: MirrorReview, package: MirrorPackage) -> Content:
+    if package.locked:
+        return Content.styled("locked", QUIET)
+    if not review.is_selected(package):
+        return Content("")
+    missing = {hash_.scheme for hash_ in package.required_hashes - package.provider.entry.hash_set}
+    text = f"adds {'+'.join(sorted(missing))}"
+    if len(package.uses) > 1:
+        text += f" in {format_count(sum(not use.locked for _, use in package.uses), 'root')}"
+    return Content.styled(text, QUIET)
+
+
+def render_detail(review: MirrorReview, package: MirrorPackage, width: int, *, names_roots: bool) -> Iterator[Content]:
     """Explain a package's status and what the user can do about it."""
-    yield from render_message(_INDICATORS[package.status], package.detail, width)
-    yield from render_hint(_suggest_action(package, is_selected=is_selected), width, prefix="→ ")
+    indicator = _INDICATORS[package.status]
+    if package.doubt:
+        yield from render_message(indicator, f"needs its own decision: {package.doubt}", width, ALARM)
+    yield from render_message(indicator, describe_files(package, review.diffs.get(package.identity)), width)
+    yield from render_hint(_suggest_action(review, package), width, prefix="→ ")
+    if names_roots:
+        roots = summarize_roots((use.lock_file.path for use, _ in package.uses), _MAX_NAMED_ROOTS)
+        yield from wrap_hanging(Content.styled("  roots   ", QUIET), render_plain(roots, QUIET), width)
     for label, facts in (("origin", package.at_origin), ("mirror", package.on_mirror)):
         if facts is not None and (
             hash_ := facts.zh if package.status is MirrorStatus.REPACKAGED else facts.h1_directory
@@ -101,56 +154,58 @@ def render_detail(package: MirrorPackage, width: int, *, is_selected: bool) -> I
             yield render_plain(f"  {label}  {shorten_hash(hash_.text, width - 10)}", QUIET)
 
 
-def _suggest_action(package: MirrorPackage, *, is_selected: bool) -> str:
-    if package.status.needs_reason and not package.approved:
-        step = "Press ⟨select package⟩ to select it for approval, which needs a reason"
-        if is_selected:
-            step = "Selected. Press ⟨approve mirror⟩ to approve"
+def _suggest_action(review: MirrorReview, package: MirrorPackage) -> str:
+    if package.needs_decision:
+        step = "Press ⟨select package⟩ to select it"
+        if review.is_selected(package):
+            step = "Press ⟨select package⟩ to leave it out"
         if package.at_origin:
-            step += ". Press ⟨mirror diff⟩ to compare the files"
+            step += ", or ⟨mirror diff⟩ to compare the files"
         return expand_keys(step)
     if package.status is MirrorStatus.MISSING:
         return "upload these packages to the mirror if `init` needs to install them"
     return package.hint
 
 
-def _describe_next_step(selected: Sequence[MirrorPackage], packages: Sequence[MirrorPackage]) -> str:
-    if not any(map(is_selectable, packages)):
-        return expand_keys(
+def _describe_next_step(review: MirrorReview) -> str:
+    if not any(package.can_be_approved for package in review.packages):
+        return (
             "nothing to approve: every package is missing, rejected or unchecked. Press ⟨edit mirror⟩ to "
             "change the URL or retry"
         )
-    if not selected:
-        return expand_keys("press ⟨select package⟩ to select the packages to approve")
-    # Approving only the preselected packages would leave the very hashes that fail the check.
-    failing = [package for package in packages if package.locked and package.status.needs_reason]
-    for package in failing:
-        is_selected = any(package is item for item in selected)
-        if not package.approved and not is_selected:
-            step = expand_keys("Move to it and press ⟨select package⟩ to select it")
-            return f"{format_release(package)} ({format_platforms(package)}) would still fail. {step}"
-    exceptions = sum(package.status.needs_reason and not package.approved for package in selected)
-    unlocked = sum(not package.locked for package in selected)
-    if exceptions or unlocked:
-        return expand_keys(f"press ⟨approve mirror⟩ to approve {format_count(exceptions or unlocked, 'package')}")
-    if left := sum(package.status.needs_reason and not package.approved for package in packages):
-        return expand_keys(f"{format_count(left, 'package')} left to review. Press ⟨select package⟩ to select one")
-    return expand_keys("every package is locked already. Press ⟨approve mirror⟩ to save the mirror in the policy")
+    if any(package.needs_decision for package in review.packages):
+        return _describe_decisions(review)
+    if not review.selection:
+        return "press ⟨select package⟩ to select the packages to approve"
+    if unlocked := sum(not package.locked for package in review.selection):
+        return f"press ⟨approve mirror⟩ to approve {format_count(unlocked, 'package')}"
+    return "every package is locked already. Press ⟨approve mirror⟩ to save the mirror in the policy"
 
 
-def render_next_step(
-    selected: Sequence[MirrorPackage], packages: Sequence[MirrorPackage], save_source: bool, width: int
-) -> Iterator[Content]:
+def _describe_decisions(review: MirrorReview) -> str:
+    selected = sum(package.needs_decision for package in review.selection)
+    total = format_count(selected + len(review.unselected), "unconfirmed package")
+    keys = "⟨select package⟩ to select one"
+    if selected:
+        keys = "⟨approve mirror⟩ to approve"
+    if review.left_for_all:
+        keys += ", or ⟨select all packages⟩ for all"
+    text = f"{selected:,} of {total} selected. Press {keys}"
+    if doubted := sum(bool(package.doubt) for package in review.unselected):
+        text += f". “All” leaves out {format_count(doubted, 'possible replacement')}"
+    return text
+
+
+def render_next_step(review: MirrorReview, save_source: bool, width: int) -> Iterator[Content]:
     option = expand_keys("Save the mirror in the policy for colleagues and CI (⟨save mirror⟩ to toggle)")
     yield from wrap_hanging(Content("[x] " if save_source else "[ ] "), render_plain(option), width)
-    step = render_plain(_describe_next_step(selected, packages), "bold")
+    step = render_plain(expand_keys(_describe_next_step(review)), "bold")
     yield from wrap_hanging(Content.styled("→ ", "$text-accent"), step, width)
 
 
-def render_mismatches(packages: Sequence[MirrorPackage], width: int) -> Iterator[Content]:
-    """List the packages that need a reason, with the hashes that the approval will cover."""
-    for package in packages:
-        text = f"{format_release(package)} ({format_platforms(package)}): {package.detail}"
-        yield from render_message(_INDICATORS[package.status], text, width)
-        for row in package.rows:
-            yield from wrap_hanging(Content("  "), render_plain(row.hash.text, QUIET), width)
+def render_packages(review: MirrorReview, packages: Sequence[MirrorPackage], width: int) -> Iterator[Content]:
+    """List packages that need a decision, each with what differs."""
+    for package, name in zip(packages, _align_names(packages, width - 2), strict=True):
+        indicator = _INDICATORS[package.status]
+        text = Content(name) + Content(", ").join(_list_notes(review, package))
+        yield from wrap_hanging(Content.styled(f"{indicator.glyph} ", indicator.style), text, width)

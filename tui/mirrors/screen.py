@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import ClassVar
 
@@ -25,16 +26,17 @@ from lockwarden.core.review.mirrors.comparison import (
 )
 from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Platform, Severity
+from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError, LockwardenError
 from lockwarden.tui.mirrors import render
 from lockwarden.tui.mirrors.progress import ComparisonProgress
+from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.mirrors.subject import MirrorSubject
 from lockwarden.tui.mirrors.writing import approve_mirror, is_shareable
 from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff
-from lockwarden.tui.render.prose import render_hint, render_message
-from lockwarden.tui.render.styles import SEVERITIES, WAITING
+from lockwarden.tui.render.prose import render_message
+from lockwarden.tui.render.styles import WAITING
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import MIRROR_BINDINGS
@@ -52,6 +54,9 @@ from lockwarden.tui.widgets.prose_view import ProseView
 
 _EXAMPLES = "https://mirror/, oci://registry/{namespace}/{type} or a directory"
 _PROGRESS_SECONDS = 0.2
+_COMPARISON, _ACTION = "download", "write"
+"""The worker groups."""
+_COMPARING_FILES = "comparing the files with the origin's"
 
 
 class MirrorScreen(BaseScreen):
@@ -70,23 +75,28 @@ class MirrorScreen(BaseScreen):
         on_written: Callable[[], object] | None = None,
         *,
         subject: MirrorSubject | None = None,
+        subject_roots: frozenset[str] = frozenset(),
     ) -> None:
         """With automatic `platforms`, every package on the mirror is compared.
 
-        With a `subject`, only its packages are compared, and their approval starts at once.
+        With a `subject`, the comparison starts at once, and its packages are selected for the `subject_roots`.
         """
         super().__init__()
         self._access, self._reviews, self._mirror, self._on_written = access, reviews, suggested, on_written
         requested = frozenset[Platform]().union(*(review.platforms for review in reviews))
         self._platforms = PlatformChoice(requested=requested, all_platforms=True) if platforms.explain else platforms
-        self._subject = subject
-        self._packages: tuple[MirrorPackage, ...] = ()
-        self._selected = frozenset[int]()
+        if subject is not None:
+            self._platforms = replace(self._platforms, requested=self._platforms.requested | subject.platforms)
+        self.compared = MirrorReview(subject=subject, subject_roots=subject_roots)
         self._save_source = True
         self._tracker: ProgressTracker | None = None
         """Set while packages are being downloaded."""
         self._comparison: ComparisonProgress | None = None
         """Set while the mirror is being compared."""
+        self._activity = ""
+        """What the user's last key is waiting for."""
+        self._error: LockwardenError | None = None
+        self._diff_lock = asyncio.Lock()
 
     def compose(self) -> ComposeResult:
         with Vertical(id="mirror-box", classes="box"):
@@ -115,10 +125,10 @@ class MirrorScreen(BaseScreen):
         self._draw()
         self._show_summary()
         self.set_interval(_PROGRESS_SECONDS, self._show_progress)
-        if self._subject is None:
+        if self.compared.subject is None:
             self.set_focus(field)
         else:
-            self._start_comparison(field.value, release_count=1)
+            self._start_comparison(field.value)
 
     def on_resize(self) -> None:
         self._draw()
@@ -127,48 +137,53 @@ class MirrorScreen(BaseScreen):
         self.query_one(selector, ProseView).show(lambda width: tuple(lines(width)))
 
     def _show_summary(self) -> None:
-        counts = partial(render.render_counts, self._packages)
-        self._show("#mirror-status", counts if self._packages else render.render_introduction)
+        if self._error is not None:
+            self._show("#mirror-status", partial(render.render_error, self._error))
+        elif self._activity:
+            self._show("#mirror-status", partial(render_message, WAITING, self._activity))
+        elif self._comparison is not None:
+            self._show("#mirror-status", partial(render_message, WAITING, self._comparison.describe()))
+        elif self.compared.packages:
+            self._show("#mirror-status", partial(render.render_counts, self.compared))
+        else:
+            self._show("#mirror-status", render.render_introduction)
 
     def _show_progress(self) -> None:
         if self._comparison is not None and self.is_on_top:
-            self._show("#mirror-status", partial(render_message, WAITING, self._comparison.describe()))
+            self._show_summary()
 
-    def _show_error(self, error: LockwardenError) -> None:
-        indicator = SEVERITIES[Severity.ERROR]
-        self._show(
-            "#mirror-status",
-            lambda width: (*render_message(indicator, error.message, width), *render_hint(error.hint, width)),
-        )
+    def _update(self, compared: MirrorReview) -> None:
+        self.compared = compared
+        if self.is_on_stack:
+            self._draw()
 
     def _draw(self) -> None:
-        self.query_one("#mirror-results").display = bool(self._packages)
+        self.query_one("#mirror-results").display = bool(self.compared.packages)
         options = self.query_one(VimList)
-        rows = list(render.render_rows(self._packages, self._selected, self.app.size.width - 5))
+        rows = list(render.render_rows(self.compared, self.app.size.width - 5))
         if len(rows) == options.option_count:
             for index, row in enumerate(rows):
                 options.replace_option_prompt_at_index(index, row)
         else:
             options.set_options(rows).highlighted = 0
-        self._show("#mirror-next", partial(render.render_next_step, self._selection, self._packages, self._save_source))
+        self._show("#mirror-next", partial(render.render_next_step, self.compared, self._save_source))
         self._draw_detail()
 
     @on(OptionList.OptionHighlighted)
     def _draw_detail(self) -> None:
         if (package := self._highlighted) is not None:
-            is_selected = any(package is other for other in self._selection)
             title = f"{package.provider.address} ({render.format_platforms(package)})"
             self.query_one("#mirror-detail").border_title = render_plain(title)
-            self._show("#mirror-detail ProseView", partial(render.render_detail, package, is_selected=is_selected))
+            names_roots = self.lockwarden.files.has_multiple
+            detail = partial(render.render_detail, self.compared, package, names_roots=names_roots)
+            self._show("#mirror-detail ProseView", detail)
         self.refresh_bindings()
 
     @property
     def _highlighted(self) -> MirrorPackage | None:
-        return self._packages[self.query_one(VimList).highlighted or 0] if self._packages else None
-
-    @property
-    def _selection(self) -> tuple[MirrorPackage, ...]:
-        return tuple(self._packages[index] for index in sorted(self._selected))
+        if not self.compared.packages:
+            return None
+        return self.compared.packages[self.query_one(VimList).highlighted or 0]
 
     def _get_progress(self) -> ProgressSnapshot | None:
         return None if self._tracker is None else self._tracker.take_snapshot(self.lockwarden.setup.clock())
@@ -179,45 +194,75 @@ class MirrorScreen(BaseScreen):
         if self._comparison is not None:
             self._comparison.record_event(event)
 
-    def _start(self, task: Callable[[], Awaitable[None]], activity: str = "", *, group: str = "download") -> None:
-        """Replace the running task. `activity` describes a download."""
-        self._tracker = ProgressTracker(begun=self.lockwarden.setup.clock()) if activity else None
-        if activity:
-            self._show("#mirror-status", partial(render_message, WAITING, activity))
+    def _start(self, task: Callable[[], Awaitable[None]], group: str) -> None:
+        """Replace the running task of the group. The comparison continues while the user acts on its first results."""
+        self._error, self._activity = None, ""
+        self._show_summary()
         self.refresh_bindings()
-        self.workers.cancel_node(self)
-        self.run_worker(task, group=group, exit_on_error=False)
+        self.run_worker(task, group=group, exclusive=True, exit_on_error=False)
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         if event.state not in {WorkerState.SUCCESS, WorkerState.ERROR} or not self.is_on_stack:
             return
-        self._finish_task()
         if (error := event.worker.error) is not None:
-            if (expected := find_expected_error(error)) is None:
+            self._error = find_expected_error(error)
+            if self._error is None:
                 self.lockwarden.show_internal_error(error)
-            else:
-                self._show_error(expected)
+        if event.worker.group == _COMPARISON:
+            self._end_comparison()
+        else:
+            self._show_activity("")
 
-    def _finish_task(self) -> None:
-        self._tracker = self._comparison = None
-        self.query_one(ActivityLine).poll()
+    def _show_activity(self, activity: str) -> None:
+        self._activity = activity
         self._show_summary()
-        self.refresh_bindings()
+
+    # Comparing
 
     @on(Input.Submitted)
     def _submit_location(self, event: Input.Submitted) -> None:
         if location := event.value.strip():
-            self._packages, self._selected = (), frozenset()
-            self._draw()
-            releases = {(entry.address, entry.version) for item in self._reviews for entry in item.lock_file.entries}
-            self._subject = None
-            self._start_comparison(location, len(releases))
+            self.workers.cancel_node(self)
+            self._update(MirrorReview())
+            self._start_comparison(location)
 
-    def _start_comparison(self, location: str, release_count: int) -> None:
-        self._comparison = ComparisonProgress(release_count)
-        self._start(partial(self._compare, location), self._comparison.describe())
+    def _start_comparison(self, location: str) -> None:
+        releases = {(entry.address, entry.version) for item in self._reviews for entry in item.lock_file.entries}
+        self._comparison = ComparisonProgress(len(releases))
+        self._tracker = ProgressTracker(begun=self.lockwarden.setup.clock())
+        self._start(partial(self._compare, location, len(releases)), _COMPARISON)
 
-    async def _compare(self, location: str) -> None:
+    def _end_comparison(self) -> None:
+        self._tracker = self._comparison = None
+        if self.is_on_stack:
+            self.query_one(ActivityLine).poll()
+            self._show_summary()
+            self.refresh_bindings()
+
+    async def _compare(self, location: str, release_count: int) -> None:
+        mirror = self._mirror = self._parse_mirror(location)
+        self._save_source = await asyncio.to_thread(is_shareable, self.lockwarden.setup.store, mirror, self._reviews)
+
+        # 1. A whole mirror can take minutes. The problem's own packages can be approved in the meantime.
+        if (subject := self.compared.subject) is not None:
+            platforms = PlatformChoice(requested=subject.platforms)
+            reviews = await self._access.audit(self._reviews, mirror, platforms, self._record_event, subject.address)
+            packages = await asyncio.to_thread(compare_mirror_for_roots, reviews)
+            self._show_packages(list(filter(self.compared.is_selected, packages)), is_complete=False)
+            await self._compare_files(mirror, self.compared.packages)
+            self._comparison = ComparisonProgress(release_count)
+
+        # 2. List every package.
+        reviews = await self._access.audit(self._reviews, mirror, self._platforms, self._record_event)
+        self._show_packages(await asyncio.to_thread(compare_mirror_for_roots, reviews), is_complete=True)
+        self._end_comparison()
+        if subject is not None and not any(map(self.compared.is_subject, self.compared.packages)):
+            self.show_message("the package is unavailable, or the mirror has replaced it since the audit")
+
+        # 3. Find out which files differ.
+        await self._compare_files(mirror, self.compared.packages)
+
+    def _parse_mirror(self, location: str) -> SourceSpec:
         mirror = self._mirror
         if mirror is None or mirror.location != location:
             mirror = self.lockwarden.setup.parse_source(location)
@@ -225,56 +270,72 @@ class MirrorScreen(BaseScreen):
             self.lockwarden.setup.parse_source(location)  # Rejects a location that the user could not enter either.
         if mirror.kind not in MIRROR_KINDS:
             raise InputError(f"{location} is not a mirror", hint=f"enter {_EXAMPLES}")
-        reviews = await self._audit(mirror)
-        self._save_source = await asyncio.to_thread(is_shareable, self.lockwarden.setup.store, mirror, reviews)
-        self._packages = await asyncio.to_thread(compare_mirror_for_roots, reviews)
-        self._mirror = mirror
-        if self._subject is None:
-            self._selected = self._find_indexes(MirrorStatus.IDENTICAL)
+        return mirror
+
+    def _show_packages(self, packages: Sequence[MirrorPackage], *, is_complete: bool) -> None:
+        """The cursor stays on its package. It starts on the problem's package."""
+        if not self.is_on_stack:
+            return
+        before, options = self._highlighted, self.query_one(VimList)
+        self._update(self.compared.with_packages(packages, is_complete=is_complete))
+        if before is None:
+            matches = list(map(self.compared.is_subject, self.compared.packages))
         else:
-            self._selected = self._find_subject(self._subject)
-        self._draw()
-        self.query_one(VimList).focus()
+            matches = [package.identity == before.identity for package in self.compared.packages]
+        if any(matches):
+            options.highlighted = matches.index(True)
+        if before is None and self.compared.packages:
+            options.focus()
 
-        if self._subject is not None and not self._selected:
-            self.show_message("the package cannot be approved, or the mirror has replaced it since the audit")
-        elif self._subject is not None and self.is_on_top:
-            self._finish_task()
-            await self._approve(mirror)
+    async def _compare_files(self, mirror: SourceSpec, packages: Sequence[MirrorPackage]) -> MirrorReview:
+        for package in packages:
+            if package.status is MirrorStatus.DIFFERENT and package.needs_decision:
+                with suppress(LockwardenError):  # The package's row shows it.
+                    await self._load_diff(mirror, package)
+        return self.compared
 
-    async def _audit(self, mirror: SourceSpec) -> Sequence[Review]:
-        if self._subject is None:
-            return await self._access.audit(self._reviews, mirror, self._platforms, self._record_event)
-        platforms = PlatformChoice(requested=self._subject.platforms)
-        return await self._access.audit(self._reviews, mirror, platforms, self._record_event, self._subject.address)
+    async def _load_diff(self, mirror: SourceSpec, package: MirrorPackage) -> PackageDiff:
+        """Compare each package once, and one at a time. Raises LockwardenError."""
+        if isinstance(known := self.compared.diffs.get(package.identity), PackageDiff):
+            return known
+        async with self._diff_lock:
+            if isinstance(known := self.compared.diffs.get(package.identity), PackageDiff):
+                return known
+            self._tracker = self._tracker or ProgressTracker(begun=self.lockwarden.setup.clock())
+            try:
+                diff = await self._access.diff(package.uses[0][0], mirror, package, self._record_event)
+            except LockwardenError as error:
+                self._update(self.compared.with_diff(package, error))
+                raise
+            finally:
+                if self._comparison is None:
+                    self._tracker = None
+            self._update(self.compared.with_diff(package, diff))
+            return diff
 
-    def _find_subject(self, subject: MirrorSubject) -> frozenset[int]:
-        """Return the packages that the problem named, if they still have the hashes that the user has seen."""
-        indexes = set()
-        for index, package in enumerate(self._packages):
-            is_same = package.on_mirror is not None and not subject.hashes.isdisjoint(package.on_mirror.hashes)
-            if is_same and subject.platforms.issuperset(package.platforms) and render.is_selectable(package):
-                indexes.add(index)
-        return frozenset(indexes)
-
-    def _find_indexes(self, status: MirrorStatus) -> frozenset[int]:
-        return frozenset(index for index, package in enumerate(self._packages) if package.status is status)
+    # Keys
 
     def explain_disabled(self, action: str) -> str:
         if action not in {"approve", "select", "select_repackaged", "diff", "save_source"}:
             return ""
-        if self._comparison is not None:
+        package = self._highlighted
+        if self._comparison is not None and (package is None or action == "select_repackaged"):
             return "the mirror is still being compared"
-        if (package := self._highlighted) is None:
+        if package is None:
             return "type the mirror's URL and press enter first"
-        repackaged = self._find_indexes(MirrorStatus.REPACKAGED)
-        reasons = {
-            "approve": "" if self._selected else "select at least one package (press ⟨select package⟩)",
-            "select": "" if render.is_selectable(package) else f"{package.status} packages cannot be approved",
-            "select_repackaged": "" if repackaged else "nothing to select: no package has the status “repackaged”",
-            "diff": "" if package.at_origin else "select a package that differs from the origin first",
-        }
-        return reasons.get(action, "")
+        match action:
+            case "approve" if not self.compared.selection:
+                return "select at least one package (press ⟨select package⟩)"
+            case "select" if not package.can_be_approved:
+                return f"{package.status} packages cannot be approved"
+            case "select_repackaged" if not self.compared.unselected:
+                return "no other package needs a decision"
+            case "select_repackaged" if not self.compared.left_for_all:
+                return "a possible replacement needs its own decision (press ⟨select package⟩ on it)"
+            case "diff" if package.at_origin is None:
+                return "select a package that differs from the origin first"
+            case _:
+                return ""
 
     def order_footer(self, shown: Sequence[str]) -> list[str]:
         """Leave out the actions for mismatches unless there is one to act on."""
@@ -286,12 +347,11 @@ class MirrorScreen(BaseScreen):
         await self.perform("select")
 
     def action_select(self) -> None:
-        self._selected ^= {self.query_one(VimList).highlighted or 0}
-        self._draw()
+        if (package := self._highlighted) is not None:
+            self._update(self.compared.toggle(package))
 
     def action_select_repackaged(self) -> None:
-        self._selected |= self._find_indexes(MirrorStatus.REPACKAGED)
-        self._draw()
+        self._update(self.compared.select_all())
 
     def action_save_source(self) -> None:
         self._save_source = not self._save_source
@@ -299,13 +359,11 @@ class MirrorScreen(BaseScreen):
 
     def action_diff(self) -> None:
         if self._mirror is not None and self._highlighted is not None:
-            self._start(
-                partial(self._diff, self._mirror, self._highlighted),
-                "downloading the package from the mirror and the origin registry",
-            )
+            self._start(partial(self._diff, self._mirror, self._highlighted), _ACTION)
 
     async def _diff(self, mirror: SourceSpec, package: MirrorPackage) -> None:
-        diff = await self._access.diff(package.uses[0][0], mirror, package, self._record_event)
+        self._show_activity(_COMPARING_FILES)
+        diff = await self._load_diff(mirror, package)
         title = f"{render.format_release(package)} ({render.format_platforms(package)})"
         if not diff.files:
             self.show_message("both packages have the same file names, contents and permissions")
@@ -316,21 +374,17 @@ class MirrorScreen(BaseScreen):
 
     def action_approve(self) -> None:
         if self._mirror is not None:
-            self._start(partial(self._approve, self._mirror), group="write")
+            self._start(partial(self._approve, self._mirror, self.compared), _ACTION)
 
-    async def _approve(self, mirror: SourceSpec) -> None:
-        async def compare_files(package: MirrorPackage) -> PackageDiff:
-            self._show("#mirror-status", partial(render_message, WAITING, "comparing the files with the origin's"))
-            return await self._access.diff(package.uses[0][0], mirror, package, self._record_event)
+    async def _approve(self, mirror: SourceSpec, compared: MirrorReview) -> None:
+        async def compare_files(packages: Sequence[MirrorPackage]) -> MirrorReview:
+            self._show_activity(_COMPARING_FILES)
+            with_diffs = await self._compare_files(mirror, packages)
+            self._show_activity("")
+            return with_diffs
 
         message = await approve_mirror(
-            self,
-            mirror,
-            self._packages,
-            self._selection,
-            save_source=self._save_source,
-            stops_at_expiry=self._subject is None,
-            compare_files=compare_files,
+            self, mirror, compared, save_source=self._save_source, compare_files=compare_files
         )
         if message:
             app = self.lockwarden
@@ -347,10 +401,13 @@ class MirrorScreen(BaseScreen):
 
     def action_close(self) -> None:
         """Cancel a download, leave the input, or close the screen."""
-        if self._tracker is not None:
-            self.workers.cancel_node(self)
-            self._finish_task()
-        elif self._packages and isinstance(self.focused, Input):
+        if self._activity:
+            self.workers.cancel_group(self, _ACTION)
+            self._show_activity("")
+        elif self._comparison is not None:
+            self.workers.cancel_group(self, _COMPARISON)
+            self._end_comparison()
+        elif self.compared.packages and isinstance(self.focused, Input):
             self.query_one(VimList).focus()
         else:
             self.dismiss(None)

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.reports.model.concerns import Concern
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.hints import find_remedy
 from lockwarden.core.values.remedies import ReviewMismatch
@@ -49,6 +50,12 @@ def has_mismatch(provider: ProviderReview, subject: MirrorSubject) -> bool:
     """Return whether one of the subject's packages is an unapproved mismatch for this entry of its release."""
     mismatches = {ReviewMismatch(subject.mirror.id, platform) for platform in subject.platforms}
     return any(find_remedy(problem.hint, ReviewMismatch) in mismatches for problem in provider.problems)
+
+
+def uses_mirror(review: Review, mirror: SourceRef) -> bool:
+    """Return whether the mirror is a source for one of the lock file's providers."""
+    audits = (provider.audit for provider in review.providers if provider.audit is not None)
+    return any(result.source.location == mirror.location for audit in audits for result in audit.source_answers)
 
 
 def _iter_offers(provider: ProviderReview) -> Iterator[_Offer]:

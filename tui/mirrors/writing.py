@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
@@ -16,10 +15,8 @@ from lockwarden.core.reports.model.hash_results import HashResult
 from lockwarden.core.review.gate.by_hand import permit_by_hand
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
-from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 from lockwarden.tui.file_edits import (
@@ -31,8 +28,9 @@ from lockwarden.tui.file_edits import (
     group_by_path,
     name_edits,
 )
-from lockwarden.tui.mirrors.preview import MAX_DESCRIBED, MirrorApproval, MirrorPreviewScreen, Mismatch
-from lockwarden.tui.mirrors.render import render_mismatches
+from lockwarden.tui.mirrors.preview import MirrorApproval, MirrorPreviewScreen
+from lockwarden.tui.mirrors.render import render_packages
+from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.state.entry_diffs import EntryDiff
@@ -54,18 +52,17 @@ def is_shareable(store: ContextStore, mirror: SourceSpec, reviews: Iterable[Revi
 async def approve_mirror(
     screen: BaseScreen,
     mirror: SourceSpec,
-    packages: Sequence[MirrorPackage],
-    selected: Sequence[MirrorPackage],
+    compared: MirrorReview,
     *,
     save_source: bool,
-    stops_at_expiry: bool,
-    compare_files: Callable[[MirrorPackage], Awaitable[PackageDiff]],
+    compare_files: Callable[[Sequence[MirrorPackage]], Awaitable[MirrorReview]],
 ) -> str:
     """Ask for a reason if one is needed, preview the edits to every affected root and write them.
 
+    `compare_files` returns the review once it has the diffs of the given packages.
     Must run in a worker. Returns a message for the user, or an empty string if they cancelled. Raises LockwardenError.
     """
-    setup = screen.lockwarden.setup
+    setup, selected = screen.lockwarden.setup, compared.selection
     by_file = _group_by_lock_file(selected)
     reviews = [lock_packages(review, own) for review, own in by_file.values()]
     edits = await asyncio.to_thread(lambda: [_edit_lock_file(setup, review) for review in reviews])
@@ -74,10 +71,10 @@ async def approve_mirror(
         get_identity = partial(setup.store.get_identity, reviews[0].lock_file)
         draft: ApprovalDraft | None = await screen.app.push_screen_wait(
             ApprovalScreen(
-                partial(render_mismatches, mismatches),
+                partial(render_packages, compared, mismatches),
                 today=reviews[0].context.today,
                 get_identity=get_identity,
-                stops_at_expiry=stops_at_expiry,
+                title=f"Approve {format_count(len(mismatches), 'package')}",
             )
         )
         if draft is None:
@@ -96,32 +93,14 @@ async def approve_mirror(
         return "nothing to write: these packages are already approved"
 
     # An identical package needs no approval, so it is counted only if there is nothing else.
-    exceptions = [package for package in selected if package.status.needs_reason and not _is_settled(package)]
+    exceptions = [package for package in selected if package.needs_decision]
     heading = f"Approve {format_count(len(exceptions or selected), 'package')} from {name_sources((mirror,))[0].id}"
-    approval = MirrorApproval(heading, await _describe_mismatches(exceptions, compare_files), reason, name_edits(edits))
-    notes = tuple(_list_consequences(reviews, packages, selected, save_source=save_source))
+    approval = MirrorApproval(heading, await compare_files(exceptions), exceptions, reason, name_edits(edits))
+    notes = tuple(_list_consequences(reviews, compared, save_source=save_source))
     if not await _confirm_edits(screen, approval, reviews, edits, notes):
         return ""
     await screen.lockwarden.writer.save("the approval of the mirror's packages", edits, _find_first_hash(exceptions))
     return f"wrote {name_edits(edits)}"
-
-
-def _is_settled(package: MirrorPackage) -> bool:
-    return package.approved and package.locked
-
-
-async def _describe_mismatches(
-    packages: Sequence[MirrorPackage], compare_files: Callable[[MirrorPackage], Awaitable[PackageDiff]]
-) -> list[Mismatch]:
-    mismatches = []
-    for index, package in enumerate(packages):
-        diff = None
-        # Each comparison unpacks two packages. Without one, the preview still says that the files differ.
-        if package.status is MirrorStatus.DIFFERENT and index < MAX_DESCRIBED:
-            with suppress(LockwardenError):
-                diff = await compare_files(package)
-        mismatches.append(Mismatch(package, diff))
-    return mismatches
 
 
 def _find_first_hash(packages: Sequence[MirrorPackage]) -> ApprovedHash | None:
@@ -164,6 +143,12 @@ def _mark_unconfirmed_additions(diff: EntryDiff) -> EntryDiff:
         else:
             rows.append(row)
     return replace(diff, rows=tuple(rows))
+
+
+def _would_fail(package: MirrorPackage) -> bool:
+    is_mismatch = package.status in {MirrorStatus.DIFFERENT, MirrorStatus.REPACKAGED, MirrorStatus.REJECTED}
+    is_locked_own_build = package.status is MirrorStatus.MIRROR_ONLY and package.locked
+    return (is_mismatch or is_locked_own_build) and not package.approved
 
 
 def _needs_record(package: MirrorPackage) -> bool:
@@ -216,13 +201,8 @@ def _add_source(
     return with_sources(policy, [location], map(ProviderPattern.parse, addresses), with_origin=True)
 
 
-def _list_consequences(
-    reviews: Sequence[Review],
-    packages: Sequence[MirrorPackage],
-    selected: Sequence[MirrorPackage],
-    *,
-    save_source: bool,
-) -> Iterator[str]:
+def _list_consequences(reviews: Sequence[Review], compared: MirrorReview, *, save_source: bool) -> Iterator[str]:
+    packages, selected = compared.packages, compared.selection
     additions = [review.changes.values() for review in reviews if review.changes]
     added = {hash_ for changes in additions for change in changes for hash_ in change.add}
     target = "the lock file" if len(reviews) == 1 else format_count(len(additions), "lock file")
@@ -233,10 +213,10 @@ def _list_consequences(
     recorded = sum(map(_needs_record, selected))
     if save_source:
         yield "· Saves the mirror in the policy, so that `check` compares it with the origin"
-    mismatching = {MirrorStatus.DIFFERENT, MirrorStatus.REPACKAGED, MirrorStatus.REJECTED}
-    unselected = [package for package in packages if not any(package is other for other in selected)]
-    if left := sum(package.status in mismatching and not package.approved for package in unselected):
+    if left := sum(_would_fail(package) and not compared.is_selected(package) for package in packages):
         yield f"▲ Leaves {format_count(left, 'mismatched package')} unapproved, so `check` and `init` may fail"
+    if not compared.is_complete:
+        yield "▲ The mirror's other packages had not been compared when you made this selection"
     gaps = [
         frozenset(package.platforms) & {platform for review, _ in package.uses for platform in review.platforms}
         for package in packages

@@ -60,6 +60,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "compare mirror": ("sources.approve_mirror", "a"),
         "approve mirror": ("mirror.approve", "a"),
         "select package": ("mirror.select", "space"),
+        "select all packages": ("mirror.select_repackaged", "A"),
         "mirror diff": ("mirror.diff", "d"),
         "edit mirror": ("mirror.edit", "i"),
         "save mirror": ("mirror.save_source", "p"),

@@ -16,7 +16,7 @@ from lockwarden.core.values.remedies import PinKey
 from lockwarden.tui.keys.items import ListedKey, collect_key_items
 from lockwarden.tui.keys.rotation import render_comparison
 from lockwarden.tui.keys.tab import KeyTab
-from lockwarden.tui.mirrors.subject import MirrorSubject, find_hash_subject, has_mismatch
+from lockwarden.tui.mirrors.subject import MirrorSubject, find_hash_subject, has_mismatch, uses_mirror
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.review.availability import order_footer
@@ -92,7 +92,7 @@ class Remedies:
             self._screen.lockwarden.policy_controller.trust_key(key.use, only=pin.address, comparison=comparison)
 
     def approve_package(self, view: View) -> None:
-        """Approve the mirror's package that the selection is about. Without one, ask for a mirror to compare."""
+        """Review the mirror that the selection is about. Without one, ask for a mirror to compare."""
         from lockwarden.tui.mirrors.screen import MirrorScreen
 
         access = self._screen.lockwarden.setup.mirrors
@@ -101,11 +101,15 @@ class Remedies:
         sources = add_saved_sources(view.session.sources, view.review.context.policy)
         mirrors = [source for source in sources if source.kind.traits.is_mirror]
         subject = self._find_package(view)
+        reviews, platforms = list(iter_reviews(view.files)), view.session.platforms
         if subject is None:
-            reviews, mirror = list(iter_reviews(view.files)), next(iter(mirrors), None)
+            screen = MirrorScreen(access(), reviews, next(iter(mirrors), None), platforms)
         else:
-            reviews, mirror = _list_affected_reviews(view, subject), _find_spec(mirrors, subject)
-        self._screen.app.push_screen(MirrorScreen(access(), reviews, mirror, view.session.platforms, subject=subject))
+            users = [review for review in reviews if uses_mirror(review, subject.mirror)]
+            roots = frozenset(review.lock_file.path for review in _list_affected_reviews(view, subject))
+            mirror = _find_spec(mirrors, subject)
+            screen = MirrorScreen(access(), users, mirror, platforms, subject=subject, subject_roots=roots)
+        self._screen.app.push_screen(screen)
 
     def _find_package(self, view: View) -> MirrorSubject | None:
         if named := next((step.mirror for step in self._list_steps(view) if step.mirror), None):

@@ -55,17 +55,16 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
         *,
         today: date | None,
         get_identity: Callable[[], str],
-        stops_at_expiry: bool = True,
+        title: str = "Record an approval",
     ) -> None:
         """`today` (UTC) is the earliest valid expiry date, or None if the approval cannot expire.
 
         `get_identity` blocks. If it returns an empty string, the user is prompted for a name.
-        Without `stops_at_expiry`, enter after the reason submits the dialog, and only tab leads to the date.
         """
         super().__init__()
         self._render_body = render_body
         self._today = today
-        self._stops_at_expiry = stops_at_expiry and today is not None
+        self._title = title
         self._get_identity = get_identity
         self._approver: str | None = None
         """None while Git is being queried. The dialog opens first so that early typing cannot trigger shortcuts."""
@@ -73,7 +72,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
 
     def compose(self) -> ComposeResult:
         with Vertical(id="question"):
-            yield Static(render_plain("Record an approval", "bold"), markup=False)
+            yield Static(render_plain(self._title, "bold"), markup=False)
             with VerticalScroll(id="hashes", can_focus=False):
                 yield ProseView()
             yield Static(render_plain(_NO_IDENTITY_WARNING, "$text-warning"), id="no-identity", markup=False)
@@ -85,7 +84,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
                 yield LineInput(id="reason", placeholder="why you trust these hashes", compact=True)
             with Horizontal(id="expiry", classes="line"):
                 yield Label("Until")
-                yield LineInput(id="until", placeholder="YYYY-MM-DD (default: in one year)", compact=True)
+                yield LineInput(id="until", placeholder="in one year (press tab to type YYYY-MM-DD)", compact=True)
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
                 yield Button("Cancel (esc)", id="cancel")
@@ -114,11 +113,10 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
 
     @on(Input.Submitted)
     def _handle_submit(self, event: Input.Submitted) -> None:
-        next_field = {"by": "#reason", "reason": "#until" if self._stops_at_expiry else None}.get(event.input.id or "")
-        if next_field is None:
-            self._finish()
+        if event.input.id == "by":
+            self.query_one("#reason", Input).focus()
         else:
-            self.query_one(next_field, Input).focus()
+            self._finish()
 
     @on(Button.Pressed)
     def _handle_button(self, event: Button.Pressed) -> None:

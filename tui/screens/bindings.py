@@ -88,7 +88,7 @@ REVIEW_BINDINGS: Final = [
     _bind_review("f", "fix", "Fix", WRITING, "Preview and apply automatic fixes"),
     _bind_review("u", "versions", "Upgrade", WRITING, "Choose another version for this release"),
     _bind_review("t", "trust", "Pin key", WRITING, "Compare and pin the new signing key"),
-    _bind_review("C", "approve_package", "Approve package", WRITING, "Compare and approve the mirror's package"),
+    _bind_review("C", "approve_package", "Review mirror", WRITING, "Compare and approve the mirror's packages"),
     _bind_review("X", "deny", "Deny version", WRITING, "Deny this version in the policy, with a reason"),
     _bind_review("U", "restore", "Restore", WRITING, "Restore the deleted lock file from the base revision"),
     _bind_review("e", "edit", "Edit", WRITING, "Open the lock file in your editor at this line"),
@@ -140,9 +140,8 @@ MIRROR_BINDINGS: Final = [
     _bind_mirror("a", "approve", "Approve", "Preview and write the approval of the selected packages"),
     _bind_mirror("space", "select", "Select", "Select or deselect this package"),
     _bind_mirror("d", "diff", "Diff", "Compare this package's files with the origin registry's copy"),
-    _bind_mirror(
-        "A", "select_repackaged", "All repackaged", "Select all packages that the mirror re-zipped with the same files"
-    ),
+    # Stored keymaps name this action by its ID, which is why it mentions only repackaged packages.
+    _bind_mirror("A", "select_repackaged", "All", "Select all that need a decision, except possible replacements"),
     _bind_mirror("i", "edit", "URL", "Enter a mirror URL to compare with the origin registry"),
     _bind_mirror("p", "save_source", "Policy", "Toggle saving this mirror in the policy as a source to check"),
     _bind_mirror("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),

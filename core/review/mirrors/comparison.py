@@ -1,7 +1,8 @@
 """Classify each package on a mirror by how it relates to the origin registry's package."""
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from enum import StrEnum
+from typing import TypeAlias
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -16,10 +17,13 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.disowned import is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, Hint, quote_command
 from lockwarden.core.values.platforms import by_popularity
+
+PackageIdentity: TypeAlias = Hashable
 
 
 class MirrorStatus(StrEnum):
@@ -55,6 +59,8 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
     """The hashes to lock so that `init` accepts the package."""
     approved: bool = False
     """Whether valid approvals already cover all of the package's hashes."""
+    doubt: str = ""
+    """Why a package that needs a reason may have replaced a locked one. It must then be selected on its own."""
     uses: tuple[tuple[Review, "MirrorPackage"], ...] = ()
     """The lock files that have this result, each with the package as its own entry sees it."""
 
@@ -67,6 +73,24 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
     def locked(self) -> bool:
         """Whether the lock file has all the required hashes."""
         return bool(self.required_hashes) and self.required_hashes <= self.provider.entry.hash_set
+
+    @property
+    def can_be_approved(self) -> bool:
+        return self.status is MirrorStatus.IDENTICAL or self.status.needs_reason
+
+    @property
+    def needs_decision(self) -> bool:
+        """Whether the origin does not confirm the package, and it still lacks its approval or its locked hash."""
+        return self.status.needs_reason and not (self.approved and self.locked)
+
+    @property
+    def identity(self) -> PackageIdentity:
+        """Equal for the same content with the same result, in any root and any comparison."""
+        hashes = frozenset[Hash]()
+        if self.on_mirror is not None:
+            hashes = self.on_mirror.hashes
+        entry = self.provider.entry
+        return entry.address, entry.version, self.platforms, hashes, self.status, self.detail, self.approved
 
 
 def find_mismatching_providers(reviews: Iterable[Review], location: str) -> dict[ProviderAddress, Severity]:
@@ -94,6 +118,11 @@ def find_unsettled_platforms(audit: Audit) -> frozenset[Platform]:
     )
 
 
+def find_mirrored_hashes(audit: Audit) -> frozenset[Hash]:
+    """Return the hashes that were computed from the mirror's packages."""
+    return frozenset(hash_ for package in _get_mirror(audit).packages for hash_ in package.hashes)
+
+
 def compare_mirror(review: Review) -> tuple[MirrorPackage, ...]:
     """Classify the packages, mismatches first. Each audit must have two sources: the origin and the mirror."""
     packages = (
@@ -106,19 +135,25 @@ def compare_mirror(review: Review) -> tuple[MirrorPackage, ...]:
 
 
 def compare_mirror_for_roots(reviews: Iterable[Review]) -> tuple[MirrorPackage, ...]:
-    """Classify the packages of several lock files, each result once. Those that add hashes precede the locked."""
-    uses: dict[Hashable, list[tuple[Review, MirrorPackage]]] = {}
+    """Classify the packages of several lock files, each result once. Those that need a decision come first."""
+    uses: dict[PackageIdentity, list[tuple[Review, MirrorPackage]]] = {}
     for review in reviews:
         for package in compare_mirror(review):
-            entry = package.provider.entry
-            key = (entry.address, entry.version, package.platforms, package.status, package.detail, package.approved)
-            uses.setdefault(key, []).append((review, package))
-    packages = []
-    for group in uses.values():
-        # A package counts as locked only if every root has locked it.
-        shown = min((package for _, package in group), key=lambda package: package.locked)
-        packages.append(replace(shown, uses=tuple(group)))
-    return tuple(sorted(packages, key=lambda package: (list(MirrorStatus).index(package.status), package.locked)))
+            uses.setdefault(package.identity, []).append((review, package))
+    return tuple(sorted(map(merge_uses, uses.values()), key=_rank_package))
+
+
+def merge_uses(uses: Sequence[tuple[Review, MirrorPackage]]) -> MirrorPackage:
+    """Return the package that stands for the same result in several lock files."""
+    # A package counts as locked only if every root has locked it.
+    shown = min((package for _, package in uses), key=lambda package: package.locked)
+    # The roots share the approval, so one root's doubt applies to all of them.
+    doubt = next((package.doubt for _, package in uses if package.doubt), "")
+    return replace(shown, uses=tuple(uses), doubt=doubt)
+
+
+def _rank_package(package: MirrorPackage) -> tuple[bool, int, bool]:
+    return not package.needs_decision, list(MirrorStatus).index(package.status), package.locked
 
 
 def _get_mirror(audit: Audit) -> SourceResult:
@@ -167,6 +202,9 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
             (context.proposed or context).find_approval(provider.entry, hash_, frozenset({package.platform}))
             for hash_ in package.hashes
         ]
+        doubt = ""
+        if status.needs_reason and not all(approvals):
+            doubt = _find_doubt(package, provider, audit, context)
         yield MirrorPackage(
             provider=provider,
             platforms=(package.platform,),
@@ -177,11 +215,32 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
             on_mirror=package,
             at_origin=original if original is not None and original.hashes else None,
             approved=status.needs_reason and all(approvals),
+            doubt=doubt,
         )
     if missing:
         platforms = tuple(sorted(missing, key=by_popularity))
         detail = f"the mirror has no package for {', '.join(map(str, platforms))}"
         yield MirrorPackage(provider=provider, platforms=platforms, status=MirrorStatus.MISSING, detail=detail)
+
+
+def _find_doubt(package: PackageFacts, provider: ProviderReview, audit: Audit, context: ReviewContext) -> str:
+    """Return why the mirror's own package may have replaced a locked one, or an empty string."""
+    if package.hashes & provider.entry.hash_set:
+        return ""
+
+    # A locked build that the mirror still serves has not been replaced, although the origin does not know it.
+    mirrored = find_mirrored_hashes(audit)
+    rows = tuple(row for row in provider.rows if not (row.locked and row.hash in mirrored))
+
+    # An approved hash is no finding, so the gate does not notice that its package is gone.
+    rules = context.proposed or context
+    for row in rows:
+        is_unconfirmed = row.locked and row.verdict is not Verdict.CONFIRMED
+        if is_unconfirmed and rules.find_approval(provider.entry, row.hash, frozenset({package.platform})):
+            return "another build was approved and locked, and this mirror does not serve it"
+
+    replacements = find_possible_replacements(replace(provider, rows=rows), context)
+    return next((replacements[hash_].message for hash_ in sorted(package.hashes) if hash_ in replacements), "")
 
 
 def _find_obstacles(hashes: frozenset[Hash], evidence: Evidence, context: ReviewContext) -> Iterator[tuple[str, str]]:

@@ -26,7 +26,7 @@ async def approve(driver: Driver) -> None:
     await driver.press("space", "a")
     await driver.reach(ApprovalScreen)
     await driver.fill("our build")
-    await driver.press("enter", "enter")
+    await driver.press("enter")
     await driver.reach(FileDiffScreen)
     await driver.press("y")
     await driver.until(lambda: driver.shows(ReviewScreen))

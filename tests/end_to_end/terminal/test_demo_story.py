@@ -48,6 +48,8 @@ async def approve_package(driver: Driver) -> None:
     await driver.press("n")
     await expect(driver, "Press C")
     await driver.press("C")
+    await expect(driver, "Packages:", "Press a to approve")
+    await driver.press("a")
     await expect(driver, "Reason")
     await driver.fill("our own Mac build")
     await driver.press("enter")

@@ -358,7 +358,7 @@ def test_mirror_approval_reaches_every_root(project: Project, tmp_path: Path, *,
         await d.press("space", "a")
         await d.reach(ApprovalScreen)
         await d.fill("our build")
-        await d.press("enter", "enter")
+        await d.press("enter")
         await d.reach(FileDiffScreen)
         spy.gate.clear()
         await d.press("y")

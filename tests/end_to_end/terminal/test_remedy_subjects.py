@@ -80,6 +80,8 @@ def test_approval_needs_a_reason_and_leaves_a_planted_hash_failing(project: Proj
     async def scenario(d: Driver) -> None:
         await d.select(WIDGET, NETWORK)
         await d.press("C")
+        await d.settle()
+        await d.press("a")
         await d.reach(ApprovalScreen)
         await d.press("enter", "enter")
         assert d.shows(ApprovalScreen)

@@ -34,10 +34,10 @@ def test_approval_is_validated_written_and_applied() -> None:
         await d.reach(ApprovalScreen)
         await d.settle()
         assert MADE_UP.text in d.text
-        await d.press("enter", "enter")
+        await d.press("enter")
         assert "enter a reason" in d.text
         await d.fill("built by us")
-        await d.press("enter")
+        await d.press("tab")
         await d.fill("2026-13-01")
         await d.press("enter")
         assert "enter the date as YYYY-MM-DD" in d.text
@@ -75,7 +75,7 @@ def test_approval_in_signed_file_prompts_to_sign_again() -> None:
         await d.reach(ApprovalScreen)
         await d.settle()
         await d.fill("built by us")
-        await d.press("enter", "enter")
+        await d.press("enter")
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()
@@ -119,11 +119,11 @@ def test_approval_requires_single_finding_and_author() -> None:
         assert "user.name" in d.prose
         await d.press("enter")
         await d.fill("built by us")
-        await d.press("enter", "enter")
+        await d.press("enter")
         assert "enter your name" in d.text
         assert "built by us" in d.text
         await d.fill("Ada \u202eExample")
-        await d.press("enter", "enter", "enter")
+        await d.press("enter", "enter")
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()
@@ -142,7 +142,7 @@ def test_form_receives_input_during_identity_lookup() -> None:
 
     async def scenario(d: Driver) -> None:
         await d.select_hash(ANVIL.address)
-        await d.press("R", *"Asw", "enter", "enter")
+        await d.press("R", *"Asw", "enter")
         assert d.shows(ApprovalScreen)
         assert d.screen.query_one("#reason", Input).value == "Asw"
         assert not d.review.decisions.current
@@ -163,7 +163,7 @@ def test_approving_hash_does_not_approve_changed_key() -> None:
         await d.settle()
         assert "The signing key has changed. Approving hashes does not approve the new key." in d.text
         await d.fill("x")
-        await d.press("enter", "enter")
+        await d.press("enter")
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()

@@ -187,3 +187,32 @@ def test_roots_share_a_row_only_if_their_results_are_the_same() -> None:
 )
 def test_copy_of_a_possible_replacement_is_not_approved_in_bulk(hashes, expected: MirrorStatus) -> None:
     assert compare_mirror(build_review(CHECKSUMS, FAITHFUL, hashes=hashes))[0].status is expected
+
+
+def review_own_builds(*locked: Hash, build: str = "rebuilt", context: ReviewContext = EMPTY_CONTEXT) -> Review:
+    linux, mac = (mirror(WIDGET, platform, build=build) for platform in (LINUX, MAC))
+    both = replace(linux, packages=linux.packages + mac.packages, observations=linux.observations + mac.observations)
+    results = origin(WIDGET, downloaded=[LINUX, MAC]), both
+    return build_review(*results, hashes=(*signed(WIDGET), WIDGET.h1(MAC), *locked), context=context)
+
+
+def list_doubted(*reviews: Review) -> set[str]:
+    packages = compare_mirror_for_roots(reviews)
+    assert [package.needs_decision and package.can_be_approved for package in packages] == [True, True]
+    return {str(package.platforms[0]) for package in packages if package.doubt}
+
+
+def test_own_build_is_in_doubt_only_if_a_locked_package_is_gone() -> None:
+    served, gone = WIDGET.h1(LINUX, build="rebuilt"), WIDGET.h1(LINUX, build="gone")
+    assert not list_doubted(review_own_builds())
+    assert not list_doubted(review_own_builds(served))
+    assert list_doubted(review_own_builds(served, gone)) == {MAC}
+    assert list_doubted(review_own_builds(), review_own_builds(gone)) == {LINUX, MAC}
+
+
+def test_build_that_replaces_an_approved_one_is_in_doubt() -> None:
+    context = build_context(approvals=read_approvals(record_rebuilt_package(), path="approvals"), today=NOW.date())
+    approved = WIDGET.h1(LINUX, build="rebuilt")
+    assert list_doubted(review_own_builds(approved, build="again", context=context)) == {LINUX}
+    undecided, settled = compare_mirror_for_roots([review_own_builds(approved, context=context)])
+    assert (undecided.needs_decision, undecided.doubt, settled.needs_decision) == (True, "", False)
