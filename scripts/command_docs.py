@@ -32,14 +32,14 @@ def format_usage(command: click.Command) -> str:
 def list_shared_options() -> list[HelpRecord]:
     """Return the options that several commands have in common. Of same-named variants, the most used is shared."""
     counts = Counter(record for _, command in walk_commands() for record in _list_options(command))
-    return sorted({_get_flag(record): record for record, count in reversed(counts.most_common()) if count > 1}.values())
+    return sorted({get_flag(record): record for record, count in reversed(counts.most_common()) if count > 1}.values())
 
 
 def split_options(command: click.Command) -> tuple[list[HelpRecord], list[str]]:
     """Return a command's own options and the flags of its shared ones."""
     records, shared = _list_options(command), list_shared_options()
     own = [record for record in records if record not in shared]
-    return own, [_get_flag(record) for record in records if record in shared]
+    return own, [get_flag(record) for record in records if record in shared]
 
 
 def _list_options(command: click.Command) -> list[HelpRecord]:
@@ -48,5 +48,5 @@ def _list_options(command: click.Command) -> list[HelpRecord]:
     return [record for record in records if record]
 
 
-def _get_flag(record: HelpRecord) -> str:
+def get_flag(record: HelpRecord) -> str:
     return next(token for token in record[0].split() if token.startswith("--"))

@@ -6,13 +6,16 @@ import inspect
 import re
 import sys
 from collections.abc import Iterable, Iterator
+from functools import cache
 from pathlib import Path
 from typing import Final
 
-from command_docs import format_usage, list_shared_options, split_options, walk_commands
+import click
+from command_docs import HelpRecord, format_usage, get_flag, list_shared_options, split_options, walk_commands
 from program_facts import EXIT_CODES, FILES, VARIABLES
 
 from lockwarden.cli.definitions.examples import list_examples
+from lockwarden.cli.shared.options import audit_options
 
 _WIDTH: Final = 100
 _HEAD: Final = """# Reference
@@ -29,11 +32,9 @@ def page() -> str:
 
 def _render_lines() -> Iterator[str]:
     yield from (_HEAD, "## Commands\n")
-    contents = (
-        (f"[`{name}`](#{name.replace(' ', '-')})", _escape(command.get_short_help_str(_WIDTH)))
-        for name, command in walk_commands()
-    )
+    contents = ((_link_command(name), _escape(command.get_short_help_str(_WIDTH))) for name, command in walk_commands())
     yield from _format_table(("Command", "Description"), contents)
+    described: dict[HelpRecord, str] = {}
     for name, command in walk_commands():
         own, shared = split_options(command)
         yield from (f"\n## {name}\n", "```text", f"{name} {format_usage(command)}", "```\n")
@@ -41,17 +42,46 @@ def _render_lines() -> Iterator[str]:
         for example, purpose in list_examples(command.name):
             yield f"- {purpose}: `{example}`"
         yield ""
-        yield from _format_definitions("Option", own)
+        yield from _format_table(("Option", "Description"), _describe_once(own, name, described))
         if shared:
-            yield f"\n[Shared options](#shared-options): {_format_code(', '.join(shared))}."
+            yield f"\n[Shared options](#shared-options): {_format_shared(shared)}."
+    audit = _list_audit_flags()
     for title, column, entries in (
-        ("Shared options", "Option", list_shared_options()),
+        ("Shared options", "Option", [record for record in list_shared_options() if get_flag(record) not in audit]),
+        ("Audit options", "Option", [record for record in list_shared_options() if get_flag(record) in audit]),
         ("Exit codes", "Code", EXIT_CODES),
         ("Files", "File", FILES),
         ("Variables", "Variable", VARIABLES),
     ):
         yield f"\n## {title}\n"
         yield from _format_definitions(column, entries)
+
+
+def _link_command(name: str) -> str:
+    return f"[`{name}`](#{name.replace(' ', '-')})"
+
+
+def _describe_once(records: Iterable[HelpRecord], name: str, described: dict[HelpRecord, str]) -> Iterator[HelpRecord]:
+    """Refer to an earlier command instead of repeating a long description."""
+    for term, description in records:
+        first = described.setdefault((term, description), name)
+        if first != name and len(description) > _WIDTH:
+            yield _format_code(term), f"As for {_link_command(first)}."
+        else:
+            yield _format_code(term), _escape(description)
+
+
+@cache
+def _list_audit_flags() -> frozenset[str]:
+    return frozenset(split_options(audit_options(click.Command("audit")))[1])
+
+
+def _format_shared(flags: list[str]) -> str:
+    audit = _list_audit_flags()
+    if not audit.issubset(flags):
+        return _format_code(", ".join(flags))
+    others = (_format_code(flag) for flag in flags if flag not in audit)
+    return ", ".join((*others, "all [audit options](#audit-options)"))
 
 
 def _format_definitions(column: str, entries: Iterable[tuple[str, str]]) -> Iterator[str]:
