@@ -52,6 +52,7 @@ nav:
       - Repair lock files: fix.md
       - Respond to an incident: incidents.md
       - Merge conflicts: conflicts.md
+      - Terragrunt: terragrunt.md
       - Move to OpenTofu: opentofu.md
       - Troubleshooting: troubleshooting.md
   - CI:
