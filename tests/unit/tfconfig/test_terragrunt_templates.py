@@ -115,7 +115,7 @@ def edit(top: Path, text: str) -> str:
     ],
 )
 def test_only_the_constraint_that_the_unit_reads_is_edited(tmp_path: Path, template: str, newline: str) -> None:
-    script = generate("echo 'a'\n", "a.sh").replace('"file"', '"script"')
+    script = generate("echo 'a'\n", "a.sh").replace('"file"', '"script"') + 'generate "off" {\ndisable = true\n}\n'
     text = (LOCALS + script + generate(template)).replace("\n", newline)
     assert edit(tmp_path, text.replace("HERE", "1.0.0")) == text.replace("HERE", "2.0.0")
 
@@ -132,6 +132,7 @@ def test_json_heredoc_and_template_file_are_edited(tmp_path: Path) -> None:
     "block",
     [
         generate(declare("${local.v}")),
+        generate(required('cloud = { version = ${"\\"1.0.0\\""} }')),
         generate(declare('${"1.0.0"}')),
         generate(declare('1.0.0${""}')),
         generate(required("cloud = {\n" + branch('version = "${local.v}"', 'version = "1.0.0"', "true") + "}")),
