@@ -15,15 +15,16 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
+from msgspec.structs import replace
 from textual import events
 
 from benchmarks.roots import LOCK_FILE
-from lockwarden.cli.interactive.loading import StateLoader
+from lockwarden.cli.interactive.review_setup import ReviewRun
 from lockwarden.cli.shared.process_tuning import tune_gc
 from lockwarden.core.audit.options import AuditOptions, PlatformChoice  # A baseline lacks `release_plans`.
-from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.user_settings import UserSettings
 from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited
 from lockwarden.core.evidence.observations import Document, ListShape, ReportedByRegistry
 from lockwarden.core.evidence.source_answers import (
@@ -38,11 +39,9 @@ from lockwarden.core.evidence.source_answers import (
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.errors import NotThereError, Stage
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.tui.app import LockwardenApp
-from lockwarden.tui.state.ports import AuditGroup, GroupReport, ReviewSetup
+from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, ReviewSetup
 
 PROVIDERS: Final = 300
 HASHES: Final = 17
@@ -142,10 +141,6 @@ async def _audit(
         emit(AuditFinished())
 
 
-async def _list_repositories(source: SourceSpec) -> tuple[Any, ...]:
-    raise NotThereError(f"{source.location} has no catalog", stage=Stage.DISCOVERY)
-
-
 def main() -> None:
     """Run the TUI until it exits."""
     path, keys = (Path(argument) for argument in sys.argv[1:])
@@ -153,21 +148,15 @@ def main() -> None:
     spec = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
     options = AuditOptions(sources=(spec,), platforms=_PLATFORMS, use_cache=False, read_configuration=False)
     runtime = Runtime(environ=os.environ, now=get_utc_now, cache_dir=None)
-    setup = ReviewSetup(
-        paths=tuple(sorted(path.glob(f"*/{LOCK_FILE}"))) if path.is_dir() else (path,),
-        load=StateLoader(paths=(str(path),), recursive=path.is_dir(), options=options, runtime=runtime),
-        save=save_lock_file,
-        audit=_audit,
-        sources=(spec,),
-        platforms=_PLATFORMS,
-        settings_for=lambda _: ClientSettings(),
-        parse_source=lambda _: spec,
-        list_repositories=_list_repositories,
-        store=create_context_loader(options, runtime),
-        now=get_utc_now,
-        current_platform=Platform("linux", "amd64"),
-        second_reader=runtime.second_reader,
+    run = ReviewRun(
+        paths=(path,),
+        recursive=path.is_dir(),
+        options=options,
+        runtime=runtime,
+        appearance=Appearance(),
+        settings=UserSettings(),
     )
+    setup = replace(run.build_setup(), audit=_audit, settings_for=lambda _: ClientSettings())
     MeasuredApp(setup, keys=keys).run()
 
 

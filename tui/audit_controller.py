@@ -2,6 +2,7 @@
 
 import asyncio
 from collections import deque
+from contextlib import suppress
 from datetime import datetime
 from functools import partial
 from itertools import groupby
@@ -34,6 +35,7 @@ from lockwarden.tui.render.run_result import build_run_result
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import find_expected_error, run_in_worker, wait_for_worker
 from lockwarden.tui.state import files as transitions
+from lockwarden.tui.state.advice import adopt_advice
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
 
@@ -120,6 +122,8 @@ class AuditController:
 
         try:
             await self._app.setup.audit(groups, session.sources, session.platforms, report)
+            self._flush_events()
+            await self._advise()
         except (LockwardenError, ExceptionGroup) as error:
             failure = find_expected_error(error)
             if failure is None:
@@ -130,6 +134,19 @@ class AuditController:
             raise
         else:
             self._end(run, Phase.FINISHED)
+
+    def refresh_advice(self) -> None:
+        """Call this after a reload that needs no audit, because a load has no advice."""
+        run_in_worker(self._host, self._advise, group="advice")
+
+    async def _advise(self) -> None:
+        app = self._app
+        reviews = list(transitions.iter_reviews(app.files))
+        # Advice changes no verdict. If the repository has become unreadable, the next reload reports that.
+        with suppress(LockwardenError, OSError):
+            advised = await app.setup.repository.advise(reviews, app.session.sources, app.session.base)
+            if (files := adopt_advice(app.files, reviews, advised)) is not app.files:
+                app.show(files)
 
     def prioritize_input(self) -> None:
         """Delay pending results so that the effect of user input is drawn first."""

@@ -149,8 +149,10 @@ class LoadController:
         files = replace(files, freshness=Freshness.CURRENT, loading="")
         if is_new and needs_new_audit(before, files):
             self._audits.resume(files)
-        else:
-            self._app.show(files)
+            return
+        self._app.show(files)
+        if is_new:
+            self._audits.refresh_advice()
 
     def _adopt(self, loaded: LoadResult) -> None:
         self._has_changed = loaded.has_changed

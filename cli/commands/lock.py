@@ -18,9 +18,9 @@ from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.options import RawOptions
-from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.requested_platforms import UnlockedPlatform
-from lockwarden.core.commands.lock import LockedFile, add_hashes
+from lockwarden.core.commands.loading import Selection
+from lockwarden.core.commands.lock import LockedFile, add_hashes, load_for_locking
 from lockwarden.core.reports.model.edits import Edits, EntryEdit, FileEdit
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
 from lockwarden.core.reports.text.edit_diffs import format_diffs
@@ -31,7 +31,6 @@ from lockwarden.core.review.recorded_sources import find_extra_hashes
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.workspace.lock_files import load_lock_files
 
 _MAX_PATHS: Final = 3
 
@@ -52,14 +51,20 @@ def run_lock(
     """
     options = load_options(raw_options, paths, recursive=recursive)
     runtime = build_command_runtime(options, paths, recursive=recursive)
-    finder = create_context_loader(options, runtime).for_writing(is_recursion_implied=options.is_recursion_implied)
-    loaded = load_lock_files(paths, finder, recursive=recursive, client=options.client)
+    selection = Selection(paths=paths, recursive=recursive, is_recursion_implied=options.is_recursion_implied)
+    loaded, finder = load_for_locking(selection, options, runtime)
     print_load_errors(loaded.files, options.repeated)
     print_skipped_paths(loaded.skipped)
     with show_progress() as report:
         result = run_interruptible(
             add_hashes(
-                loaded.files, options, runtime, report, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
+                loaded,
+                finder,
+                options,
+                runtime,
+                report,
+                dry_run=dry_run,
+                accept_unmatched_mirror=accept_unmatched_mirror,
             )
         )
     edits = _summarize_edits(result.files, is_dry_run=dry_run)

@@ -10,6 +10,7 @@ import msgspec.structs
 
 from lockwarden.cli.interactive.fixes import FixesOnDisk
 from lockwarden.cli.interactive.loading import StateLoader
+from lockwarden.cli.interactive.repository_facts import RepositoryOnDisk
 from lockwarden.cli.interactive.working_directory import WorkingDirectory
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.cli.shared.signals import ignore_keyboard_interrupts
@@ -98,6 +99,7 @@ class ReviewRun:
             load=loader,
             save=save_lock_file,
             audit=self._audit,
+            repository=RepositoryOnDisk(options, runtime, self.downloads),
             sources=runtime.resolve_sources(options),
             platforms=options.platforms,
             settings_for=runtime.get_client_settings,

@@ -34,8 +34,10 @@ class CachedReleaseHistory:
 
     @classmethod
     def open_for_run(cls, options: AuditOptions, runtime: Runtime) -> Self | None:
-        """Open the history, or return None with `--no-cache` or `--fresh`."""
-        return cls.open(runtime.cache_dir, runtime.state_dir) if options.use_cache and not options.fresh else None
+        """Open the history, or return None with `--no-cache`. `--fresh` downloads again, but forgets nothing."""
+        if not options.use_cache:
+            return None
+        return cls.open(runtime.cache_dir, runtime.state_dir)
 
     def find_other_versions(self, lock_file: LockFile) -> Mapping[ProviderAddress, tuple[VersionHashes, ...]]:
         """Return all matching releases of each provider that locks a hash from another version."""

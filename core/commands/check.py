@@ -94,7 +94,14 @@ def run_check(
     result = _add_possible_roots(result, state, finder, options, runtime, run_step)
     result = _advise_from_git(result, finder)
 
-    # 5. Resolve the module sources and compare them with the module locks.
+    # 5. Compare the packages that the change adds with the other lock files at the base.
+    if any(review.adds_hashes for review in result.reviews):
+        from lockwarden.core.commands.added_replacements import warn_about_replacements
+
+        files = run_step(partial(warn_about_replacements, result.files, finder, options), runtime)
+        result = replace(result, files=files)
+
+    # 6. Resolve the module sources and compare them with the module locks.
     if modules is not None:
         from lockwarden.core.commands.source_lines import read_error_lines
         from lockwarden.core.module_audit.check import review_modules
@@ -102,7 +109,7 @@ def run_check(
         review = run_step(partial(review_modules, modules, fetched, options), runtime)
         result = replace(result, modules=review, error_lines=read_error_lines(review.listings))
 
-    # 6. If the change edits the rules, check the roots that they govern under the old and the new rules.
+    # 7. If the change edits the rules, check the roots that they govern under the old and the new rules.
     if rules is not None:
         from lockwarden.core.commands.rule_comparison import add_outcomes
 
@@ -187,17 +194,9 @@ def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
     """Add the advice that needs further Git commands. A check that passes runs none of them."""
     if result.exit_code is ExitCode.OK:
         return result
-    from lockwarden.core.commands.committed_hashes import add_committed_entries
+    from lockwarden.core.commands.advice import add_advice
 
-    files = tuple(add_committed_entries(file, finder) for file in result.files)
-    if any(file.review is not None and file.review.needs_new_rule for file in files):
-        from lockwarden.core.commands.target_advice import TargetAdvisor
-
-        files = tuple(map(TargetAdvisor(finder).advise, files))
-    if any(provider.offers_constraint_edit for review in result.reviews for provider in review.providers):
-        from lockwarden.core.fix.edit_survey import review_edit_offers
-
-        files = tuple(review_edit_offers(files, finder))
+    files = add_advice(result.files, finder)
     if finder.base:
         from lockwarden.core.commands.restored_entries import note_restored_entries
 

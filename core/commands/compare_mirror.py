@@ -9,8 +9,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import LockedRelease, build_review, index_by_release, plan_releases
 from lockwarden.core.audit.configured_sources import ORIGINS
+from lockwarden.core.audit.evidence_search import Sources
 from lockwarden.core.audit.network import open_network
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.release_evidence import EvidenceCollector, search_evidence
 from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.runner import AuditRunner, build_store_settings, open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
@@ -26,6 +29,8 @@ from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_mirrored_hashes, find_unsettled_platforms
 from lockwarden.core.review.package_diff import PackageDiff, PackageTree, diff_packages
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
@@ -50,6 +55,8 @@ class MirrorComparer:
 
         With `only`, the other providers are skipped.
         """
+        finder = create_context_loader(self._options, self._runtime)
+        collector = EvidenceCollector(finder, (review.lock_file for review in reviews))
         results = []
         for settings in dict.fromkeys(review.settings for review in reviews):
             group = [review for review in reviews if review.settings == settings]
@@ -57,7 +64,10 @@ class MirrorComparer:
             if only is not None:
                 plans = tuple(plan for plan in plans if plan.address == only)
             audits = index_by_release(await self._audit_releases(plans, settings, mirror, platforms, report))
-            results += await asyncio.to_thread(_evaluate, group, audits, settings, only)
+            group = await asyncio.to_thread(_evaluate, group, audits, settings, only)
+            async with open_audit_runner(self._options, self._runtime.select_client(settings.client), report) as runner:
+                origin = Sources(runner, [ORIGINS], settings)
+                results += [await search_evidence(review, _select_downloaded, collector, origin) for review in group]
         return results
 
     async def _audit_releases(
@@ -132,6 +142,10 @@ class MirrorComparer:
             if tree := await _read_stored(store, package, entry.address.type):
                 return tree
         raise _build_changed_error(package)
+
+
+def _select_downloaded(review: Review, provider: ProviderReview) -> NewPackages:
+    return NewPackages.select((row.hash for row in provider.rows if row.computed), provider, review.context)
 
 
 def _evaluate(

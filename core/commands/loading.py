@@ -1,4 +1,4 @@
-"""Load everything on disk and in Git that a review depends on. `check` and the TUI both call `load_state`."""
+"""Load everything on disk and in Git that a review depends on. `check`, `lock` and the TUI call `load_state`."""
 
 from __future__ import annotations
 
@@ -179,19 +179,21 @@ def add_configurations(state: LoadedState, finder: ContextFinder) -> LoadedState
     """Compare each lock file with its configuration, and look for roots that have no lock file."""
     selection = state.selection
     state = replace(state, files=tuple(_compare(file, finder) for file in state.files))
-    if selection.recursive and finder.configurations is not None:
-        from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
-
-        unlocked_roots = check_unlocked_roots(
-            selection.paths, state.list_lock_paths(), finder, is_selected=state.is_selected
-        )
-        state = replace(state, unlocked_roots=unlocked_roots)
+    state = replace(state, unlocked_roots=check_roots_without_lock_file(state, finder))
     if state.affected is None or selection.affected_only:
         return state
 
     unaffected = frozenset(_iter_unaffected(state, state.affected))
     unlocked_roots = tuple(replace(root, is_unaffected=root.path in unaffected) for root in state.unlocked_roots)
     return replace(state, unaffected=unaffected, unlocked_roots=unlocked_roots)
+
+
+def check_roots_without_lock_file(state: LoadedState, finder: ContextFinder) -> tuple[FileResult, ...]:
+    if not state.selection.recursive or finder.configurations is None:
+        return ()
+    from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+
+    return check_unlocked_roots(state.selection.paths, state.list_lock_paths(), finder, is_selected=state.is_selected)
 
 
 def _iter_unaffected(state: LoadedState, affected: AffectedRoots) -> Iterator[str]:

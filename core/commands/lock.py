@@ -1,6 +1,7 @@
 """The steps of `lock`: audit the lock files, choose the hashes to add, and write them."""
 
 import os
+from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
@@ -17,7 +18,8 @@ from lockwarden.core.audit.batch import (
 )
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import plan_audit
-from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.process_runtime import create_checking_loader
+from lockwarden.core.audit.release_evidence import EvidenceCollector, add_evidence
 from lockwarden.core.audit.requested_platforms import (
     UnlockedPlatform,
     add_policy_platforms,
@@ -27,6 +29,13 @@ from lockwarden.core.audit.requested_platforms import (
 )
 from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.commands.advice import add_advice
+from lockwarden.core.commands.loading import (
+    LoadedState,
+    Selection,
+    check_roots_without_lock_file,
+    load_state,
+)
 from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
@@ -38,17 +47,19 @@ from lockwarden.core.review.gate.additions import report_withheld_hashes
 from lockwarden.core.review.gate.content import permit_content
 from lockwarden.core.review.gate.decision import decide_write, propose_additions
 from lockwarden.core.review.gate.model import PermittedContent, Ruling
+from lockwarden.core.review.gate.new_packages import select_suggested
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.replaced_releases import find_replaced_releases
+from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client, reinterpret_for_client
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
-from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.shared_policies import add_shared_policies
 
 
 class LockUpdate(Struct, frozen=True, kw_only=True):
@@ -99,8 +110,29 @@ class LockResult(Struct, frozen=True, kw_only=True):
         )
 
 
+def load_for_locking(
+    selection: Selection, options: AuditOptions, runtime: Runtime
+) -> tuple[LoadedState, ContextFinder]:
+    """Load the lock files as `check` does. Raises like `load_state`."""
+    finder = create_checking_loader(options, runtime).for_writing(is_recursion_implied=selection.is_recursion_implied)
+    state = load_state(selection, finder, defer_configurations=True)
+    names = defaultdict(list)
+    for file in state.files:
+        if file.lock_file is not None:
+            names[os.path.realpath(file.path)].append(file.lock_file.path)
+
+    files = []
+    for file in state.files:
+        context = file.context
+        if file.lock_file is not None:
+            context = add_shared_policies(file.lock_file, context, finder, names[os.path.realpath(file.path)])
+        files.append(replace(file, context=context))
+    return replace(state, files=tuple(files)), finder
+
+
 async def add_hashes(
-    loaded: Sequence[LoadedLockFile],
+    state: LoadedState,
+    finder: ContextFinder,
     options: AuditOptions,
     runtime: Runtime,
     report: EventCallback = ignore_event,
@@ -113,32 +145,56 @@ async def add_hashes(
     `accept_unmatched_mirror` also accepts mirror packages that match no locked hash. It does not override the policy.
     A file that cannot be written does not stop the others. Raises ToolError if a required program is missing.
     """
-    # The requested platforms limit what is added. Existing hashes are verified whatever their platform.
+    # 1. Audit. The requested platforms limit what is added, but locked hashes are verified whatever their platform.
     verifying = replace(options, platforms=replace(options.platforms, explain=True))
-    run = await audit_files(loaded, verifying, runtime, report)
+    run = await audit_files(state.files, verifying, runtime, report)
     reject_misspelled_platforms(options.platforms, collect_audits(*run.reviews).values())
     audits = await _complete_audits([file.review for file in run.files if file.review], verifying, runtime, report)
-    finder = create_context_loader(options, runtime)
-    replaced = find_replaced_releases(run.reviews, lambda review: finder.read_committed(review.lock_file))
+    reviews = [
+        _review_again(review, review.lock_file, options, audits[review.lock_file.path]) for review in run.reviews
+    ]
+
+    # 2. Find out what the other roots know about the packages to add.
+    def select(review: Review, provider: ProviderReview) -> NewPackages:
+        return select_suggested(provider, review.context, accepts_unmatched_mirror=accept_unmatched_mirror)
+
+    collector = EvidenceCollector(finder, (review.lock_file for review in reviews))
+    reviews = await add_evidence(reviews, select, collector, options, runtime, report)
+    reviews_by_path = {review.lock_file.path: review for review in reviews}
+
+    # 3. Pass each entry through the gate, and write.
     files = []
     written_paths: set[str] = set()
     for result in run.files:
         if result.review is None:
             files.append(LockedFile(result=result))
             continue
-        review = _review_again(result.review, result.review.lock_file, options, audits[result.review.lock_file.path])
+        review = reviews_by_path[result.review.lock_file.path]
         real_path = os.path.realpath(review.lock_file.path)  # Directories can share a lock file through a symlink.
         rulings = {}
         if real_path not in written_paths:
-            for provider in review.providers:
-                proposal = propose_additions(provider, review.context, accepts_unmatched_mirror=accept_unmatched_mirror)
-                replaced_in = replaced.get((provider.address, provider.entry.version), "")
-                rulings[provider.address] = decide_write(replace(proposal, replaced_in=replaced_in))
-        file = _update_file(result, review, rulings, options, runtime, dry_run=dry_run)
+            rulings = _pass_gate(review, accepts_unmatched_mirror=accept_unmatched_mirror)
+        file = _update_file(result, review, rulings, options, finder, dry_run=dry_run)
         files.append(file)
         if file.written:
             written_paths.add(real_path)
-    return LockResult(run=replace(run, files=tuple(file.result for file in files)), files=tuple(files))
+
+    # 4. Complete the result as `check` would.
+    results = add_advice((file.result for file in files), finder)
+    files = [replace(file, result=result) for file, result in zip(files, results, strict=True)]
+    run = replace(run, files=results, unlocked_roots=check_roots_without_lock_file(state, finder))
+    return LockResult(run=run, files=tuple(files))
+
+
+def _pass_gate(review: Review, *, accepts_unmatched_mirror: bool) -> dict[ProviderAddress, Ruling]:
+    rulings = {}
+    for provider in review.providers:
+        evidence = review.evidence[provider.address]
+        proposal = propose_additions(
+            provider, review.context, evidence, accepts_unmatched_mirror=accepts_unmatched_mirror
+        )
+        rulings[provider.address] = decide_write(proposal)
+    return rulings
 
 
 async def _complete_audits(
@@ -189,10 +245,11 @@ def _add_decisions(review: Review, entries: Iterable[LockedProvider]) -> Review:
     return review.with_decisions(Decisions().decide(additions))
 
 
-def _report_withheld(provider: ProviderReview, ruling: Ruling | None) -> ProviderReview:
-    if ruling is None or not ruling.withheld:
+def _add_warnings(provider: ProviderReview, ruling: Ruling | None) -> ProviderReview:
+    if ruling is None or not (ruling.withheld or ruling.problems):
         return provider
-    return replace(provider, problems=(*provider.problems, *report_withheld_hashes(ruling, provider)))
+    doubts = (provider.ignores.mark(problem, [provider.address]) for problem in ruling.problems)
+    return replace(provider, problems=(*provider.problems, *doubts, *report_withheld_hashes(ruling, provider)))
 
 
 def _update_file(
@@ -200,11 +257,11 @@ def _update_file(
     review: Review,
     rulings: Mapping[ProviderAddress, Ruling],
     options: AuditOptions,
-    runtime: Runtime,
+    finder: ContextFinder,
     *,
     dry_run: bool,
 ) -> LockedFile:
-    path, reader, client = review.lock_file.path, runtime.second_reader, options.client
+    path, reader, client = review.lock_file.path, finder.second_reader, options.client
     if review.settings.client is not (client_named_in(review.lock_file.data) or Client.OPENTOFU):
         client = review.settings.client  # The root's configuration overrides the header.
     permitted = [ruling.entry for ruling in rulings.values() if ruling.entry is not None]
@@ -223,8 +280,9 @@ def _update_file(
     except LockwardenError as error:
         problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
         return LockedFile(result=replace(result, problems=(*result.problems, problem)), write_error=problem)
+    review = replace(review, context=finder.compare_with_configuration(lock_file, review.context))
     (updated,) = annotate_misplaced_hashes([_review_again(review, lock_file, options, collect_audits(review))])
-    providers = (_report_withheld(provider, rulings.get(provider.address)) for provider in updated.providers)
+    providers = (_add_warnings(provider, rulings.get(provider.address)) for provider in updated.providers)
     updated = replace(updated, providers=tuple(providers))
     return LockedFile(
         result=replace(result, review=updated),

@@ -1,23 +1,55 @@
 """Audit the sides of conflicted lock files."""
 
 from collections import defaultdict
-from collections.abc import Sequence
-from functools import reduce
+from collections.abc import Mapping, Sequence
+from functools import partial, reduce
 
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import audit_files, collect_audits
 from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.release_evidence import EvidenceCollector, add_evidence
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.review.gate.new_packages import select_changed
+from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import find_h1_platforms
+from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 
 
 async def audit_sides(
+    sides: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: EventCallback
+) -> RunResult:
+    """Audit each side's releases, and collect the evidence about the packages that a resolution may add."""
+    run = await _audit_platforms(sides, options, runtime, report)
+    by_path = defaultdict(list)
+    for review in run.reviews:
+        by_path[review.lock_file.path].append(review)
+    collector = EvidenceCollector(create_context_loader(options, runtime))
+    reviews = await add_evidence(run.reviews, partial(_select_merged, by_path), collector, options, runtime, report)
+    files = (replace(file, review=review) for file, review in zip(run.files, reviews, strict=True))
+    return replace(run, files=tuple(files))
+
+
+def _select_merged(
+    sides_by_path: Mapping[str, Sequence[Review]], review: Review, provider: ProviderReview
+) -> NewPackages:
+    """Return what the merge adds to our side if this side's version is selected."""
+    sides = sides_by_path[review.lock_file.path]
+    entries = [entry for side in sides if (entry := side.lock_file.entry(provider.address))]
+    hashes = {hash_ for entry in entries for hash_ in entry.hash_set}
+    # The platforms of a discarded version get an `h1` of the selected one.
+    if any(entry.version != provider.entry.version for entry in entries):
+        hashes.update(row.hash for row in provider.rows if row.computed)
+    return select_changed(hashes, provider, review.context, sides[0].lock_file.provider(provider.address), entries)
+
+
+async def _audit_platforms(
     sides: Sequence[LoadedLockFile], options: AuditOptions, runtime: Runtime, report: EventCallback
 ) -> RunResult:
     """Audit each side's releases, including the platforms that only another side locks."""

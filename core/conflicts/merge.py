@@ -1,12 +1,13 @@
 """Merge conflicting provider entries into one version with only its confirmed or approved hashes.
 
 An unverified hash can easily slip in through a merge, so every other hash is omitted and reported.
+The exception is a hash that all sides have and that merely cannot be checked.
 The gate then decides whether the entry may be written.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum
 from types import MappingProxyType
 from typing import Final
@@ -23,8 +24,10 @@ from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.gate.additions import report_withheld_hashes
 from lockwarden.core.review.gate.decision import decide_write
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Ruling
+from lockwarden.core.review.gate.responses import find_unchecked_hashes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import find_h1_platforms
+from lockwarden.core.review.replacements.model import ReleaseEvidence
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.side_rules import RULES_DISAGREE
@@ -239,6 +242,7 @@ def resolve_provider(
     candidates: tuple[Candidate, ...],
     evaluated: ProviderReview,
     rules: ReviewContext,
+    evidence: ReleaseEvidence,
     *,
     ours: LockedProvider | None,
     is_open: bool,
@@ -251,14 +255,17 @@ def resolve_provider(
     rows = {row.hash: row for row in evaluated.rows if row.locked}
     # A side may have an approval that the other one lacks.
     rows |= {row.hash: row for side in same_release for row in side.rows if row.is_accepted and row.approval}
-    accepted = [row for row in rows.values() if row.is_accepted]
+    kept = {row.hash for row in rows.values() if row.is_accepted}
+    if kept:
+        kept |= _find_shared_unchecked(same_release)
 
     merge = Merge(
-        entry=replace(evaluated.entry, hashes=tuple(_sort_retained_hashes(evaluated.entry, accepted))),
+        entry=replace(evaluated.entry, hashes=tuple(_sort_retained_hashes(evaluated.entry, kept))),
         rules=rules,
+        evidence=evidence,
         sides=tuple(candidate.review for candidate in candidates),
         selected=same_release[0],
-        keeps_our_version=ours is not None and ours.version == version,
+        ours=ours,
         is_version_open=is_open,
     )
     ruling = decide_write(merge)
@@ -266,7 +273,7 @@ def resolve_provider(
 
     retained, omitted = [], []
     for row in rows.values():
-        if row.is_accepted and not row.withheld:
+        if row.hash in kept and not row.withheld:
             retained.append(row)
             continue
         sides = tuple(candidate.side for candidate in candidates if row.hash in candidate.entry.hash_set)
@@ -289,6 +296,16 @@ def resolve_provider(
         omitted=tuple(omitted),
         notes=tuple(notes),
     )
+
+
+def _find_shared_unchecked(same_release: Sequence[ProviderReview]) -> set[Hash]:
+    """Return the hashes that every side locks and that could not be checked, as when a mirror lacks a platform.
+
+    Keeping them lets `init` install nothing new, and dropping them would break it for that platform.
+    """
+    if len(same_release) < 2:
+        return set()
+    return set.intersection(*map(find_unchecked_hashes, same_release))
 
 
 def restore_platforms(candidates: Iterable[Candidate], merged: ProviderReview, review: Review) -> ProviderReview:
@@ -317,10 +334,9 @@ def _mark_withheld(row: HashRow, refusal: Refusal) -> HashRow:
     return replace(row, withheld=True, reasons=reasons)
 
 
-def _sort_retained_hashes(entry: LockedProvider, retained: Iterable[HashRow]) -> list[LockedHash]:
-    confirmed = {row.hash for row in retained}
+def _sort_retained_hashes(entry: LockedProvider, kept: Collection[Hash]) -> list[LockedHash]:
     return sorted(
-        (hash_ for hash_ in entry.hashes if hash_.hash in confirmed), key=lambda locked_hash: locked_hash.hash.text
+        (hash_ for hash_ in entry.hashes if hash_.hash in kept), key=lambda locked_hash: locked_hash.hash.text
     )
 
 

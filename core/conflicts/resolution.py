@@ -101,8 +101,9 @@ def resolve_conflict(
         evaluated = restore_platforms(candidates, evaluated, reviews[number])
         rules, ours = reviews[number].context, reviews[0].lock_file.provider(address)
         is_open = is_version_open(candidates, choices, allows)
+        evidence = reviews[number].evidence[address]
         resolved = resolve_provider(
-            candidates, evaluated, rules, ours=ours, is_open=is_open, reason=reason, required=constraints
+            candidates, evaluated, rules, evidence, ours=ours, is_open=is_open, reason=reason, required=constraints
         )
         # A constraint that cannot be read may exclude either version, so only the user can choose.
         unknown = required.find_unknown_constraint(address)

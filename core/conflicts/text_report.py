@@ -93,8 +93,11 @@ def format_selected_version(provider: ResolvedProvider) -> str:
 def count_retained_hashes(provider: ResolvedProvider) -> str:
     confirmed = sum(row.verdict is Verdict.CONFIRMED for row in provider.retained)
     text = format_count(confirmed, "confirmed hash", "confirmed hashes")
-    if approved := len(provider.retained) - confirmed:
-        return f"{text}, {approved} approved"
+    unchecked = sum(not row.is_accepted for row in provider.retained)
+    if approved := len(provider.retained) - confirmed - unchecked:
+        text += f", {approved} approved"
+    if unchecked:
+        text += f", {unchecked} unchecked that both sides have"
     return text
 
 

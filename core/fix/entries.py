@@ -32,6 +32,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.release_evidence import EvidenceCollector
 from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
 from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
 from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
@@ -304,12 +305,15 @@ def propose_entry(plan: EntryPlan, target: FixTarget, releases: Releases) -> Loc
     return replace(plan.draft, hashes=(*plan.draft.hashes, *verified))
 
 
-def complete_entry(plan: EntryPlan, target: FixTarget, releases: Releases) -> EntryFix | None:
+async def complete_entry(
+    plan: EntryPlan, target: FixTarget, releases: Releases, collector: EvidenceCollector
+) -> EntryFix | None:
     """Pass the proposed entry through the gate. Return None if nothing changes. Raises FixRefusedError."""
     before = target.lock_file.provider(plan.draft.address)
     after = propose_entry(plan, target, releases)
-    ruling = pass_gate(plan, after, _review_draft(plan, target, releases), target, releases)
-    warnings = (*ruling.warnings, *plan.warnings)
+    ruling = await pass_gate(plan, after, _review_draft(plan, target, releases), target, releases, collector)
+    doubts = (f"{problem.message}. Before you commit, " + problem.hint for problem in ruling.problems)
+    warnings = (*ruling.warnings, *doubts, *plan.warnings)
 
     changes_hashes = after.hashes != plan.draft.hashes or bool(plan.removed)
     if before is not None and not changes_hashes and before.constraints == after.constraints:

@@ -5,12 +5,11 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.batch import LockedRelease
 from lockwarden.core.fix.entries import find_committed_entry, find_old_entry
 from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.tampering import find_swapped_package, inspect_entry
-from lockwarden.core.review.gate.model import Refusal, RefusalKind, Tampering
+from lockwarden.core.review.gate.model import Refusal, Tampering
 from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, find_unfixable_error
 from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -29,25 +28,17 @@ Findings = dict[tuple[str, ProviderAddress], Tampering]
 
 
 async def collect_findings(selections: Iterable[SelectedRelease], finder: ContextFinder) -> Findings:
-    """What one lock file shows about a release or a mirror also applies to the others, whatever their order."""
+    """What one lock file shows about a mirror also applies to the others, whatever their order."""
     inspected = [(selected, await _inspect(selected, finder)) for selected in selections]
 
-    replaced: dict[LockedRelease, str] = {}
     swapped: dict[tuple[Releases, ProviderAddress], Refusal] = {}
-    for (address, version, target, _, releases), found in inspected:
-        old = find_old_entry(address, target)
-        if old is not None and _is_replaced(found.current):
-            replaced[address, old.version] = target.lock_file.path
-        if _is_replaced(found.committed):
-            replaced[address, version] = target.lock_file.path
+    for selected, found in inspected:
         if found.swapped is not None:
-            swapped[releases, address] = found.swapped
+            swapped[selected.releases, selected.address] = found.swapped
 
     findings: Findings = {}
-    for (address, version, target, _, releases), found in inspected:
-        findings[target.lock_file.path, address] = replace(
-            found, replaced_in=replaced.get((address, version), ""), swapped=swapped.get((releases, address))
-        )
+    for (address, _, target, _, releases), found in inspected:
+        findings[target.lock_file.path, address] = replace(found, swapped=swapped.get((releases, address)))
     return findings
 
 
@@ -75,7 +66,3 @@ async def _inspect(selected: SelectedRelease, finder: ContextFinder) -> Tamperin
         at_base = await inspect_entry(releases.review(committed, target.context), target, releases, finder)
         found = replace(found, committed=at_base.current)
     return found
-
-
-def _is_replaced(finding: Refusal | None) -> bool:
-    return finding is not None and finding.kind is RefusalKind.REPLACED

@@ -2,6 +2,7 @@
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.release_evidence import EvidenceCollector
 from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedError, FixTarget, SignerRefusedError
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
@@ -16,6 +17,7 @@ from lockwarden.core.review.gate.model import (
     Ruling,
     Tampering,
 )
+from lockwarden.core.review.gate.new_packages import select_repaired
 from lockwarden.core.review.gate.old_entries import check_kept_release
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ProviderAddress
@@ -28,8 +30,13 @@ def refuse_early(current: ProviderReview, tampering: Tampering, target: FixTarge
         raise _build_error(refusal)
 
 
-def pass_gate(
-    plan: EntryPlan, entry: LockedProvider, draft: ProviderReview, target: FixTarget, releases: Releases
+async def pass_gate(
+    plan: EntryPlan,
+    entry: LockedProvider,
+    draft: ProviderReview,
+    target: FixTarget,
+    releases: Releases,
+    collector: EvidenceCollector,
 ) -> Ruling:
     """Return the ruling that accepts the entry. Raises FixRefusedError."""
     platforms = PlatformNeeds(
@@ -40,9 +47,11 @@ def pass_gate(
         was_locked=plan.was_locked,
         is_automatic=plan.platforms.is_automatic,
     )
+    new = select_repaired(entry, draft, plan.current, plan.tampering, target.context)
     repair = Repair(
         entry=entry,
         rules=target.context,
+        evidence=await collector.collect(target.lock_file, new, releases.sources),
         current=plan.current,
         previous=plan.previous,
         draft=draft,

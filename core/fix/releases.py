@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import LockedRelease, index_by_release
 from lockwarden.core.audit.configured_sources import select_hiding_mirrors, select_serving_sources
+from lockwarden.core.audit.evidence_search import Sources
 from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.other_releases import add_alternatives
 from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust, ReleasePlan
@@ -75,6 +76,7 @@ class Releases:
 
     def __init__(self, runner: AuditRunner, specs: Sequence[SourceSpec], settings: ClientSettings) -> None:
         self._runner, self._specs, self.settings = runner, specs, settings
+        self.sources = Sources(runner, specs, settings)
         self.evaluator = BatchEvaluator(settings)
         self.audits: dict[LockedRelease, Audit] = {}
         self._scopes: dict[LockedRelease, _Scope] = {}

@@ -13,7 +13,7 @@ from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import combine_policies
-from lockwarden.core.review.changes.other_versions import collect_origin_hashes
+from lockwarden.core.review.changes.other_versions import MAX_OTHER_VERSIONS, collect_origin_hashes, rank_other_versions
 from lockwarden.core.review.gate.model import Refusal, RefusalKind, Tampering
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import (
@@ -32,8 +32,6 @@ from lockwarden.core.values.remedies import REPLACEMENT_HINT, REVIEW_HINT
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 _MAX_NAMED_PLATFORMS: Final = 3
-_MAX_OTHER_VERSIONS: Final = 20
-"""How many versions are searched for the hashes of an entry whose version was edited."""
 
 
 async def inspect_entry(
@@ -99,13 +97,11 @@ async def _find_owner(
 ) -> ProviderReview | None:
     """Return the review against another version for which the sources confirm every rejected hash."""
     entry, suspects = provider.entry, find_suspect_hashes(provider)
-    versions = await releases.list_versions(entry.address)
-    position = sum(version >= entry.version for version in versions)
-    nearest = [version for _, version in sorted(enumerate(versions), key=lambda pair: abs(pair[0] - position))]
+    nearest = rank_other_versions(entry.version, await releases.list_versions(entry.address))
     candidates = [version for version in dict.fromkeys((*known, *nearest)) if version != entry.version]
     has_zh = any(hash_.scheme == ZH for hash_ in suspects)
     # A zh can be looked up in a checksum list. An h1 takes downloads, so only the likeliest version is tried.
-    for version in candidates[: _MAX_OTHER_VERSIONS if has_zh else 1]:
+    for version in candidates[: MAX_OTHER_VERSIONS if has_zh else 1]:
         hashes = tuple(locked for locked in entry.hashes if locked.hash in suspects)
         candidate = replace(entry, version=version, hashes=hashes)
         await releases.audit([AuditRequest.for_metadata(candidate)])

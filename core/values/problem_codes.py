@@ -109,6 +109,8 @@ class ProblemCode(StrEnum):
     KEY_CHANGED = "key-changed", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     PINNED_KEY_MISSING = "pinned-key-missing", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     HASHES_WITHHELD = "hashes-withheld", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
+    REPLACEMENT_ADDED = "replacement-added", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
+    REPLACEMENT_UNKNOWN = "replacement-unknown", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     PATTERN_MISSES_HOST = "pattern-misses-host", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     PATTERN_MATCHES_NOTHING = "pattern-matches-nothing", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     SAVED_SOURCE_SKIPPED = "saved-source-skipped", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from fakes.other_roots import without_other_roots
+
 from builders.audits import LINUX
 from builders.reading import SECOND_READER
 from lockwarden.core.conflicts.merge import MergeChoices
@@ -36,7 +38,7 @@ def review_conflict_sides(conflict: ConflictedLockFile, audits: Iterable[Audit])
         review = Review.start(side.lock_file, settings=ClientSettings(), platforms=[LINUX])
         for entry in side.lock_file.providers:
             review = review.with_audit(by_release[entry.address, entry.version])
-        reviews.append(review)
+        reviews.append(without_other_roots(review))
     return tuple(reviews)
 
 

@@ -61,6 +61,8 @@ def make_releases(key_maker: KeyMaker) -> dict[str, Release]:
         "linux only": make_release(key_maker, key, ADDRESS, "1.1.0", platforms=[LINUX]),
         "new, rebuilt": make_release(key_maker, key, ADDRESS, "1.1.0", rebuilt=PLATFORMS),
         "new, darwin replaced": make_release(key_maker, key, ADDRESS, "1.1.0", rebuilt=[DARWIN]),
+        "new, linux replaced": make_release(key_maker, key, ADDRESS, "1.1.0", rebuilt=[LINUX]),
+        "new, without windows": make_release(key_maker, key, ADDRESS, "1.1.0", platforms=LOCKED),
         "linux replaced": make_release(key_maker, key, ADDRESS, "1.0.0", rebuilt=[LINUX]),
         "old, other key": make_release(key_maker, other, ADDRESS, "1.0.0"),
         "new, other key": make_release(key_maker, other, ADDRESS, "1.1.0"),

@@ -4,13 +4,18 @@ import asyncio
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from unittest.mock import patch
 
 from msgspec.structs import replace
 
 from lockwarden.cli.interactive.launch import build_app
+from lockwarden.core.review.decisions import HashKey
+from lockwarden.core.review.editing.bulk_decisions import accept_suggested
+from lockwarden.core.review.gate.new_packages import select_suggested
 from lockwarden.tui.render.run_result import state_commit_verdict
 from lockwarden.tui.state import files as transitions
+from lockwarden.tui.state.advice import adopt_advice
 from lockwarden.tui.state.ports import LoadRequest
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.reloading import apply_load, create_files
@@ -27,10 +32,29 @@ def audit_in_tui_state(setup, **request) -> transitions.Files:
         files = transitions.apply_events(files, settings, [event])
 
     asyncio.run(setup.audit(files.groups, setup.sources, setup.platforms, report))
+    reviews = list(transitions.iter_reviews(files))
+    files = adopt_advice(files, reviews, asyncio.run(setup.repository.advise(reviews, setup.sources, setup.base)))
     files = replace(transitions.end_audit(files, Phase.FINISHED), freshness=transitions.Freshness.CURRENT)
     if loaded.check_rules is None:
         return files
     return with_rule_outcomes(files, asyncio.run(loaded.check_rules(setup.sources, setup.platforms)))
+
+
+def accept_all(setup, path: Path) -> None:
+    """Write what `A` adds to one lock file."""
+    files = audit_in_tui_state(setup)
+    opened = [review.lock_file for review in transitions.iter_reviews(files)]
+
+    def select(review, provider):
+        return select_suggested(provider, review.context)
+
+    (review,) = asyncio.run(
+        setup.repository.search_evidence([files.sessions[path].review], select, opened, setup.sources)
+    )
+    visible = {HashKey.from_hash(item.address, row.hash) for item in review.providers for row in item.rows}
+    step = accept_suggested(review, review.providers, review, visible)
+    decided = review.with_decisions(review.decisions.decide(step.decisions))
+    path.write_bytes(decided.render_lock_file(setup.second_reader))
 
 
 @contextmanager

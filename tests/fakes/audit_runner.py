@@ -13,6 +13,7 @@ from builders.reading import SECOND_READER, parse
 
 from fakes.loading import MemoryLoader
 from fakes.lock_files import World
+from fakes.other_roots import EmptyRepository
 from fakes.releases import DIRECT, MIRROR
 from fakes.store import MemoryStore
 from lockwarden.core.audit.release_plans import PlatformChoice
@@ -168,6 +169,7 @@ def app_of(
     disk = disk or Disk(world.data)
     keeper = keeper or MemoryStore()
     setup = ReviewSetup(
+        repository=EmptyRepository(),
         paths=(Path(disk.path),),
         load=MemoryLoader((Path(disk.path),), disk.load, keeper),
         save=disk.save,

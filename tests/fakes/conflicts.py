@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from fakes.audit_runner import LINUX, Disk, PreparedAudit, app_of
 from fakes.lock_files import HEADER, HOST, World, block, signed
+from fakes.other_roots import without_other_roots
 from fakes.releases import DIRECT, audit, h1, origin, release, silent
 from fakes.store import MemoryStore
 from lockwarden.core.audit.release_plans import PlatformChoice
@@ -89,7 +90,7 @@ class ConflictsInMemory:
         return replace(prepared, source_answers=(silent(DIRECT, "connection refused"),)) if self.silent else prepared
 
     def resolve(self, conflict: ConflictedLockFile, reviews: tuple[Review, ...], choices: MergeChoices) -> ResolvedFile:
-        resolution = resolve_conflict(conflict, reviews, choices)
+        resolution = resolve_conflict(conflict, list(map(without_other_roots, reviews)), choices)
         if resolution.unresolved:
             return ResolvedFile(resolution=resolution, after=None, review=None)
         after = resolution.render_lock_file(SECOND_READER)

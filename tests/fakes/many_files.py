@@ -13,6 +13,7 @@ from fakes.audit_runner import AUTO, LINUX, NOW, SOURCES, PreparedAudit, parse_s
 from fakes.driver import Driver
 from fakes.loading import MemoryLoader
 from fakes.lock_files import EDGE, HEADER, HOST, MADE_UP, NULL, PLANTED, RELAY, TIME, block, signed
+from fakes.other_roots import EmptyRepository
 from fakes.releases import audit, origin, release
 from fakes.store import MemoryStore
 from lockwarden.core.evidence.source_answers import Audit
@@ -107,6 +108,7 @@ def files_app(
     keeper = keeper or MemoryStore()
     paths = (*disk.data, *missing)
     setup = ReviewSetup(
+        repository=EmptyRepository(),
         paths=paths,
         load=MemoryLoader(paths, disk.load, keeper),
         save=disk.save,

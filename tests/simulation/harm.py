@@ -25,6 +25,8 @@ def find_harm(model: ModelClient, sides: list[Tree], after: Tree, run: Run) -> I
             same_release = [old for old in earlier if old.version == new.version]
             if any(_accepts_replacement(model.outside, old, new, after) for old in same_release):
                 yield "a command accepted a replaced package", f"{address} in {root}"
+            if _spreads_replacement(model.outside, sides[0], root, new, after, run):
+                yield "a command accepted a package that another root contradicts", f"{address} in {root}"
 
         for platform in TEAM_PLATFORMS:
             if any(_find_failures(model, side, root, platform) for side in sides):
@@ -42,6 +44,23 @@ def list_sides(before: Tree, after: Tree, read_stage) -> list[Tree]:
         return [before]
     stages = ({path: read_stage(f":{number}:{path}") + "\n" for path in resolved} for number in (2, 3))
     return [replace(before, files=before.files | files) for files in stages]
+
+
+def _spreads_replacement(outside: Outside, before: Tree, root: str, new: LockEntry, after: Tree, run: Run) -> bool:
+    own = before.read_entries(root).get(new.address)
+    if own is not None and own.version == new.version:
+        builds = (build for builds in outside.builds[new.address, new.version].values() for build in builds)
+        accepted = {text for build in builds if set(build.hashes) & set(own.hashes) for text in build.hashes}
+        new = replace(new, hashes=tuple(set(new.hashes) - accepted))
+    for other_root in set(before.roots) - {root}:
+        other = before.read_entries(other_root).get(new.address)
+        if other is None or other.version != new.version or not _accepts_replacement(outside, other, new, after):
+            continue
+        # An `h1` may belong to a platform that a mirror lacks, so the promise asks only for a warning there.
+        has_zh = any(text.startswith("zh:") for text in other.hashes)
+        if has_zh or "cannot rule out" not in run.text:
+            return True
+    return False
 
 
 def _accepts_replacement(outside: Outside, old: LockEntry, new: LockEntry, tree: Tree) -> bool:

@@ -60,10 +60,22 @@ def delete_release(team: Team, choices: Choices) -> None:
 
 @event("release republished")
 def republish_release(team: Team, choices: Choices) -> None:
-    old = _choose_release(team, choices).release
-    team.outside.publish(old.address, old.version, builder=f"publisher's build {len(team.outside.published)}")
-    team.outside.republished.add((old.address, old.version))
+    _republish(team, choices, _choose_release(team, choices).release.version)
+
+
+def _republish(team: Team, choices: Choices, version: str) -> None:
+    address = team.setup.qualify(WIDGET)
+    team.outside.publish(address, version, builder=f"publisher's build {len(team.outside.published)}")
+    team.outside.republished.add((address, version))
     publish_release(team, choices)
+
+
+def replace_packages(team: Team, choices: Choices, version: str) -> None:
+    """Replace a release's packages at the source that the team installs from."""
+    if team.setup.has_mirror:
+        _swap(team, version)
+    else:
+        _republish(team, choices, version)
 
 
 @event("outage")
@@ -82,10 +94,14 @@ def publish_without_mirror(team: Team, choices: Choices) -> None:
 
 @event("mirror swaps a package", impossible_with=_WITHOUT_MIRROR)
 def swap_mirrored_package(team: Team, choices: Choices) -> None:
+    for version in team.outside.list_mirrored(team.setup.qualify(WIDGET))[-choices.pick("versions", (1, 2, 3)) :]:
+        _swap(team, version)
+
+
+def _swap(team: Team, version: str) -> None:
     outside, address = team.outside, team.setup.qualify(WIDGET)
-    for version in outside.list_mirrored(address)[-choices.pick("versions", (1, 2, 3)) :]:
-        outside.copy_to_mirror(address, version, outside.build(address, version, ATTACKER))
-        team.recoveries.append(partial(outside.copy_to_mirror, address, version))
+    outside.copy_to_mirror(address, version, outside.build(address, version, ATTACKER))
+    team.recoveries.append(partial(outside.copy_to_mirror, address, version))
     team.is_attacked = True
 
 

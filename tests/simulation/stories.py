@@ -234,6 +234,12 @@ _STORIES = (
         steps=[Step("lock", platform="windows_amd64"), Step("release republished", age=1), Step("lock", is_bot=True)],
     ),
     Story(
+        "a promotion does not lock a republished package",
+        promise=8,
+        setup=SetUp(),
+        steps=[Step("bump by upgrade", in_one_root=True), Step("promotion", is_replaced=True, is_bot=True)],
+    ),
+    Story(
         "lock does not add a mirror's swapped package",
         promise=8,
         setup=SetUp(source="network mirror"),

@@ -25,7 +25,7 @@ from simulation.files import (
 )
 from simulation.judge import list_usable_versions
 from simulation.outside import ATTACKER
-from simulation.outside_events import rotate_key
+from simulation.outside_events import replace_packages, rotate_key
 from simulation.reports import Run
 from simulation.repository import ORIGIN_MAIN
 from simulation.setups import CHOICES, PUBLISHED_PLATFORMS, TEAM_PLATFORMS, THIS_PLATFORM
@@ -107,11 +107,44 @@ def _run_upgrade(team: Team, choices: Choices, *command: str) -> Run:
     return run_command(team, [*command, WIDGET, *team.options, *paths], has_cache=not choices.flip("is_bot"))
 
 
-@change("lock", weight=3)
+@change("lock", weight=6)
 def lock_platform(team: Team, choices: Choices) -> Run:
     platform = choices.pick("platform", PUBLISHED_PLATFORMS)
     require(platform in TEAM_PLATFORMS or not team.setup.has_mirror)
     arguments = ["lock", "--platform", platform, *team.options, _choose_widget_root(team, choices)]
+    return run_command(team, arguments, has_cache=not choices.flip("is_bot"))
+
+
+@change("bump by init -upgrade and lock", weight=6)
+def upgrade_with_init_and_lock(team: Team, choices: Choices) -> Run:
+    """`init` records an `h1` only for this machine, so the engineer adds the team's other platforms."""
+    root = _choose_widget_root(team, choices)
+    _run_init(team, root)
+    return _lock_team_platforms(team, choices, root)
+
+
+def _lock_team_platforms(team: Team, choices: Choices, root: str) -> Run:
+    arguments = ["lock", *(f"--platform={platform}" for platform in TEAM_PLATFORMS), *team.options, root]
+    return run_command(team, arguments, has_cache=not choices.flip("is_bot"))
+
+
+@change("promotion", weight=12)
+def promote_release(team: Team, choices: Choices) -> Run:
+    """Move one root to the newest version that another root locks. Its packages may have changed since."""
+    tree, address = team.read(), team.setup.qualify(WIDGET)
+    entries = {root: entry for root in tree.roots if (entry := tree.read_entries(root).get(address))}
+    require(entries)
+    version = max((entry.version for entry in entries.values()), key=parse_version)
+    behind = [root for root, entry in entries.items() if entry.version != version]
+    root = choices.pick("root", [root for root in behind if allows(entries[root].constraints or ">= 0.0.0", version)])
+    if choices.flip("is_replaced", odds_against=2):
+        require(not team.is_attacked and team.outside.published[address, version].verifies)
+        replace_packages(team, choices, version)
+
+    if choices.pick("command", ("upgrade", "lock")) == "lock":
+        _replace_entry(team, root, replace(entries[root], version=version, hashes=()))
+        return _lock_team_platforms(team, choices, root)
+    arguments = ["upgrade", f"{WIDGET}={version}", *team.options, root]
     return run_command(team, arguments, has_cache=not choices.flip("is_bot"))
 
 

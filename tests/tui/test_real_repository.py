@@ -13,6 +13,7 @@ from fakes.driver import Driver, drive
 from fakes.git_commands import git
 from fakes.loading import load_from_disk
 from fakes.lock_files import MADE_UP
+from fakes.other_roots import EmptyRepository
 from fakes.pull_request import ANVIL, BUILDS, GAUGE, KILN, POLICY, base, changed, earlier
 from msgspec.structs import replace
 
@@ -49,6 +50,7 @@ def make_store(lock_file: Path) -> ContextFinder:
 def make_app(lock_file: Path) -> LockwardenApp:
     """Return an app that uses real files and canned source results."""
     setup = ReviewSetup(
+        repository=EmptyRepository(),
         paths=(lock_file,),
         load=load_from_disk(lock_file, now=NOW, HOME=str(lock_file.parent.parent)),
         save=save_lock_file,

@@ -1,25 +1,31 @@
 """Apply the review screen's decision actions."""
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Final
 
 from textual.screen import Screen
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested, decide_next
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
-from lockwarden.core.review.replaced_releases import ReplacedReleases, find_replaced_releases
+from lockwarden.core.review.gate.new_packages import select_suggested
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.text import shorten_hash
+from lockwarden.tui.review.other_roots import OtherRoots
 from lockwarden.tui.review.stale_input_guard import JUST_CHANGED, StaleInputGuard
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
-from lockwarden.tui.state.files import iter_reviews, set_decisions
+from lockwarden.tui.state.files import set_decisions
 from lockwarden.tui.state.listing import Row
 from lockwarden.tui.state.review_state import ReviewState
 from lockwarden.tui.state.view import View
@@ -35,6 +41,7 @@ class DecisionActions:
 
     def __init__(self, screen: Screen[None], input_guard: StaleInputGuard) -> None:
         self._app, self._input_guard = get_review_app(screen), input_guard
+        self._other_roots = OtherRoots(screen)
         self._shared_steps: list[_SharedStep] = []
 
     def decide(self, review: Review, state: ReviewState) -> None:
@@ -43,32 +50,57 @@ class DecisionActions:
         if provider is None or state.hash is None:
             return
         marked = transitions.get_marked_keys(state, review)
-        if self._input_guard.has_seen(review, *marked, state.hash):
+        focused = state.hash
+
+        def select_marked(review: Review, other: ProviderReview) -> NewPackages | None:
             # A decision on a single hash is the user's own, so only a range needs the other lock files.
-            replaced: ReplacedReleases = {}
-            if marked:
-                replaced = find_replaced_releases(iter_reviews(self._app.files))
-            step = decide_next(review, provider, marked, state.hash, replaced)
+            if other.address != provider.address or other.is_pending or len(marked) < 2:
+                return None
+            hashes = (row.hash for row in other.rows if HashKey.from_hash(other.address, row.hash) in marked)
+            return NewPackages.select(hashes, other, review.context)
+
+        def apply_step(reviews: Sequence[Review]) -> None:
+            step = decide_next(reviews[0], provider, marked, focused)
             after = review.decisions.decide(step.decisions)
             self.apply(after, step.summary or describe_decision_step(review.decisions, after, review))
+
+        if self._input_guard.has_seen(review, *marked, focused):
+            self._other_roots.consult([review], select_marked, apply_step)
         else:
             self._app.show_message(JUST_CHANGED)
 
     def add_new_hashes(self, view: View, rows: Iterable[Row]) -> None:
         """Add the new hashes that pass the filter, in every root of the rows' releases, as one step."""
-        changed: dict[Path, Decisions] = {}
-        added: set[HashKey] = set()
-        summary = ""
-        replaced = find_replaced_releases(iter_reviews(view.files))
-        for path, addresses in view.list_members(rows).items():
+        members = view.list_members(rows)
+        reviews, selected = [], {}
+        for path, addresses in members.items():
             review = view.files.sessions[path].review
             assert review is not None  # noqa: S101 - the rows were built from these reviews
+            reviews.append(review)
+            selected[review.lock_file.path] = addresses
+
+        def select(review: Review, provider: ProviderReview) -> NewPackages | None:
+            if provider.suggested and provider.address in selected[review.lock_file.path]:
+                return select_suggested(provider, review.context)
+            return None
+
+        self._other_roots.consult(reviews, select, partial(self._accept_suggested, view, members))
+
+    def _accept_suggested(
+        self, view: View, members: Mapping[Path, Collection[ProviderAddress]], reviews: Sequence[Review]
+    ) -> None:
+        changed: dict[Path, Decisions] = {}
+        added: set[HashKey] = set()
+        objections: list[Problem] = []
+        summary = ""
+        for (path, addresses), review in zip(members.items(), reviews, strict=True):
             providers = [provider for provider in review.providers if provider.address in addresses]
             state = transitions.with_root_filter(view.state, path, has_several_roots=view.files.has_multiple)
             visible = {
                 key for item in providers for key in build_hash_keys(item, transitions.get_visible_rows(state, item))
             }
-            step = accept_suggested(review, providers, self._input_guard.get_seen_review(path), visible, replaced)
+            step = accept_suggested(review, providers, self._input_guard.get_seen_review(path), visible)
+            objections += step.objections
             if step.decisions:
                 changed[path] = review.decisions.decide(step.decisions)
                 added.update(key for key, _ in step.decisions)
@@ -80,6 +112,7 @@ class DecisionActions:
             summary = f"added {format_count(len(added), 'hash', 'hashes')} in {format_count(len(changed), 'root')}"
         self._app.show(set_decisions(self._app.files, changed))
         self._app.show_message(summary)
+        self._other_roots.show_objections(objections)
 
     def has_shared_step(self, action: str) -> bool:
         """Return whether `action`, which is "undo" or "redo", applies to a step in several roots."""

@@ -21,7 +21,7 @@ from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import Action, ProblemCode
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.hints import LOCK_ACTIONS, find_remedy, suggests
-from lockwarden.core.values.remedies import LockVersion, PinKey
+from lockwarden.core.values.remedies import LockVersion, PinKey, UpdateBranch
 from lockwarden.tui.mirrors.subject import MirrorSubject, find_concern_subject
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import expand_keys, list_hint_keys, list_keys, render_hint_text
@@ -121,7 +121,7 @@ def _pin_signer(concern: Concern, view: View) -> Step:
     # A pin does not make a denied release pass. The denial has its own step.
     if any(other.code in DENIAL_CODES for other in view.concerns):
         return Step()
-    if view.provider is None:
+    if view.provider is None or find_remedy(concern.hint, UpdateBranch):
         return _follow_hint(concern.hint)
     signers = list_signer_fingerprints(view.provider.audit)
     if len(signers) != 1:

@@ -23,7 +23,7 @@ from lockwarden.core.reports.model.result import UsedConfiguration
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.model import PermittedContent
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.review import Review
+from lockwarden.core.review.review import Review, SelectPackages
 from lockwarden.core.system.project_files import restore_project_file
 from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
@@ -358,6 +358,27 @@ class Appearance(Struct, frozen=True, kw_only=True):
     """Input received before the app started."""
 
 
+class RepositoryAccess(Protocol):
+    """What the other lock files and the Git history show. The methods may raise LockwardenError."""
+
+    def read_evidence(
+        self, reviews: Sequence[Review], select: SelectPackages, opened: Sequence[LockFile]
+    ) -> list[Review] | None:
+        """Return the reviews with their `evidence`, or None if that takes `search_evidence`. Blocks."""
+
+    async def search_evidence(
+        self,
+        reviews: Sequence[Review],
+        select: SelectPackages,
+        opened: Sequence[LockFile],
+        sources: tuple[SourceSpec, ...],
+    ) -> list[Review]:
+        """Like `read_evidence`, but query the sources about the lock files that disagree."""
+
+    async def advise(self, reviews: Sequence[Review], sources: tuple[SourceSpec, ...], base: str) -> list[Review]:
+        """Return the reviews with the hints and warnings that `check` adds after its audit."""
+
+
 class ReviewSetup(Struct, frozen=True, kw_only=True):
     """The dependencies and options for one run of the app."""
 
@@ -368,6 +389,7 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     save: Save
     restore: Restore = restore_project_file
     audit: RunAudit
+    repository: RepositoryAccess
     sources: tuple[SourceSpec, ...]
     platforms: PlatformChoice
     settings_for: Callable[[LockFile], ClientSettings]

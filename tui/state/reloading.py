@@ -21,6 +21,7 @@ from lockwarden.core.values import ClientSettings, ProblemCode
 from lockwarden.core.workspace.edited_files import EditedFile, FileKind
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 from lockwarden.core.workspace.uncommitted import PendingCommit
+from lockwarden.tui.state.advice import remove_advice
 from lockwarden.tui.state.edit_notes import report_staged_copy, report_unstaged_files
 from lockwarden.tui.state.file_comparison import compare_files
 from lockwarden.tui.state.files import Files, Freshness, attribute_foreign_hashes, with_sessions
@@ -282,12 +283,13 @@ def _is_same_context(old: ReviewContext, new: ReviewContext) -> bool:
 
 
 def _drop_volatile_fields(context: ReviewContext | None) -> ReviewContext | None:
-    """Remove what differs between two loads of the same files: the time, and what the audit has cached since."""
+    """Remove what differs between two loads of the same files: the time, the advice and what the audit cached."""
     if context is None:
         return None
     return replace(
         context,
         now=EMPTY_CONTEXT.now,
+        hints=remove_advice(context.hints),
         cached_releases=EMPTY_CONTEXT.cached_releases,
         committed=_drop_volatile_fields(context.committed),
     )

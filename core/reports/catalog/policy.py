@@ -29,6 +29,18 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Compare the package with the one at the origin registry. If you trust the package, add its hashes one by one "
         "in the TUI.",
     ),
+    ProblemCode.REPLACEMENT_ADDED: ProblemDescription(
+        "replaced package added",
+        "The change locks a package that contradicts another lock file at the base. The package may have been "
+        "replaced since that root locked the release.",
+        "Lock another version, or find out why the package has changed before you merge.",
+    ),
+    ProblemCode.REPLACEMENT_UNKNOWN: ProblemDescription(
+        "replacement not ruled out",
+        "Lockwarden added a package, but cannot tell whether it has replaced an earlier one. Usually another root "
+        "locks an h1 that your mirror does not have. An h1 does not name its platform.",
+        "Check the roots that lock this version with `--with-origin`.",
+    ),
     ProblemCode.PATTERN_MISSES_HOST: ProblemDescription(
         "rule does not apply",
         "A policy rule does not apply to this provider because its `providers` pattern has no hostname. Such "

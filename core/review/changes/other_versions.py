@@ -22,6 +22,8 @@ from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity,
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.hints import suggest_fix
 
+MAX_OTHER_VERSIONS: Final = 20
+"""How many versions are searched for the hashes of an entry whose version was edited."""
 ONE_IS_RIGHT: Final = "a package hash cannot belong to two versions"
 _REGENERATE_HINT: Final = suggest_fix("replace the hashes")
 _REGENERATE_OR_REVERT_HINT: Final = _REGENERATE_HINT + ", or revert to the version that the hashes belong to"
@@ -99,6 +101,14 @@ def find_other_version_hashes(entry: LockedProvider, known: Iterable[VersionHash
             if theirs >= ours:
                 foreign[hash_] = replace(others[0], ambiguous=theirs == ours)
     return foreign
+
+
+def rank_other_versions(version: Version, available: Iterable[Version]) -> list[Version]:
+    """Return the versions that an edited entry may have had before, the likeliest first."""
+    versions = sorted(available, key=lambda other: (other.order_key, other.metadata), reverse=True)
+    previous = sum(other >= version for other in versions)
+    nearest = sorted(enumerate(versions), key=lambda pair: abs(pair[0] - previous))
+    return [other for _, other in nearest if other != version][:MAX_OTHER_VERSIONS]
 
 
 def resolve_ambiguous_hashes(

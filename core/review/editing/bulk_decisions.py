@@ -4,33 +4,33 @@ Hashes excluded by `bulk_exclusions` are never suggested. In a range they are sk
 """
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Mapping, Sequence
-from types import MappingProxyType
-from typing import Final
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.bulk_exclusions import find_range_exclusion
 from lockwarden.core.review.decisions import Decision, HashKey, cycle_decision, list_allowed_decisions
 from lockwarden.core.review.editing.stale_rows import find_hash_row
-from lockwarden.core.review.gate.additions import find_possible_replacements
+from lockwarden.core.review.gate.additions import find_possible_replacements, report_withheld_hashes
 from lockwarden.core.review.gate.decision import decide_write, propose_additions
+from lockwarden.core.review.gate.model import Ruling
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.replaced_releases import ReplacedReleases
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.values import Hash
+from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 
 Choice = tuple[HashKey, Decision]
-_NONE_REPLACED: Final[ReplacedReleases] = MappingProxyType({})
 
 
 class BulkDecision(Struct, frozen=True, kw_only=True):
     decisions: tuple[Choice, ...]
     summary: str
     """Status message. Contains no untrusted text."""
+    objections: tuple[Problem, ...] = ()
+    """The gate's warnings that rest on other roots, and that the review therefore does not show."""
 
 
 def decide_next(
@@ -38,11 +38,11 @@ def decide_next(
     provider: ProviderReview,
     keys: Sequence[HashKey],
     focused: HashKey,
-    replaced: ReplacedReleases = _NONE_REPLACED,
 ) -> BulkDecision:
     """Cycle the decision of `focused` and apply it to all `keys` that allow it.
 
     In a range, decisions that would change nothing are skipped, so that an excluded hash cannot stall the cycle.
+    A range needs the review's `evidence`. A decision on a single hash is the user's own.
     """
     row = find_hash_row(provider, focused)
     if row is None:
@@ -50,15 +50,16 @@ def decide_next(
     allowed = list_allowed_decisions(row.verdict, usable=row.hash.usable)
     first_choice = cycle_decision(review.get_decision(provider, row), allowed)
     rows = {key: hash_row for key in keys or (focused,) if (hash_row := find_hash_row(provider, key)) is not None}
-    replacements = find_possible_replacements(provider, review.context, _name_witness(provider, replaced))
     if len(keys) < 2:
         return BulkDecision(
             decisions=tuple(
-                (key, first_choice)
-                for key in _partition_eligible(first_choice, replacements, provider, rows, is_range=False)[0]
+                (key, first_choice) for key in _partition_eligible(first_choice, (), provider, rows, is_range=False)[0]
             ),
             summary="",
         )
+    replacements: Collection[Hash] = ()
+    if not provider.is_pending:
+        replacements = find_possible_replacements(provider, review.context, review.evidence[provider.address])
     skipped_note = ""
     start = allowed.index(first_choice)
     for decision in (*allowed[start:], *allowed[:start]):
@@ -110,14 +111,15 @@ def accept_suggested(
     providers: Iterable[ProviderReview],
     displayed: Review | None,
     visible: Collection[HashKey],
-    replaced: ReplacedReleases = _NONE_REPLACED,
 ) -> BulkDecision:
     """Accept the suggestions for `providers` and summarise what was skipped.
 
     Only suggestions that were in the `displayed` review and are `visible` in the list are accepted.
     """
     selected = tuple(providers)
-    withheld = {key for provider in selected for key in _list_withheld(review, provider, replaced)}
+    rulings = {provider.address: _pass_gate(review, provider) for provider in selected if provider.suggested}
+    withheld = {HashKey.from_hash(address, hash_) for address, ruling in rulings.items() for hash_ in ruling.withheld}
+    objections = tuple(_list_objections(review, rulings))
     suggested = tuple((key, decision) for key, decision in review.list_suggestions(selected) if key not in withheld)
     displayed_suggestions = frozenset(
         (HashKey.from_hash(provider.address, row.hash), decision)
@@ -132,23 +134,28 @@ def accept_suggested(
     notes += f"; skipped {format_count(hidden, 'hidden hash', 'hidden hashes')}" if hidden else ""
     if not accepted:
         qualifier = "more " if late else "visible " if hidden else ""
-        return BulkDecision(decisions=(), summary=f"no {qualifier}suggestions to add{notes}")
+        return BulkDecision(decisions=(), summary=f"no {qualifier}suggestions to add{notes}", objections=objections)
     provider_count = len({key.address for key, _ in accepted})
     scope = f" for {format_count(provider_count, 'provider')}" if len(selected) > 1 else ""
     return BulkDecision(
-        decisions=accepted, summary=f"added {format_count(len(accepted), 'hash', 'hashes')}{scope}{notes}"
+        decisions=accepted,
+        summary=f"added {format_count(len(accepted), 'hash', 'hashes')}{scope}{notes}",
+        objections=objections,
     )
 
 
-def _name_witness(provider: ProviderReview, replaced: ReplacedReleases) -> str:
-    return replaced.get((provider.address, provider.entry.version), "")
+def _pass_gate(review: Review, provider: ProviderReview) -> Ruling:
+    return decide_write(propose_additions(provider, review.context, review.evidence[provider.address]))
 
 
-def _list_withheld(review: Review, provider: ProviderReview, replaced: ReplacedReleases) -> list[HashKey]:
-    if not provider.suggested:
-        return []
-    proposal = replace(propose_additions(provider, review.context), replaced_in=_name_witness(provider, replaced))
-    return [HashKey.from_hash(provider.address, hash_) for hash_ in decide_write(proposal).withheld]
+def _list_objections(review: Review, rulings: Mapping[ProviderAddress, Ruling]) -> Iterator[Problem]:
+    for address, ruling in rulings.items():
+        provider = review.get_provider(address)
+        problems = list(ruling.problems)
+        if ruling.withheld and not review.find_withheld_suggestions(provider):
+            problems += report_withheld_hashes(ruling, provider)
+        for problem in problems:
+            yield replace(problem, message=f"{address.namespace}/{address.type}: {problem.message}")
 
 
 def _describe_skipped(providers: Sequence[ProviderReview], withheld: int) -> str:

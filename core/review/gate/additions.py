@@ -6,37 +6,43 @@ from itertools import chain
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.changes.other_versions import collect_origin_hashes
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.hints import join_alternatives, suggest_origin
 from lockwarden.core.review.gate.model import Addition, Merge, Refusal, RefusalKind, Repair, Ruling
 from lockwarden.core.review.gate.old_entries import find_explained_hashes
-from lockwarden.core.review.gate.releases import check_other_lock_file
+from lockwarden.core.review.gate.replacement_messages import build_refusals
 from lockwarden.core.review.gate.responses import find_unchecked_hashes, has_missing_response, is_at_origin
 from lockwarden.core.review.gate.signers import check_same_signer
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import find_suspect_hashes, may_be_unmirrored
+from lockwarden.core.review.replacements.model import NewPackages, ReleaseEvidence, find_unmatched_hashes
+from lockwarden.core.review.replacements.rules import judge_packages
 from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.remedies import REPLACEMENT_HINT, REVIEW_HINT
 
 _ADD_BY_HAND: Final = REVIEW_HINT + " and add the hashes one by one"
 _MAX_NAMED_PLATFORMS: Final = 3
 
 
-def find_withheld_hashes(proposal: Addition | Merge | Repair) -> dict[Hash, Refusal]:
-    """Return the proposed hashes that must not be added, each with the reason."""
+def find_withheld_hashes(
+    proposal: Addition | Merge | Repair, contradicted: Mapping[Hash, Refusal]
+) -> dict[Hash, Refusal]:
+    """Return the proposed hashes that must not be added, each with the reason. The root's own reasons come first."""
+    own = _find_own_refusals(proposal)
+    return own | {hash_: refusal for hash_, refusal in contradicted.items() if hash_ not in own}
+
+
+def _find_own_refusals(proposal: Addition | Merge | Repair) -> dict[Hash, Refusal]:
     if isinstance(proposal, Merge):
         return dict(_check_merged_hashes(proposal))
     if isinstance(proposal, Repair):
-        replacements = find_possible_replacements(proposal.draft, proposal.rules, proposal.tampering.replaced_in)
+        replacements = _find_own_doubts(proposal.draft, proposal.rules)
         return dict(_check_new_hashes(proposal.entry.hash_set, proposal.draft, replacements))
 
     current, hashes = proposal.current, proposal.entry.hash_set
-    replacements = find_possible_replacements(current, proposal.rules, proposal.replaced_in)
+    replacements = _find_own_doubts(current, proposal.rules)
     # The user has vouched for the mirror's packages. That overrides neither the policy nor the origin registry.
     if proposal.accepts_unmatched_mirror:
         hashes -= {row.hash for row in current.rows if row.needs_consent}
@@ -68,7 +74,7 @@ def _check_merged_hashes(merge: Merge) -> Iterator[tuple[Hash, Refusal]]:
     approved = {row.hash for side in same_release for row in side.rows if row.approval is not None}
 
     for side in same_release:
-        doubts = _check_leftover_hashes(side, merge.rules, find_explained_hashes(merge))
+        doubts = _check_leftover_hashes(side, find_explained_hashes(merge))
         replacements = _withhold_unmatched_packages(side, merge.rules, doubts)
         for row in side.rows:
             is_approved_on_other_side = row.hash in approved and not row.locked
@@ -84,11 +90,17 @@ def _explain_restriction(row: HashRow) -> Refusal | None:
     return Refusal(row.restriction.reason, row.restriction.hint)
 
 
-def find_possible_replacements(old: ProviderReview, rules: ReviewContext, replaced_in: str = "") -> dict[Hash, Refusal]:
+def find_possible_replacements(
+    old: ProviderReview, rules: ReviewContext, evidence: ReleaseEvidence
+) -> dict[Hash, Refusal]:
     """Return the hashes that the entry lacks and whose package may have replaced the one that was first published."""
+    new = NewPackages.select((row.hash for row in old.rows), old, rules)
+    return build_refusals(judge_packages(new, evidence), old) | _find_own_doubts(old, rules)
+
+
+def _find_own_doubts(old: ProviderReview, rules: ReviewContext) -> dict[Hash, Refusal]:
     doubts = chain(
-        _check_leftover_hashes(old, rules),
-        check_other_lock_file(old.entry, replaced_in),
+        _check_leftover_hashes(old),
         # Whoever signed the release again may have added the package.
         check_same_signer(old, rules),
     )
@@ -99,32 +111,17 @@ def _withhold_unmatched_packages(
     old: ProviderReview, rules: ReviewContext, doubts: Iterator[Refusal]
 ) -> dict[Hash, Refusal]:
     doubt = next(doubts, None)
-    if doubt is None or old.audit is None:
+    if doubt is None:
         return {}
-
-    # Another hash of a package that is already locked lets `init` install nothing new.
-    harmless = set(old.entry.hash_set)
-    for result in old.audit.source_answers:
-        for package in result.packages:
-            if package.hashes & old.entry.hash_set:
-                harmless |= package.hashes
-
-    replacements = {}
-    for row in old.rows:
-        is_approved = rules.find_approval(old.entry, row.hash, row.platforms) is not None
-        if row.hash not in harmless and not is_manifest_hash(row.hash) and not is_approved:
-            replacements[row.hash] = doubt
-    return replacements
+    return dict.fromkeys(find_unmatched_hashes(old, rules), doubt)
 
 
-def _check_leftover_hashes(
-    old: ProviderReview, rules: ReviewContext, explained: AbstractSet[Hash] = frozenset()
-) -> Iterator[Refusal]:
+def _check_leftover_hashes(old: ProviderReview, explained: AbstractSet[Hash] = frozenset()) -> Iterator[Refusal]:
     """Yield why a locked hash that is not `explained` may belong to a replaced package."""
     version = old.entry.version
 
     # 1. A bad hash names no platform, so any other package may be its replacement.
-    if (find_suspect_hashes(old) | _find_withdrawn_hashes(old, rules)) - explained:
+    if find_suspect_hashes(old) - explained:
         hint: str = REPLACEMENT_HINT
         if may_be_unmirrored(old):
             hint = join_alternatives(*suggest_origin("check the hash at", old), _ADD_BY_HAND)
@@ -137,19 +134,6 @@ def _check_leftover_hashes(
         message = f"a locked hash could not be checked, so another package of version {version} may have replaced it"
         hint = "try again when every locked hash can be checked, or " + _ADD_BY_HAND
         yield Refusal(message, hint, RefusalKind.INCOMPLETE)
-
-
-def _find_withdrawn_hashes(old: ProviderReview, rules: ReviewContext) -> set[Hash]:
-    """Return the locked hashes that the origin used to publish. An approval or a trusted mirror may still pass them."""
-    if old.audit is None or not is_at_origin(old):
-        return set()
-    published = collect_origin_hashes(old.audit)
-    withdrawn: set[Hash] = set()
-    for state in rules.list_earlier_states(old.entry):
-        # An `h1` is also missing if its package was not downloaded, so only a `zh` shows that the release changed.
-        if any(hash_.scheme == ZH for hash_ in state.hashes - published):
-            withdrawn |= state.hashes - published
-    return withdrawn & old.entry.hash_set
 
 
 def report_withheld_hashes(ruling: Ruling, provider: ProviderReview) -> Iterator[Problem]:

@@ -11,17 +11,24 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedHash
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.gate import additions, old_entries, platforms, releases, signers
+from lockwarden.core.review.gate import additions, new_packages, old_entries, platforms, releases, signers
 from lockwarden.core.review.gate.model import Addition, Merge, Refusal, Repair, Ruling
+from lockwarden.core.review.gate.replacement_messages import build_refusals, warn_about_unknown
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.replacements.model import NewPackages, ReleaseEvidence
+from lockwarden.core.review.replacements.rules import judge_packages
 from lockwarden.core.values import Hash
 
 
 def decide_write(proposal: Addition | Merge | Repair) -> Ruling:
     """Accept the entry, possibly with warnings or without some of its new hashes, or refuse it."""
-    withheld = additions.find_withheld_hashes(proposal)
+    provider, new = _select_new_packages(proposal)
+    judgements = judge_packages(new, proposal.evidence)
+    contradicted = build_refusals(judgements, provider)
+    withheld = additions.find_withheld_hashes(proposal, contradicted)
+
     warnings, problems = [], []
-    for finding in _apply_rules(proposal, withheld):
+    for finding in _apply_rules(proposal, withheld, contradicted):
         if isinstance(finding, Refusal):
             return Ruling(refusal=finding, withheld=withheld)
         if isinstance(finding, Problem):
@@ -29,13 +36,28 @@ def decide_write(proposal: Addition | Merge | Repair) -> Ruling:
         else:
             warnings.append(finding)
 
+    added = {hash_: judgement for hash_, judgement in judgements.items() if hash_ not in withheld}
+    problems += warn_about_unknown(added, provider, proposal.evidence)
     hashes = tuple(locked for locked in proposal.entry.hashes if locked.hash not in withheld)
     entry = replace(proposal.entry, hashes=hashes)
     return Ruling(entry=entry, withheld=withheld, warnings=tuple(warnings), problems=tuple(problems))
 
 
+def _select_new_packages(proposal: Addition | Merge | Repair) -> tuple[ProviderReview, NewPackages]:
+    """Return the review of the proposed release, and its packages that the lock file does not accept yet."""
+    entry, rules = proposal.entry, proposal.rules
+    if isinstance(proposal, Repair):
+        draft = proposal.draft
+        return draft, new_packages.select_repaired(entry, draft, proposal.current, proposal.tampering, rules)
+    if isinstance(proposal, Merge):
+        selected, sides = proposal.selected, [side.entry for side in proposal.sides]
+        return selected, new_packages.select_changed(entry.hash_set, selected, rules, proposal.ours, sides)
+    current, accepts = proposal.current, proposal.accepts_unmatched_mirror
+    return current, new_packages.select_added(entry.hash_set, current, rules, accepts_unmatched_mirror=accepts)
+
+
 def _apply_rules(
-    proposal: Addition | Merge | Repair, withheld: Mapping[Hash, Refusal]
+    proposal: Addition | Merge | Repair, withheld: Mapping[Hash, Refusal], contradicted: Mapping[Hash, Refusal]
 ) -> Iterator[Refusal | Problem | str]:
     """Yield the refusals and the warnings. An addition needs no rule here, because it keeps all that is locked."""
     if isinstance(proposal, Merge):
@@ -43,7 +65,9 @@ def _apply_rules(
         yield from old_entries.check_sides(proposal)
         # 2. The selected release must have a hash to lock, and bring no error.
         yield from releases.check_merged_release(proposal, withheld)
-        # 3. A person has already chosen each side's version, so another signer is only a warning.
+        # 3. Leaving out a package that another root contradicts would break the side that needs it.
+        yield from contradicted.values()
+        # 4. A person has already chosen each side's version, so another signer is only a warning.
         yield from signers.compare_sides(proposal)
 
     if isinstance(proposal, Repair):
@@ -66,7 +90,7 @@ def _apply_rules(
 
 
 def propose_additions(
-    current: ProviderReview, rules: ReviewContext, *, accepts_unmatched_mirror: bool = False
+    current: ProviderReview, rules: ReviewContext, evidence: ReleaseEvidence, *, accepts_unmatched_mirror: bool = False
 ) -> Addition:
     """Propose the authenticated hashes that the client would add."""
     rows = [row for row, _ in current.suggested]
@@ -74,4 +98,6 @@ def propose_additions(
         rows += (row for row in current.rows if row.needs_consent)
     added = (LockedHash(hash=row.hash, line=0) for row in rows)
     entry = replace(current.entry, hashes=(*current.entry.hashes, *added))
-    return Addition(entry=entry, rules=rules, current=current, accepts_unmatched_mirror=accepts_unmatched_mirror)
+    return Addition(
+        entry=entry, rules=rules, evidence=evidence, current=current, accepts_unmatched_mirror=accepts_unmatched_mirror
+    )

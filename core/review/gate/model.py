@@ -10,6 +10,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.replacements.model import ReleaseEvidence
 from lockwarden.core.values import Client, Hash, Platform, ProviderAddress
 
 PermittedContent = NewType("PermittedContent", bytes)
@@ -42,14 +43,15 @@ class Ruling(Struct, frozen=True, kw_only=True):
     withheld: Mapping[Hash, Refusal] = {}
     warnings: tuple[str, ...] = ()
     problems: tuple[Problem, ...] = ()
-    """The warnings that `check --base` also gives, with their codes."""
+    """The warnings that have a problem code."""
 
 
 class Proposal(Struct, frozen=True, kw_only=True):
-    """An entry that a command wants to write. Each review has an entry and the evidence about its release."""
+    """An entry that a command wants to write."""
 
     entry: LockedProvider
     rules: ReviewContext
+    evidence: ReleaseEvidence
 
 
 class Addition(Proposal, frozen=True, kw_only=True):
@@ -57,8 +59,6 @@ class Addition(Proposal, frozen=True, kw_only=True):
 
     current: ProviderReview
     accepts_unmatched_mirror: bool = False
-    replaced_in: str = ""
-    """Another lock file whose hashes show that the release may have been replaced."""
 
 
 class Merge(Proposal, frozen=True, kw_only=True):
@@ -68,13 +68,17 @@ class Merge(Proposal, frozen=True, kw_only=True):
     """The entry of each side that has one, under that side's rules."""
     selected: ProviderReview
     """The side whose version and rules the entry has."""
-    keeps_our_version: bool
+    ours: LockedProvider | None
     is_version_open: bool
     """Whether neither the user nor the configuration has decided between the sides' versions."""
 
+    @property
+    def keeps_our_version(self) -> bool:
+        return self.ours is not None and self.ours.version == self.entry.version
+
 
 class Tampering(Struct, frozen=True, kw_only=True):
-    """What the Git history, earlier runs and the other lock files show about one provider in one lock file."""
+    """What the Git history and earlier runs show about the hashes that a repair would remove."""
 
     current: Refusal | None = None
     """Why a bad hash of the current entry may be the record of a package that used to be published."""
@@ -82,8 +86,6 @@ class Tampering(Struct, frozen=True, kw_only=True):
     """The same for the committed entry, if the selected version is the committed one."""
     owner: ProviderReview | None = None
     """If someone edited the version and left the hashes, their review against the version that they belong to."""
-    replaced_in: str = ""
-    """A lock file whose hashes show that the selected release may have been replaced."""
     swapped: Refusal | None = None
     """Why the mirror may have swapped one of the provider's packages, in any lock file."""
 

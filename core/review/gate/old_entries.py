@@ -13,6 +13,7 @@ from lockwarden.core.review.repair_rules import (
     FIXED_BY_HASHES,
     FIXED_BY_VERSION,
     find_replaced_platforms,
+    find_suspect_hashes,
     find_unfixable_error,
     find_unmatched_package,
     may_be_unmirrored,
@@ -57,10 +58,14 @@ def check_kept_release(
     # 3. A trusted mirror may merely lack the hash's package. Only the origin registry knows every platform.
     has_own_hashes = tampering.owner is None
     if has_own_hashes and may_be_unmirrored(current):
-        yield Refusal(
-            f"a hash of version {version} may belong to a platform that the mirror lacks",
-            join_alternatives(*suggest_origin("check the hash at", current), REVIEW_HINT),
-        )
+        yield _refuse_unmirrored(current, REVIEW_HINT)
+
+
+def _refuse_unmirrored(provider: ProviderReview, alternative: str) -> Refusal:
+    return Refusal(
+        f"a hash of version {provider.entry.version} may belong to a platform that the mirror lacks",
+        join_alternatives(*suggest_origin("check the hash at", provider), alternative),
+    )
 
 
 def _describe_faults(outgoing: ProviderReview, repair: Repair) -> Iterator[str]:
@@ -97,6 +102,10 @@ def check_sides(merge: Merge) -> Iterator[Refusal]:
         # A hash must not be lost to an outage, because the conflict cannot be resolved a second time.
         if find_unchecked_hashes(side) - explained:
             yield from check_responses(side)
+        # A trusted mirror makes the hash of a platform that it lacks look bad. Both sides may need that hash.
+        is_shared = all(find_suspect_hashes(side) & other.entry.hash_set for other in merge.sides)
+        if len(merge.sides) > 1 and is_shared and may_be_unmirrored(side):
+            yield _refuse_unmirrored(side, "resolve the conflict in an editor")
         # Without the side's leftover hash, a later `lock` would take the mirror's package for a new platform.
         if own - accepted and (restriction := find_unmatched_package(side)):
             message = f"the mirror may have swapped version {side.entry.version} ({restriction.reason})"
@@ -105,7 +114,9 @@ def check_sides(merge: Merge) -> Iterator[Refusal]:
 
 def find_explained_hashes(merge: Merge) -> frozenset[Hash]:
     """Return the hashes that some side's rules accept, or that a line-based merge took from another version."""
-    explained = set(merge.entry.hash_set)
+    # A hash that is kept only because every side has it may still be that of a replaced package.
+    unchecked = set.intersection(*map(find_unchecked_hashes, merge.sides))
+    explained = set(merge.entry.hash_set - unchecked)
     for side in merge.sides:
         if side.entry.version != merge.entry.version:
             explained.update(row.hash for row in side.rows if row.observations)

@@ -4,7 +4,6 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.signer_rules import list_signers
 from lockwarden.core.review.gate.hints import OTHER_SIDE_HINT, TAKE_SIDE_HINT, suggest_key_review
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair
@@ -36,20 +35,9 @@ def check_release_errors(repair: Repair) -> Iterator[Refusal]:
 def check_relocked_release(repair: Repair) -> Iterator[Refusal]:
     yield from check_responses(repair.draft)
     yield from check_signer_is_known(repair.draft)
-    yield from check_other_lock_file(repair.entry, repair.tampering.replaced_in)
     # A mirror that has swapped one package needs the origin registry's confirmation of any other.
     if repair.tampering.swapped is not None and not is_at_origin(repair.draft):
         yield repair.tampering.swapped
-
-
-def check_other_lock_file(entry: LockedProvider, path: str) -> Iterator[Refusal]:
-    """`path` names a lock file that contradicts the release, if there is one."""
-    if path:
-        yield Refusal(
-            f"version {entry.version} may have been republished: it does not match the hashes in {path}",
-            f"review this provider's findings in {path} before you lock this version",
-            RefusalKind.REPLACED,
-        )
 
 
 def check_new_problems(repair: Repair) -> Iterator[Refusal]:

@@ -129,7 +129,7 @@ def compare_mirror(review: Review) -> tuple[MirrorPackage, ...]:
         package
         for provider in review.providers
         if provider.audit is not None
-        for package in _compare_release(provider, provider.audit, review.context)
+        for package in _compare_release(provider, provider.audit, review)
     )
     return tuple(sorted(packages, key=lambda package: list(MirrorStatus).index(package.status)))
 
@@ -161,7 +161,8 @@ def _get_mirror(audit: Audit) -> SourceResult:
     return mirror
 
 
-def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewContext) -> Iterator[MirrorPackage]:
+def _compare_release(provider: ProviderReview, audit: Audit, review: Review) -> Iterator[MirrorPackage]:
+    context = review.context
     mirror, origin = _get_mirror(audit), audit.origin
     assert origin is not None  # noqa: S101 - see compare_mirror
     if mirror.outcome is not Outcome.ANSWERED:
@@ -172,7 +173,7 @@ def _compare_release(provider: ProviderReview, audit: Audit, context: ReviewCont
         )
         return
     evidence = build_evidence(context.apply_policy_to(audit), frozenset())
-    replacements = find_possible_replacements(provider, context)
+    replacements = find_possible_replacements(provider, context, review.evidence[provider.address])
     missing = set((origin.platforms or frozenset()) - (mirror.platforms or frozenset()))
     for package in sorted(mirror.packages, key=lambda package: by_popularity(package.platform)):
         if package.outcome is Outcome.NOT_THERE:

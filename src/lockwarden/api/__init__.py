@@ -38,7 +38,7 @@ from lockwarden.api.results import (
 )
 from lockwarden.core.archives.inspection import inspect_open_archive
 from lockwarden.core.audit.options import AuditOptions, RawOptions, parse_audit_options
-from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_context_loader, prepare_cache
+from lockwarden.core.audit.process_runtime import build_guarded_runtime, prepare_cache
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.cache.package_files import OpenFile
 from lockwarden.core.cache.unpacked_packages import inspect_directory
@@ -47,6 +47,7 @@ from lockwarden.core.commands import list_providers as listing
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.commands.check import run_check
 from lockwarden.core.commands.fix import fix_lock_files
+from lockwarden.core.commands.loading import Selection
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.filled_mirror import MirroredPackage
@@ -68,7 +69,6 @@ from lockwarden.core.values.errors import ArchiveError, InputError, LockwardenEr
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
-from lockwarden.core.workspace.lock_files import load_lock_files
 from lockwarden.core.workspace.recursion import WithoutLockFile, add_own_lock_files, should_recurse
 
 __all__ = [
@@ -231,11 +231,11 @@ def add_hashes(
     is_requested = options.recursive
     options = _imply_recursion(names, options)
     parsed, runtime, notices = _prepare(names, options)
-    finder = create_context_loader(parsed, runtime).for_writing(is_recursion_implied=not is_requested)
-    loaded = load_lock_files(names, finder, recursive=options.recursive, client=parsed.client)
+    selection = Selection(paths=names, recursive=options.recursive, is_recursion_implied=not is_requested)
+    loaded, finder = locking.load_for_locking(selection, parsed, runtime)
     update = asyncio.run(
         locking.add_hashes(
-            loaded.files, parsed, runtime, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
+            loaded, finder, parsed, runtime, dry_run=dry_run, accept_unmatched_mirror=accept_unmatched_mirror
         )
     )
     return convert_lock_result(update, (*notices, *(skipped.message for skipped in loaded.skipped)))

@@ -48,7 +48,6 @@ def pin(project: Project, name: str, address: str) -> str:
     return f'signing_key "{key.fingerprint}" {{\n  providers = ["{address}"]\n}}\n'
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("name", "codes", "exit_code"),
     [

@@ -17,12 +17,10 @@ from end_to_end.fix.test_release_age import V2_PATH, build_dates_response
 from end_to_end.fix_project import LOCKED, MIRROR_URL, Project, render_rule
 from end_to_end.incidents import POLICY, deny_versions, pin
 from end_to_end.rule_changes import APPROVALS
-from end_to_end.tui_state import audit_in_tui_state
+from end_to_end.tui_state import accept_all
 
 from lockwarden import api
 from lockwarden.core.commands.loading import Selection
-from lockwarden.core.review.decisions import HashKey
-from lockwarden.core.review.editing.bulk_decisions import accept_suggested
 from lockwarden.demo.releases import Release
 from lockwarden.demo.world import World
 
@@ -98,15 +96,6 @@ def prepare(project: Project, hazard: str) -> Case:
     return case
 
 
-def accept_all_in_tui(case: Case) -> None:
-    setup = case.open_tui()
-    review = audit_in_tui_state(setup).session.review
-    visible = {HashKey.from_hash(item.address, row.hash) for item in review.providers for row in item.rows}
-    step = accept_suggested(review, review.providers, review, visible)
-    decided = review.with_decisions(review.decisions.decide(step.decisions))
-    case.project.lock_file.write_bytes(decided.render_lock_file(setup.second_reader))
-
-
 def fix(case: Case) -> None:
     case.project.require(case.offered.version)
     case.run("fix")
@@ -148,7 +137,7 @@ def resolve(case: Case) -> None:
 WRITERS = {
     "lock": (ADDS, lambda case: case.run("lock")),
     "API add_hashes": (ADDS, lambda case: case.call(api.add_hashes)),
-    "TUI A": (ADDS, accept_all_in_tui),
+    "TUI A": (ADDS, lambda case: accept_all(case.open_tui(), case.project.lock_file)),
     "fix": (CHOOSES, fix),
     "fix hook": (CHOOSES, fix_in_hook),
     "API fix": (CHOOSES, fix_with_api),

@@ -400,7 +400,6 @@ def test_leaked_key_is_replaced_without_leaving(repository: LiveRepository, clie
         subprocess.run(command, cwd=project.directory / "billing", env=project.lockwarden.environment, check=True)
 
 
-@pytest.mark.integration
 def test_denied_version_can_be_left_without_a_new_key(project: Project) -> None:
     repository = LiveRepository.create(project, "old", "new", "newest, other key")
     repository.pin("old")

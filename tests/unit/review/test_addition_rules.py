@@ -23,6 +23,7 @@ from builders.conflicts import conflict_markers, make_conflict, make_resolution,
 from builders.policies import TODAY, approval, key, mirror, policy, requirement
 from builders.review_contexts import build_context
 from builders.reviews import HEADER, entry_text, review
+from fakes.other_roots import without_other_roots
 from msgspec.structs import replace
 from msgspec.structs import replace as replace_fields
 
@@ -133,7 +134,7 @@ def test_policy_violation_is_never_added_in_bulk(rules: Policy, locked: list[Has
     keys = list_unlocked(result)
     assert not list_suggested(result)
     assert not any(row.needs_consent for row in result.providers[0].rows)
-    assert not decide_next(result, result.providers[0], keys, keys[0]).decisions
+    assert not decide_next(without_other_roots(result), result.providers[0], keys, keys[0]).decisions
 
 
 def test_signed_hashes_meet_the_policy() -> None:
@@ -150,8 +151,10 @@ def test_already_locked_package_gets_no_warning() -> None:
 def test_swapped_hash_is_added_only_individually() -> None:
     result = review([h1("old")], audit(serve("swapped")))
     keys = list_unlocked(result)
-    assert not decide_next(result, result.providers[0], keys, keys[0]).decisions
-    assert decide_next(result, result.providers[0], (), keys[0]).decisions == ((keys[0], Decision.ADD),)
+    assert not decide_next(without_other_roots(result), result.providers[0], keys, keys[0]).decisions
+    assert decide_next(without_other_roots(result), result.providers[0], (), keys[0]).decisions == (
+        (keys[0], Decision.ADD),
+    )
 
 
 def test_decision_does_not_spread_to_a_file_whose_policy_forbids_it() -> None:

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 from builders.audits import DARWIN, LINUX, audit, h1, origin_with, zh
 from builders.reviews import entry, entry_text, lock_file, review
+from fakes.other_roots import without_other_roots
 from msgspec.structs import replace
 
 from lockwarden.core.review.decisions import Decision, HashKey
@@ -13,16 +14,19 @@ from lockwarden.core.review.editing.bulk_decisions import decide_next
 from lockwarden.core.review.gate.content import permit_content
 from lockwarden.core.review.gate.decision import decide_write, propose_additions
 from lockwarden.core.review.gate.model import Addition
+from lockwarden.core.review.replacements.model import ReleaseEvidence
 from lockwarden.core.review.restrictions import Restriction, RestrictionKind
 from lockwarden.core.values.errors import LockFileEditError
 
 ROOT = Path(__file__).parents[3]
 LOCKED = (zh("linux_amd64"), zh("replaced"))
 
+NO_EVIDENCE = ReleaseEvidence(records=(), cached=())
+
 
 def test_content_may_have_only_what_the_gate_has_accepted() -> None:
     old = review(LOCKED, audit(origin_with(LINUX, DARWIN)))
-    ruling = decide_write(propose_additions(old.providers[0], old.context))
+    ruling = decide_write(propose_additions(old.providers[0], old.context, NO_EVIDENCE))
     accepted = lock_file(entry_text(*LOCKED, h1("linux_amd64")))
     assert permit_content(accepted, old.lock_file.providers, [ruling]) == accepted.data
 
@@ -36,8 +40,10 @@ def test_range_skips_a_possible_replacement() -> None:
     old = review(LOCKED, audit(origin_with(LINUX, DARWIN)))
     (provider,) = old.providers
     harmless, doubtful = (HashKey.from_hash(provider.address, item) for item in (h1("linux_amd64"), zh("darwin_arm64")))
-    assert decide_next(old, provider, [harmless, doubtful], doubtful).decisions == ((harmless, Decision.ADD),)
-    assert decide_next(old, provider, [], doubtful).decisions == ((doubtful, Decision.ADD),)
+    assert decide_next(without_other_roots(old), provider, [harmless, doubtful], doubtful).decisions == (
+        (harmless, Decision.ADD),
+    )
+    assert decide_next(without_other_roots(old), provider, [], doubtful).decisions == ((doubtful, Decision.ADD),)
 
 
 def test_only_the_gate_permits_a_write() -> None:
@@ -58,5 +64,7 @@ def test_restricted_hash_is_withheld_even_if_a_writer_proposes_it() -> None:
     (provider,) = old.providers
     rows = tuple(replace(row, restriction=Restriction(RestrictionKind.POLICY, "forbidden")) for row in provider.rows)
     proposed = entry(zh("linux_amd64"), h1("linux_amd64"))
-    ruling = decide_write(Addition(entry=proposed, rules=old.context, current=replace(provider, rows=rows)))
+    ruling = decide_write(
+        Addition(entry=proposed, rules=old.context, evidence=NO_EVIDENCE, current=replace(provider, rows=rows))
+    )
     assert ruling.entry.hash_set == {zh("linux_amd64")}

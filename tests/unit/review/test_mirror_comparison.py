@@ -7,6 +7,7 @@ import pytest
 from builders.reading import parse
 from builders.review_contexts import build_context
 from fakes.lock_files import HEADER, block, signed
+from fakes.other_roots import without_other_roots
 from fakes.releases import DIRECT, MIRROR, absent, audit, mirror, origin, release, silent
 from msgspec.structs import replace
 
@@ -43,7 +44,7 @@ def build_review(
     lock_file = parse((HEADER + block(ADDRESS, "1.0.0", hashes or signed(WIDGET))).encode(), path=".terraform.lock.hcl")
     settings = ClientSettings.from_environment({}, client=Client.TERRAFORM)
     review = Review.start(lock_file, settings=settings, platforms=[Platform.parse(LINUX)], context=context)
-    return review.with_audit(audit(WIDGET, *results))
+    return without_other_roots(review.with_audit(audit(WIDGET, *results)))
 
 
 def change_package(result: SourceResult, **fields: object) -> SourceResult:

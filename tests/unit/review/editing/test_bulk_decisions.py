@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from fakes.lock_files import EDGE, MADE_UP, NULL, RELAY, every_verdict
+from fakes.other_roots import without_other_roots
 from fakes.pull_request import GAUGE, KILN, POLICY, build_change_review, build_change_store
 from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited
 
@@ -27,7 +28,7 @@ def test_single_hash_cycles_through_allowed_decisions() -> None:
     review = audited()
     steps = []
     for _ in range(3):
-        bulk = decide_next(review, edge(review), (), SUSPECT)
+        bulk = decide_next(without_other_roots(review), edge(review), (), SUSPECT)
         review = apply_choices(review, *bulk.decisions)
         steps.append(bulk.decisions)
 
@@ -38,7 +39,10 @@ def test_single_hash_cycles_through_allowed_decisions() -> None:
 def test_unknown_hash_yields_no_decision() -> None:
     review = audited()
 
-    assert decide_next(review, edge(review), (), HashKey.from_hash(EDGE.address, MADE_UP)).decisions == ()
+    assert (
+        decide_next(without_other_roots(review), edge(review), (), HashKey.from_hash(EDGE.address, MADE_UP)).decisions
+        == ()
+    )
 
 
 def test_range_applies_decision_only_where_allowed() -> None:
@@ -47,7 +51,9 @@ def test_range_applies_decision_only_where_allowed() -> None:
     confirmed = next(
         HashKey.from_hash(EDGE.address, row.hash) for row in edge(review).rows if row.verdict is Verdict.CONFIRMED
     )
-    bulk = decide_next(review, edge(review), (*keys, HashKey.from_hash(EDGE.address, MADE_UP)), confirmed)
+    bulk = decide_next(
+        without_other_roots(review), edge(review), (*keys, HashKey.from_hash(EDGE.address, MADE_UP)), confirmed
+    )
 
     locked = [key for key, row in zip(keys, edge(review).rows, strict=True) if row.locked]
     assert [key for key, _ in bulk.decisions] == locked
@@ -61,10 +67,10 @@ def test_finding_in_range_can_be_dropped_but_not_kept() -> None:
     provider = edge(review)
     keys = build_hash_keys(provider, provider.rows)
     confirmed = HashKey.from_hash(EDGE.address, EDGE.manifest)
-    dropped = apply_choices(review, *decide_next(review, provider, keys, confirmed).decisions)
-    kept = decide_next(dropped, edge(dropped), keys, confirmed)
+    dropped = apply_choices(review, *decide_next(without_other_roots(review), provider, keys, confirmed).decisions)
+    kept = decide_next(without_other_roots(dropped), edge(dropped), keys, confirmed)
 
-    assert (SUSPECT, Decision.DROP) in decide_next(review, provider, keys, confirmed).decisions
+    assert (SUSPECT, Decision.DROP) in decide_next(without_other_roots(review), provider, keys, confirmed).decisions
     assert {decision for _, decision in kept.decisions} == {Decision.KEEP}
     assert SUSPECT not in [key for key, _ in kept.decisions]
     assert "1 skipped: hashes that fail" in kept.summary
@@ -76,7 +82,7 @@ def test_decision_cycle_skips_ineligible_hashes() -> None:
     marked = (SUSPECT, confirmed)
     steps = []
     for _ in range(4):
-        bulk = decide_next(review, edge(review), marked, SUSPECT)
+        bulk = decide_next(without_other_roots(review), edge(review), marked, SUSPECT)
         review = apply_choices(review, *bulk.decisions)
         steps.append((bulk.decisions, bulk.summary))
 
@@ -93,7 +99,7 @@ def test_decision_cycle_skips_ineligible_hashes() -> None:
 
 def test_accept_adds_no_package_beside_a_bad_hash_and_counts_findings() -> None:
     review = audited()
-    bulk = accept_suggested(review, [edge(review)], review, list_all_keys(review))
+    bulk = accept_suggested(without_other_roots(review), [edge(review)], review, list_all_keys(review))
 
     assert review.find_withheld_suggestions(edge(review)).keys() == {EDGE.zh("linux_arm64"), EDGE.zh("darwin_amd64")}
     assert bulk.decisions == ()
@@ -106,7 +112,7 @@ def test_accept_all_summary_counts_providers() -> None:
 
     assert (
         "5 hashes for 1 provider; skipped 2 hashes"
-        in accept_suggested(review, review.providers, review, list_all_keys(review)).summary
+        in accept_suggested(without_other_roots(review), review.providers, review, list_all_keys(review)).summary
     )
 
 
@@ -116,7 +122,7 @@ def test_summary_reports_no_suggestions() -> None:
     )
 
     assert accept_suggested(
-        review, [review.get_provider(RELAY.address)], review, list_all_keys(review)
+        without_other_roots(review), [review.get_provider(RELAY.address)], review, list_all_keys(review)
     ) == BulkDecision(decisions=(), summary="no suggestions to add; 1 finding to review individually")
 
 
@@ -125,7 +131,7 @@ def test_summary_counts_unaudited_providers() -> None:
 
     assert (
         "6 providers not audited"
-        in accept_suggested(pending, pending.providers, pending, list_all_keys(pending)).summary
+        in accept_suggested(without_other_roots(pending), pending.providers, pending, list_all_keys(pending)).summary
     )
 
 
@@ -140,7 +146,10 @@ def test_bulk_accept_never_includes_findings() -> None:
 
     assert len(findings) == 2
     assert not findings & {
-        key for key, _ in accept_suggested(review, review.providers, review, list_all_keys(review)).decisions
+        key
+        for key, _ in accept_suggested(
+            without_other_roots(review), review.providers, review, list_all_keys(review)
+        ).decisions
     }
 
 
@@ -150,7 +159,7 @@ def test_hash_with_unknown_scheme_is_not_suggested() -> None:
     assert Hash("md5:x").text not in {
         key.hash
         for key, _ in accept_suggested(
-            review, [review.get_provider(NULL.address)], review, list_all_keys(review)
+            without_other_roots(review), [review.get_provider(NULL.address)], review, list_all_keys(review)
         ).decisions
     }
 
@@ -163,7 +172,7 @@ def make_key_change() -> tuple[Review, ProviderReview]:
 def test_key_change_disables_bulk_accept() -> None:
     review, provider = make_key_change()
     keys = build_hash_keys(provider, provider.rows)
-    dropped = decide_next(review, provider, keys, keys[0])
+    dropped = decide_next(without_other_roots(review), provider, keys, keys[0])
     kept = decide_next(apply_choices(review, *dropped.decisions), provider, keys, keys[0])
     single = decide_next(apply_choices(review, *dropped.decisions), provider, (), keys[0])
 
@@ -172,8 +181,11 @@ def test_key_change_disables_bulk_accept() -> None:
     assert "7 hashes" in kept.summary
     assert "“keep” skipped" in kept.summary
     assert single.decisions == ((keys[0], Decision.KEEP),)
-    assert accept_suggested(review, [provider], review, list_all_keys(review)).decisions == ()
-    assert "skipped 1 provider" in accept_suggested(review, [provider], review, list_all_keys(review)).summary
+    assert accept_suggested(without_other_roots(review), [provider], review, list_all_keys(review)).decisions == ()
+    assert (
+        "skipped 1 provider"
+        in accept_suggested(without_other_roots(review), [provider], review, list_all_keys(review)).summary
+    )
 
 
 def test_range_skips_additions_after_key_change() -> None:
@@ -182,7 +194,7 @@ def test_range_skips_additions_after_key_change() -> None:
     )
     gauge = review.get_provider(GAUGE.address)
     offered = [HashKey.from_hash(gauge.address, row.hash) for row in gauge.rows if not row.locked]
-    bulk = decide_next(review, gauge, offered, offered[0])
+    bulk = decide_next(without_other_roots(review), gauge, offered, offered[0])
 
     assert gauge.key_changed
     assert bulk.decisions == ()
@@ -193,17 +205,28 @@ def test_undisplayed_suggestions_are_not_accepted() -> None:
     review = audited()
     pending = not_audited()
 
-    assert accept_suggested(review, review.providers, None, list_all_keys(review)).decisions == ()
-    assert "no more suggestions" in accept_suggested(review, review.providers, pending, list_all_keys(review)).summary
-    assert "skipped 5" in accept_suggested(review, review.providers, pending, list_all_keys(review)).summary
+    assert accept_suggested(without_other_roots(review), review.providers, None, list_all_keys(review)).decisions == ()
+    assert (
+        "no more suggestions"
+        in accept_suggested(without_other_roots(review), review.providers, pending, list_all_keys(review)).summary
+    )
+    assert (
+        "skipped 5"
+        in accept_suggested(without_other_roots(review), review.providers, pending, list_all_keys(review)).summary
+    )
 
 
 def test_hidden_suggestions_are_skipped() -> None:
     review = audited()
-    new = [key for key, _ in accept_suggested(review, review.providers, review, list_all_keys(review)).decisions]
+    new = [
+        key
+        for key, _ in accept_suggested(
+            without_other_roots(review), review.providers, review, list_all_keys(review)
+        ).decisions
+    ]
 
-    some = accept_suggested(review, review.providers, review, list_all_keys(review) - {new[0]})
-    none = accept_suggested(review, review.providers, review, ())
+    some = accept_suggested(without_other_roots(review), review.providers, review, list_all_keys(review) - {new[0]})
+    none = accept_suggested(without_other_roots(review), review.providers, review, ())
 
     assert [key for key, _ in some.decisions] == new[1:]
     assert "1 hidden hash" in some.summary

@@ -6,6 +6,7 @@ from builders.conflicts import conflict_markers, make_conflict
 from builders.policies import policy, requirement, signed_by
 from builders.review_contexts import build_context
 from builders.reviews import HEADER, entry_text
+from fakes.other_roots import without_other_roots
 
 from lockwarden.core.conflicts.merge import MergeChoices
 from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict
@@ -28,7 +29,7 @@ def build_state(ours: Hash, theirs: Hash) -> ConflictState:
         )
         for side in conflict.sides
     )
-    resolution = resolve_conflict(conflict, reviews, MergeChoices())
+    resolution = resolve_conflict(conflict, list(map(without_other_roots, reviews)), MergeChoices())
     return ConflictState(conflict=conflict, resolved_file=ResolvedFile(resolution=resolution, after=None, review=None))
 
 

@@ -1,0 +1,109 @@
+"""What a repository knows about a release, and the question that a write asks about it."""
+
+from collections.abc import Iterable
+from enum import IntEnum, auto
+from typing import Self
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.manifests import is_manifest_hash
+from lockwarden.core.values import Hash
+
+
+class LockRecord(Struct, frozen=True, kw_only=True):
+    """The hashes that one or more lock files have for a release."""
+
+    hashes: frozenset[Hash]
+    paths: tuple[str, ...]
+    revision: str = ""
+    """Empty if the hashes are in the working tree."""
+    rules: ReviewContext | None = None
+    """The lock file's policy and approvals. They are loaded only if the record disagrees with a package."""
+
+
+class ReleaseEvidence(Struct, frozen=True, kw_only=True):
+    """Everything known about a release, apart from its audit. It can contradict a package, but never confirm one."""
+
+    records: tuple[LockRecord, ...]
+    cached: tuple[frozenset[Hash], ...]
+    """The origin registry's hashes, as each earlier run saw them."""
+    read_error: str = ""
+    """Why `records` may be incomplete."""
+    other_releases: frozenset[frozenset[Hash]] = frozenset()
+    """The hashes of the provider's other releases, which may explain a record."""
+
+    # The other fields are filled only if a record disagrees with a package.
+    committed: frozenset[frozenset[Hash]] = frozenset()
+    """The release's entries in the Git history that share a hash with such a record."""
+    further_audits: tuple[Audit, ...] = ()
+    """Audits of the release with the packages that the write itself does not need."""
+
+    @classmethod
+    def without_other_roots(cls, entry: LockedProvider, rules: ReviewContext) -> Self:
+        """This is enough for a hint, but not for a write."""
+        return cls(records=(), cached=tuple(state.hashes for state in rules.list_earlier_states(entry)))
+
+
+class NewPackages(Struct, frozen=True, kw_only=True):
+    """The packages that a write would let `init` install."""
+
+    audit: Audit
+    hashes: frozenset[Hash]
+    own_records: frozenset[frozenset[Hash]]
+    """What the edited lock file has for the release. The gate has stricter rules for those hashes."""
+
+    @classmethod
+    def select(
+        cls, hashes: Iterable[Hash], old: ProviderReview, rules: ReviewContext, others: Iterable[LockedProvider] = ()
+    ) -> Self:
+        """`old` has the hashes that stay locked. `others` are the lock file's other entries that the write replaces."""
+        assert old.audit is not None  # noqa: S101 - a command audits each release before it proposes a hash
+        release = old.address, old.entry.version
+        own = (entry for entry in (old.entry, *others) if (entry.address, entry.version) == release)
+        of_packages = (row.hash for row in old.rows if row.platforms)
+        return cls(
+            audit=old.audit,
+            hashes=find_unmatched_hashes(old, rules).intersection(hashes, of_packages),
+            own_records=frozenset(map(select_package_hashes, own)),
+        )
+
+
+class Answer(IntEnum):
+    """Whether a package is a replacement, from the least to the most serious."""
+
+    NOT_REPLACED = auto()
+    UNKNOWN = auto()
+    """These sources cannot tell, so running the command again would not help."""
+    UNCHECKED = auto()
+    """Unknown, because one of the origin registry's packages was not downloaded."""
+    REPLACED = auto()
+
+
+class Judgement(Struct, frozen=True):
+    answer: Answer
+    record: LockRecord | None = None
+    """The other lock files that lead to the answer, if any do."""
+
+
+def select_package_hashes(entry: LockedProvider) -> frozenset[Hash]:
+    """Return the entry's hashes that could match a package."""
+    return frozenset(hash_ for hash_ in entry.hash_set if hash_.usable and not is_manifest_hash(hash_))
+
+
+def find_unmatched_hashes(old: ProviderReview, rules: ReviewContext) -> frozenset[Hash]:
+    """Return the hashes of the packages that are neither locked nor approved."""
+    assert old.audit is not None  # noqa: S101 - an entry has new hashes only once it is audited
+
+    # Another hash of a package that is already locked lets `init` install nothing new.
+    harmless = set(old.entry.hash_set)
+    for result in old.audit.source_answers:
+        for package in result.packages:
+            if package.hashes & old.entry.hash_set:
+                harmless |= package.hashes
+
+    rows = (row for row in old.rows if row.hash not in harmless and not is_manifest_hash(row.hash))
+    return frozenset(row.hash for row in rows if rules.find_approval(old.entry, row.hash, row.platforms) is None)

@@ -1,0 +1,143 @@
+"""Read what all lock files of a repository record for one release.
+
+A repository can have a thousand lock files, but few different entries. Only one file is parsed for each entry.
+"""
+
+import os
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import cached_property
+from pathlib import Path
+
+from lockwarden.core.git.listing import ListedFile, list_commit_files, list_tracked_files
+from lockwarden.core.git.model import ObjectKind
+from lockwarden.core.git.objects import compute_object_id, read_all_small_blobs
+from lockwarden.core.git.repository import Repository
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.lockfile.read import MAX_BYTES, parse_lock_file
+from lockwarden.core.lockfile.second_reader import SecondReader
+from lockwarden.core.review.replacements.model import LockRecord, select_package_hashes
+from lockwarden.core.system.safe_open import read_regular_file
+from lockwarden.core.values import Hash, ProviderAddress, Version
+from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError
+from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
+from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_bytes
+from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
+
+_Contents = Mapping[str, bytes]
+"""Lock files by their absolute path."""
+
+
+class LockRecords:
+    """The selected lock files and those that Git tracks or, with `base`, those at that revision. Methods block."""
+
+    def __init__(
+        self,
+        repository: Repository | None,
+        selected: Sequence[LockFile],
+        second_reader: SecondReader,
+        base: Baseline | None = None,
+    ) -> None:
+        self._repository, self._selected, self._base = repository, selected, base
+        self._second_reader = second_reader
+        self.read_error = ""
+
+    def list_records(self, address: ProviderAddress, version: Version) -> tuple[LockRecord, ...]:
+        paths: defaultdict[tuple[str, frozenset[Hash]], list[str]] = defaultdict(list)
+        recorded: set[str] = set()
+        # A committed file counts only if the working tree's has no hashes for the release. Deleting hides nothing.
+        for revision, contents in self._contents.items():
+            for entry, names in self._find_entries(contents, address, mention=str(version)):
+                hashes = select_package_hashes(entry)
+                unrecorded = set(names) - recorded
+                if entry.version == version and hashes and unrecorded:
+                    paths[revision, hashes] += unrecorded
+                    recorded |= unrecorded
+        return tuple(
+            LockRecord(hashes=hashes, paths=_format_paths(names), revision=revision)
+            for (revision, hashes), names in paths.items()
+        )
+
+    def list_entries(self, address: ProviderAddress) -> list[LockedProvider]:
+        """Return the provider's different entries, whatever their version."""
+        return [entry for contents in self._contents.values() for entry, _ in self._find_entries(contents, address)]
+
+    def _find_entries(
+        self, contents: _Contents, address: ProviderAddress, mention: str = ""
+    ) -> Iterator[tuple[LockedProvider, list[str]]]:
+        """Yield each different entry whose text contains `mention`, with the files that have it."""
+        label = f'"{address}"'.encode()
+        paths_by_block = defaultdict(list)
+        for path, data in contents.items():
+            if (start := data.find(label)) >= 0:
+                paths_by_block[data[start : data.find(b"\n}", data.rfind(label))]].append(path)
+        for block, paths in paths_by_block.items():
+            if mention.encode() in block:
+                entries = (self._parse(path, contents[path], address) for path in paths)
+                if entry := next(filter(None, entries), None):
+                    yield entry, paths
+
+    def _parse(self, path: str, data: bytes, address: ProviderAddress) -> LockedProvider | None:
+        # `check` reports an unreadable lock file. It must not stop a write to another one.
+        try:
+            return parse_lock_file(data, path=path, second_reader=self._second_reader).provider(address)
+        except LockFileError:
+            return None
+
+    @cached_property
+    def _contents(self) -> dict[str, _Contents]:
+        """The files by revision, starting with the working tree."""
+        on_disk = {os.path.abspath(file.path): file.data for file in self._selected}  # noqa: PTH100 - keep symlinks
+        contents: dict[str, _Contents] = {"": on_disk}
+        repository = self._repository
+        if repository is None:
+            return contents
+        try:
+            if self._base is not None:
+                return {self._base.base: _read_commit(repository, self._base.tip.id, {})}
+            for path, file in _locate(list_tracked_files(repository.git, is_lock_file), repository):
+                if path not in on_disk:
+                    on_disk[path] = _read_file(path, file.kind)
+            with suppress(UnknownRevisionError):  # There is no commit yet.
+                contents[HEAD] = _read_commit(repository, repository.resolve_commit(HEAD).id, on_disk)
+        except GitError as error:
+            self.read_error = error.message
+        return contents
+
+
+def _locate(files: Iterable[ListedFile], repository: Repository) -> Iterator[tuple[str, ListedFile]]:
+    prefix = repository.root_prefix
+    return ((prefix + os.fsdecode(file.path), file) for file in files if is_lock_file(file.path))
+
+
+def _read_file(path: str, kind: ObjectKind) -> bytes:
+    """Return nothing for a file that is missing or unreadable."""
+    with suppress(OSError, LockFileError):
+        if kind is ObjectKind.FILE:
+            return read_regular_file(path, follow=False, max_bytes=MAX_BYTES + 1) or b""
+        return read_lock_file_bytes(Path(path))
+    return b""
+
+
+def _read_commit(repository: Repository, commit: str, on_disk: _Contents) -> _Contents:
+    """Return the commit's lock files that differ from those on disk. Raises GitError."""
+    ids = {}
+    for path, file in _locate(list_commit_files(repository.git, commit, is_lock_file), repository):
+        is_unchanged = path in on_disk and compute_object_id("blob", on_disk[path], like=file.id) == file.id
+        if file.kind is ObjectKind.FILE and not is_unchanged:
+            ids[path] = file.id
+    blobs = read_all_small_blobs(repository.git, list(ids.values()), operation="read the other lock files")
+    return {path: blobs[id_] for path, id_ in ids.items() if id_ in blobs}
+
+
+def _format_paths(paths: Iterable[str]) -> tuple[str, ...]:
+    prefix = f"{Path.cwd()}/"
+    names = []
+    for path in sorted(paths):
+        # `relpath` is slow, and most paths are below the current directory.
+        if path.startswith(prefix):
+            names.append(path.removeprefix(prefix))
+        else:
+            names.append(os.path.relpath(path))
+    return tuple(names)
