@@ -5,7 +5,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.release_evidence import EvidenceCollector
 from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedError, FixTarget, SignerRefusedError
 from lockwarden.core.fix.releases import Releases
-from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.classification import find_pinned_namesakes
 from lockwarden.core.review.gate.decision import decide_write
@@ -21,6 +21,14 @@ from lockwarden.core.review.gate.new_packages import select_repaired
 from lockwarden.core.review.gate.old_entries import check_kept_release
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ProviderAddress
+
+
+class ContradictedError(FixRefusedError):
+    """Another lock file shows that the release was replaced."""
+
+    def __init__(self, refusal: Refusal) -> None:
+        super().__init__(refusal.message, hint=refusal.hint)
+        self.original_hashes = tuple(LockedHash(hash=hash_, line=0) for hash_ in sorted(refusal.original_hashes))
 
 
 def refuse_early(current: ProviderReview, tampering: Tampering, target: FixTarget, releases: Releases) -> None:
@@ -78,6 +86,8 @@ def _list_pinned_namesakes(address: ProviderAddress, target: FixTarget) -> tuple
 
 
 def _build_error(refusal: Refusal) -> FixRefusedError:
+    if refusal.original_hashes:
+        return ContradictedError(refusal)
     if refusal.kind is RefusalKind.INCOMPLETE:
         return FixIncompleteError(refusal.message, hint=refusal.hint)
     if refusal.kind is RefusalKind.SIGNER:

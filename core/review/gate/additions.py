@@ -31,7 +31,8 @@ def find_withheld_hashes(
 ) -> dict[Hash, Refusal]:
     """Return the proposed hashes that must not be added, each with the reason. The root's own reasons come first."""
     own = _find_own_refusals(proposal)
-    return own | {hash_: refusal for hash_, refusal in contradicted.items() if hash_ not in own}
+    others = proposal.entry.hash_set - own.keys()
+    return own | {hash_: refusal for hash_, refusal in contradicted.items() if hash_ in others}
 
 
 def _find_own_refusals(proposal: Addition | Merge | Repair) -> dict[Hash, Refusal]:

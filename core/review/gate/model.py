@@ -32,6 +32,8 @@ class Refusal(Struct, frozen=True):
     message: str
     hint: str = ""
     kind: RefusalKind = RefusalKind.REVIEW
+    original_hashes: frozenset[Hash] = frozenset()
+    """What another lock file has for a release that was replaced."""
 
 
 class Ruling(Struct, frozen=True, kw_only=True):

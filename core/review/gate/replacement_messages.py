@@ -19,7 +19,11 @@ _MAX_NAMED_FILES: Final = 3
 def build_refusals(judgements: Mapping[Hash, Judgement], provider: ProviderReview) -> dict[Hash, Refusal]:
     """Return the hashes that must not be added, each with the reason."""
     refused = {hash_: judgement for hash_, judgement in judgements.items() if judgement.answer >= Answer.UNCHECKED}
-    return {hash_: _build_refusal(judgement, provider) for hash_, judgement in refused.items()}
+    refusals = {hash_: _build_refusal(judgement, provider) for hash_, judgement in refused.items()}
+    # The committed hashes of an emptied entry stop counting once it has any hash, so a second run would add the rest.
+    if refusals and not provider.entry.protects:
+        return dict.fromkeys((row.hash for row in provider.rows), next(iter(refusals.values())))
+    return refusals
 
 
 def _build_refusal(judgement: Judgement, provider: ProviderReview) -> Refusal:
@@ -36,7 +40,7 @@ def _build_refusal(judgement: Judgement, provider: ProviderReview) -> Refusal:
     if record.revision:
         accept = "first commit the removal of the old hashes"
     hint = _suggest_inquiry(provider) + f". To accept the new package, {accept}"
-    return Refusal(_describe_replacement(record, provider), hint, RefusalKind.REPLACED)
+    return Refusal(_describe_replacement(record, provider), hint, RefusalKind.REPLACED, record.hashes)
 
 
 def _describe_replacement(record: LockRecord, provider: ProviderReview) -> str:

@@ -205,7 +205,7 @@ def _compare_release(provider: ProviderReview, audit: Audit, review: Review) -> 
         ]
         doubt = ""
         if status.needs_reason and not all(approvals):
-            doubt = _find_doubt(package, provider, audit, context)
+            doubt = _find_doubt(package, provider, audit, review)
         yield MirrorPackage(
             provider=provider,
             platforms=(package.platform,),
@@ -224,7 +224,7 @@ def _compare_release(provider: ProviderReview, audit: Audit, review: Review) -> 
         yield MirrorPackage(provider=provider, platforms=platforms, status=MirrorStatus.MISSING, detail=detail)
 
 
-def _find_doubt(package: PackageFacts, provider: ProviderReview, audit: Audit, context: ReviewContext) -> str:
+def _find_doubt(package: PackageFacts, provider: ProviderReview, audit: Audit, review: Review) -> str:
     """Return why the mirror's own package may have replaced a locked one, or an empty string."""
     if package.hashes & provider.entry.hash_set:
         return ""
@@ -232,15 +232,17 @@ def _find_doubt(package: PackageFacts, provider: ProviderReview, audit: Audit, c
     # A locked build that the mirror still serves has not been replaced, although the origin does not know it.
     mirrored = find_mirrored_hashes(audit)
     rows = tuple(row for row in provider.rows if not (row.locked and row.hash in mirrored))
+    evidence = review.evidence[provider.address]
+    evidence = replace(evidence, other_releases=evidence.other_releases | {mirrored})
 
     # An approved hash is no finding, so the gate does not notice that its package is gone.
-    rules = context.proposed or context
+    rules = review.context.proposed or review.context
     for row in rows:
         is_unconfirmed = row.locked and row.verdict is not Verdict.CONFIRMED
         if is_unconfirmed and rules.find_approval(provider.entry, row.hash, frozenset({package.platform})):
             return "another build was approved and locked, and this mirror does not serve it"
 
-    replacements = find_possible_replacements(replace(provider, rows=rows), context)
+    replacements = find_possible_replacements(replace(provider, rows=rows), review.context, evidence)
     return next((replacements[hash_].message for hash_ in sorted(package.hashes) if hash_ in replacements), "")
 
 

@@ -39,7 +39,7 @@ def test_swapped_package_needs_the_flag(release: Release, lockwarden: Lockwarden
     original = path.read_text()
     options = ("--source", MIRROR, "--platform", LINUX)
     assert "lockwarden lock" not in lockwarden.run("check", *options, folder=tmp_path, expected=1).out
-    assert ACCEPT in lockwarden.run("lock", *options, folder=tmp_path, expected=3).err
+    assert ACCEPT in lockwarden.run("lock", *options, folder=tmp_path, expected=1).err
     assert path.read_text() == original
     lockwarden.run("lock", *options, ACCEPT, folder=tmp_path, expected=3)
     assert release.packages[LINUX].h1 in path.read_text()

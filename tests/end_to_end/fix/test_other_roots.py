@@ -146,6 +146,7 @@ def test_h1_from_a_trusted_mirror_may_be_an_own_build(project: Project, was_publ
         project.check("dev")
     project.write({f"dev/{POLICY}": TRUSTED_MIRROR})
     project.publish("old", REPLACED)
+    roots.served = project.releases[REPLACED]
     assert UNKNOWN in list_codes(lock(roots).out)
     assert roots.accepts_linux is not was_published
 

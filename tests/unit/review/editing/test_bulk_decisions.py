@@ -118,7 +118,10 @@ def test_accept_all_summary_counts_providers() -> None:
 
 def test_summary_reports_no_suggestions() -> None:
     review = apply_choices(
-        audited(), *accept_suggested(audited(), audited().providers, audited(), list_all_keys(audited())).decisions
+        audited(),
+        *accept_suggested(
+            without_other_roots(audited()), audited().providers, audited(), list_all_keys(audited())
+        ).decisions,
     )
 
     assert accept_suggested(
@@ -173,7 +176,7 @@ def test_key_change_disables_bulk_accept() -> None:
     review, provider = make_key_change()
     keys = build_hash_keys(provider, provider.rows)
     dropped = decide_next(without_other_roots(review), provider, keys, keys[0])
-    kept = decide_next(apply_choices(review, *dropped.decisions), provider, keys, keys[0])
+    kept = decide_next(without_other_roots(apply_choices(review, *dropped.decisions)), provider, keys, keys[0])
     single = decide_next(apply_choices(review, *dropped.decisions), provider, (), keys[0])
 
     assert {decision for _, decision in dropped.decisions} == {Decision.DROP}
