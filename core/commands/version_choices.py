@@ -1,7 +1,7 @@
 """List the versions that `upgrade` could lock for a provider, and why it would refuse some."""
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from typing import Final
 
@@ -13,6 +13,7 @@ from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.fix.model import FixRefusedError, FixTarget, Upgrade
+from lockwarden.core.fix.previous_entries import find_starting_version
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.targets import load_targets
 from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
@@ -21,9 +22,10 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.signer_rules import has_other_signer
 from lockwarden.core.review.checks.denials import check_denied_signers
 from lockwarden.core.review.checks.release_age import check_release_age
-from lockwarden.core.review.constraint_conflicts import LocatedConstraint, can_edit_all
+from lockwarden.core.review.constraint_conflicts import can_edit_all
 from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.values import ProviderAddress, Severity, Version
+from lockwarden.core.values.candidate_versions import list_candidates
 
 _INSPECTED_PER_LANDMARK: Final = 6
 """The signer and the age cost requests, so they are checked only near the latest, allowed and locked versions."""
@@ -41,6 +43,7 @@ async def list_version_choices(
     groups = plan_audit(((target.lock_file, target.context) for target in targets), options, runtime)
     newest_allowed: dict[Version, list[str]] = {}
     obstacles: dict[Version, dict[Obstacle, list[str]]] = {}
+    offered: set[Version] = set()
     async with open_runners(groups, options, ignore_event) as runners:
         for group, runner in runners:
             releases = Releases(runner, group.sources, group.settings)
@@ -52,14 +55,17 @@ async def list_version_choices(
                     newest_allowed.setdefault(allowed, []).append(lock_file.path)
                 await _inspect_releases(address, target, releases, available, allowed)
                 constraints = target.locate_constraints(address)
+                candidates = list_candidates(available, find_starting_version(address, target))
+                offered.update(candidates)
+                editable = {version for version in candidates if can_edit_all(constraints, version)}
                 for version in available:
                     found = obstacles.setdefault(version, {})
-                    in_configuration = _iter_constraint_obstacles(address, version, target, constraints)
+                    in_configuration = _iter_constraint_obstacles(address, version, target, editable)
                     for obstacle in (*in_configuration, *_iter_obstacles(address, version, target, releases)):
                         found.setdefault(obstacle, []).append(lock_file.path)
 
     versions = sorted(obstacles, reverse=True)
-    latest = next((version for version in versions if not version.prerelease), None)
+    latest = next((version for version in versions if version in offered), None)
     return tuple(
         VersionChoice(
             version=version,
@@ -101,13 +107,13 @@ async def _inspect_releases(
 
 
 def _iter_constraint_obstacles(
-    address: ProviderAddress, version: Version, target: FixTarget, constraints: Sequence[LocatedConstraint]
+    address: ProviderAddress, version: Version, target: FixTarget, editable: Collection[Version]
 ) -> Iterator[Obstacle]:
     if target.requirements.find_unknown_constraint(address) is not None:
         yield Obstacle.UNKNOWN_CONSTRAINT
     if may_allow(target.requirements, target.client, address, version):
         return
-    if not version.prerelease and can_edit_all(constraints, version):
+    if version in editable:
         yield Obstacle.NEEDS_EDIT
     else:
         yield Obstacle.EXCLUDED

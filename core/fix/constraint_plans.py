@@ -19,7 +19,8 @@ from lockwarden.core.fix.constraint_users import OtherUsers, Reason, describe_ro
 from lockwarden.core.fix.groups import find_connected
 from lockwarden.core.fix.jobs import FixJob
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
-from lockwarden.core.fix.versions import Selection, find_starting_version, select_version
+from lockwarden.core.fix.previous_entries import find_starting_version
+from lockwarden.core.fix.versions import Selection, select_version
 from lockwarden.core.reports.model.edits import ConstraintEdit, FileEdit
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.constraint_conflicts import EditFacts, find_edit_obstacle
@@ -89,10 +90,7 @@ class _Move:
             return False
         if not may_lower and any(is_below(site.literal.value, version) for site in self.editable.values()):
             return False
-        # An edited pin would allow any pre-release.
-        edits = {}
-        if not version.prerelease or version == self._upgrade.version:
-            edits = {site: edit_constraint(site.literal.value, version) for site in self.editable.values()}
+        edits = {site: edit_constraint(site.literal.value, version) for site in self.editable.values()}
         return self.combine_constraints(edits).allows(version)
 
     def combine_constraints(self, edits: Mapping[ConstraintSite, str]) -> VersionConstraints:

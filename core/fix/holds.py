@@ -12,6 +12,7 @@ from lockwarden.core.review.constraint_conflicts import (
     locate_constraints,
 )
 from lockwarden.core.values import Version
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.levels import Level
 
@@ -22,8 +23,7 @@ async def find_hold(
     """Return the constraints that exclude the newer releases within the level, or None if there is no such release."""
     # No constraint is to blame for a denied version, and the report must not offer one.
     denied = DeniedVersions(entry.address, target, releases)
-    newer = await _list_newer(entry, selected, target, releases)
-    newer = [version for version in newer if upgrade.level.allows(entry.version, version)]
+    newer = await _list_newer(entry, selected, target, releases, upgrade.level)
     newest, next_step = await denied.find_first_undenied(newer), await denied.find_first_undenied(newer[::-1])
     if newest is None or next_step is None:
         return None
@@ -56,11 +56,13 @@ async def find_beyond_level(
     return await DeniedVersions(entry.address, target, releases).find_first_undenied(beyond)
 
 
-async def _list_newer(entry: LockedProvider, than: Version, target: FixTarget, releases: Releases) -> list[Version]:
+async def _list_newer(
+    entry: LockedProvider, than: Version, target: FixTarget, releases: Releases, level: Level = Level.MAJOR
+) -> list[Version]:
     if target.is_unused(entry.address):
         return []
     available = await releases.list_versions(entry.address)
-    return [version for version in available if version > than and not version.prerelease]
+    return list_candidates(available, entry.version, level=level, above=than)
 
 
 def _list_excluding(entry: LockedProvider, target: FixTarget, version: Version) -> list[LocatedConstraint]:

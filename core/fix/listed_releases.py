@@ -18,7 +18,9 @@ from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.listing.model import Column, ListedRelease, ListingNote
 from lockwarden.core.review.listing.signers import identify_signers
 from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.levels import Level
 
 
 async def query_sources(entries: Collection[LockedProvider], releases: Releases) -> None:
@@ -81,9 +83,12 @@ async def _add_latest(row: ListedRelease, target: FixTarget, releases: Releases)
     available = await releases.list_versions(row.provider)
     if not available:
         return row
-    latest = next((version for version in available if not version.prerelease), available[0])
+    # If the provider has no stable release yet, its newest pre-release is the latest version for every root.
+    latest = available[0]
+    if list_candidates(available, locked=None):
+        latest = list_candidates(available, row.version)[0]
     denied = DeniedVersions(row.provider, target, releases)
-    same_major = [version for version in available if version.major == row.version.major and not version.prerelease]
+    same_major = list_candidates(available, row.version, level=Level.MINOR)
     return replace(
         row,
         latest=latest,

@@ -8,6 +8,7 @@ from typing import Final
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Problem, SourceKind
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, MirrorLag, Upgrade
+from lockwarden.core.fix.previous_entries import find_starting_version
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
@@ -31,6 +32,7 @@ from lockwarden.core.review.constraint_conflicts import (
 from lockwarden.core.review.version_advice import warn_about_downgrade
 from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.constraints import Operator, VersionConstraints
 from lockwarden.core.values.hints import add_roots, join_sentences, quote_command, record_plan
@@ -222,7 +224,7 @@ def build_all_denied_error(
     constraints = target.locate_constraints(address)
 
     # The hint names no version, because a denied key may have signed those outside the constraints too.
-    others = select_allowed((), undenied)
+    others = list_candidates(undenied, find_starting_version(address, target))
     wanted = "allowed version that is not denied"
     entry = target.lock_file.entry(address)
     nearby = [version for version in others if entry is not None and version.major == entry.version.major]
@@ -340,9 +342,8 @@ async def find_mirror_lag(
         return MirrorLag(message="only the mirror listed versions, and the origin registry did not", hint="")
 
     mirrored = await releases.list_versions(address)
-    newer = [version for version in published if version > selected and version not in mirrored]
-    newer = [version for version in newer if upgrade.level.allows(selected, version)]
-    newer = select_allowed((), [item for item in newer if not target.context.policy.find_denial(address, item)])
+    newer = list_candidates(published, selected, level=upgrade.level, above=selected)
+    newer = [item for item in newer if item not in mirrored and not target.context.policy.find_denial(address, item)]
     if not newer:
         return None
     constraints = target.locate_constraints(address)

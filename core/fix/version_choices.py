@@ -24,7 +24,7 @@ class Obstacle(StrEnum):
 class VersionChoice(Struct, frozen=True, kw_only=True):
     version: Version
     is_latest: bool
-    """Whether this is the newest version that is not a pre-release."""
+    """Whether this is the newest candidate of any of the roots."""
     newest_allowed_in: tuple[str, ...]
     """The lock files for which `upgrade` would choose this version."""
     obstacles: Mapping[Obstacle, Sequence[str]]

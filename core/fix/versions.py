@@ -26,14 +26,16 @@ from lockwarden.core.fix.missing_versions import (
     name_hidden_directory,
 )
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
+from lockwarden.core.fix.previous_entries import find_equivalent_entry, find_starting_version
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.constraints import Term, VersionConstraints
+from lockwarden.core.values.levels import Level
 
 
 class Selection(NamedTuple):
@@ -150,7 +152,7 @@ class _Selector:
             self._check_requested(self._upgrade.version, available)
             return self._upgrade.version
 
-        allowed = list(filter(self._is_candidate, available))
+        allowed = self._list_allowed(available, self._level)
         if not allowed:
             raise self._explain_no_candidate(available, denials)
         if self.previous is None:
@@ -163,15 +165,16 @@ class _Selector:
         self._require_recorded_bounds(self.previous, version)
         return version
 
-    def _is_candidate(self, version: Version) -> bool:
-        return self._level.allows(self._start, version) and self._allows(version)
+    def _list_allowed(self, versions: Iterable[Version], level: Level = Level.MAJOR) -> list[Version]:
+        candidates = list_candidates(versions, self._start, level=level, terms=self._readable.terms)
+        return list(filter(self._allows, candidates))
 
     def _explain_no_candidate(
         self, available: Sequence[Version], denials: Mapping[Version, Problem]
     ) -> FixRefusedError:
-        if beyond_level := list(filter(self._allows, available)):
+        if beyond_level := self._list_allowed(available):
             return build_level_error(self._address, self._upgrade or Upgrade(), beyond_level[-1])
-        if denied := list(filter(self._allows, denials)):
+        if denied := self._list_allowed(denials):
             return build_all_denied_error(self._address, self._target, denials[denied[0]], available, self._upgrade)
         return build_no_match_error(self._address, self._target, available)
 
@@ -226,7 +229,7 @@ class _Selector:
         if self._upgrade is None or self._upgrade.version is not None:
             return ()
         newer = (version for version in listed if version > selected and version != self._start)
-        return tuple(version for version in newer if self._is_candidate(version) and self._denied.get_known(version))
+        return tuple(version for version in self._list_allowed(newer, self._level) if self._denied.get_known(version))
 
     def _is_denied(self, previous: LockedProvider) -> bool:
         return self._denied.get_known(previous.version) is not None
@@ -300,24 +303,6 @@ class _Selector:
         if is_unchanged:
             return self.previous.constraints
         return str(VersionConstraints.from_terms((*kept, *self._readable.terms)))
-
-
-def find_starting_version(address: ProviderAddress, target: FixTarget) -> Version | None:
-    """Return the version that `--level` measures the step from. Deleting an entry does not lift that limit."""
-    entry = target.lock_file.entry(address) or find_equivalent_entry(address, target)
-    if entry is None and target.committed is not None:
-        entry = target.committed.provider(address)
-    if entry is None:
-        return None
-    return entry.version
-
-
-def find_equivalent_entry(address: ProviderAddress, target: FixTarget) -> LockedProvider | None:
-    """Return the provider's entry for the other default registry, unless the configuration needs both."""
-    for other in iter_equivalent_addresses(address):
-        if not target.list_requirements(other):
-            return target.lock_file.provider(other)
-    return None
 
 
 def collect_terms(requirements: Iterable[ProviderRequirement]) -> list[Term]:

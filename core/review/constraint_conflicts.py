@@ -13,8 +13,9 @@ from lockwarden.core.tfconfig.names import is_configuration
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.constraint_edits import can_be_edited_for
-from lockwarden.core.values.constraints import Operator, VersionConstraints
+from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hints import add_roots
 from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import ANY_VERSION, LockVersion
@@ -244,9 +245,7 @@ def _combine(constraints: Iterable[LocatedConstraint]) -> VersionConstraints:
 
 def _select_candidates(constraints: Iterable[LocatedConstraint], versions: Iterable[Version]) -> list[Version]:
     """Leave out the pre-releases that no constraint names exactly, because `init` never selects them."""
-    terms = (term for located in constraints for term in located.constraints.terms)
-    exact = {term.boundary for term in terms if term.operator is Operator.EQUAL}
-    return [version for version in versions if not version.prerelease or version in exact]
+    return list_candidates(versions, locked=None, terms=_combine(constraints).terms)
 
 
 def _find_conflict(constraints: Sequence[LocatedConstraint], candidates: Sequence[Version]) -> list[LocatedConstraint]:

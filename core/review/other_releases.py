@@ -18,6 +18,7 @@ from lockwarden.core.review.constraint_conflicts import can_edit_all, select_all
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.version_advice import prefer_locked_major, warn_about_downgrade
 from lockwarden.core.values import ProblemCode, Severity, Version
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hints import join_sentences
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
@@ -47,7 +48,8 @@ class ReleaseSearch:
         allowed = prefer_locked_major(select_allowed(self._constraints, versions), entry.version)
         self.allowed = sorted(self._order_by_recorded_constraints(allowed), key=self._exceeds_level)
         """The versions that the configuration allows, best first."""
-        self._excluded = [version for version in select_allowed((), versions) if version not in self.allowed]
+        locked = dict(context.hints.constraints.locked_versions).get(entry.address, entry.version)
+        self._excluded = [version for version in list_candidates(versions, locked) if version not in self.allowed]
 
     @classmethod
     def start(

@@ -16,6 +16,7 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform, ProblemCode, Version
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, LockVersion, suggest_unhiding
 
@@ -119,7 +120,7 @@ def suggest_version_for(
         return reason + LockVersion(entry.address, allowed[0]).offer()
 
     # 3. Only the user can decide to allow another version.
-    if releases := select_allowed((), suitable):
+    if releases := list_candidates(suitable, entry.version):
         version = prefer_locked_major(releases, entry.version)[0]
         excluding = [located for located in constraints if not located.allows(version)]
         places = describe_constraints(excluding, _MAX_NAMED)

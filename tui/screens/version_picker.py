@@ -16,6 +16,7 @@ from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.values import Severity, Version
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import LockVersion
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
@@ -119,8 +120,8 @@ def _find_suggested(suggested: LockVersion, locked: Version, choices: Sequence[V
         return next((choice.version for choice in choices if choice.version == suggested.version), None)
     if suggested.level is Level.MAJOR:
         return None
-    usable = (choice.version for choice in choices if not choice.obstacles and not choice.version.prerelease)
-    return next((version for version in usable if suggested.level.allows(locked, version)), None)
+    usable = (choice.version for choice in choices if not choice.obstacles)
+    return next(iter(list_candidates(usable, locked, level=suggested.level)), None)
 
 
 def render_choice(choice: VersionChoice, locked: Version, root_count: int, width: int = _MAX_ROW_WIDTH) -> Content:

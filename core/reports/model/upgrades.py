@@ -16,6 +16,7 @@ from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.release_notes import find_release_notes
 from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.candidate_versions import list_candidates
 
 MAJOR: Final = "major"
 _MAX_NAMED_ROOTS: Final = 2
@@ -153,7 +154,7 @@ def list_constraint_changes(group: ReleaseGroup) -> tuple[tuple[str, str], ...]:
 
 def _find_newer_version(audits: Iterable[Audit], version: Version, group: ReleaseGroup) -> Version | None:
     listed = (other for audit in audits for result in audit.source_answers for other, _ in result.versions or ())
-    newer = [other for other in listed if other > version and not other.prerelease]
+    newer = list_candidates(listed, version, above=version)
     # The signer of a newer version is unknown here, so a rule about a key rules it out too.
     contexts = (entry.review.context for entry in group.entries)
     policies = {

@@ -40,6 +40,7 @@ from lockwarden.core.values import (
     Severity,
     Version,
 )
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import POPULARITY, by_popularity
@@ -298,7 +299,8 @@ def _report_missing_version(
     newest = ", ".join(str(candidate) for candidate in sorted(set(versions.versions), reverse=True)[:_MAX_EXAMPLES])
     available = f"Latest versions: {newest}" if newest else "No versions are available"
     hint = "check whether the release was withdrawn or comes from another registry"
-    latest = max((candidate for candidate in versions.versions if not candidate.prerelease), default=None)
+    # These hints edit no constraint, so they cannot lead to another pre-release.
+    latest = max(list_candidates(versions.versions, locked=None), default=None)
     if latest is not None and latest < version:
         # `--upgrade` lowers a version only if it is given one.
         hint += ". If it was withdrawn and you accept a downgrade, " + LockVersion(address, latest).offer()
