@@ -269,6 +269,19 @@ def build_downgrade_error(address: ProviderAddress, locked: Version, older: Vers
     )
 
 
+def build_default_error(
+    address: ProviderAddress, locked: Version, older: Version, variables: Sequence[str]
+) -> FixRefusedError:
+    """Explain why a constraint that depends on the defaults of root variables does not lower the version."""
+    names = " and ".join(f"`var.{name}`" for name in variables)
+    settings = " and ".join(f"`TF_VAR_{name}`" for name in variables)
+    return FixRefusedError(
+        f"the default of {names} would require a downgrade from {locked} to {older}",
+        hint=f"if your pipeline overrides the default, set {settings} to any value for Lockwarden. "
+        "If you accept the downgrade, " + LockVersion(address, older).offer(),
+    )
+
+
 async def blame_lagging_mirror(
     error: NoMatchingVersionError,
     address: ProviderAddress,

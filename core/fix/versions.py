@@ -15,6 +15,7 @@ from lockwarden.core.fix.missing_versions import (
     NoMatchingVersionError,
     blame_lagging_mirror,
     build_all_denied_error,
+    build_default_error,
     build_denied_error,
     build_downgrade_error,
     build_forbidden_error,
@@ -31,6 +32,7 @@ from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.repair_rules import may_allow
+from lockwarden.core.review.version_advice import read_recorded_bounds
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates
@@ -95,7 +97,7 @@ async def select_version(
         selector.format_constraints(version),
         too_new,
         denied=selector.list_denied_above(version, await releases.list_versions(address)),
-        warnings=(*selector.warn_about_unknown(version), *selector.warn_about_variable(version)),
+        warnings=selector.warn_about_unknown(version),
     )
 
     # 5. The user did not ask for a major upgrade, so name the way to avoid it.
@@ -152,6 +154,7 @@ class _Selector:
             self._check_requested(self._upgrade.version, available)
             return self._upgrade.version
 
+        self._refuse_downgrade_to_default(available)
         allowed = self._list_allowed(available, self._level)
         if not allowed:
             raise self._explain_no_candidate(available, denials)
@@ -197,17 +200,19 @@ class _Selector:
         reason = self._unknown.describe(self._target.format_path)
         return (f"{reason}, so `init` may reject version {version}. Test it with `init -lockfile=readonly`",)
 
-    def warn_about_variable(self, version: Version) -> tuple[str, ...]:
-        """A pipeline can override a variable with `-var`, and the newer locked version suggests that it does."""
-        is_downgrade = self.previous is not None and version < self.previous.version
-        uses_variable = any(requirement.uses_variable for requirement in self._target.list_requirements(self._address))
-        if not is_downgrade or not uses_variable:
-            return ()
-        warning = (
-            "this downgrade follows a constraint that comes from a variable. If your pipeline sets that variable, "
-            "restore the lock file, and set `TF_VAR_name` for Lockwarden"
-        )
-        return (warning,)
+    def _refuse_downgrade_to_default(self, available: Sequence[Version]) -> None:
+        """A pipeline can override a default with `-var`, and the newer locked version suggests that it does."""
+        if self._start is None:
+            return
+        variables: set[str] = set()
+        for requirement in self._target.list_requirements(self._address):
+            if not _allow(collect_terms([requirement]), self._start):
+                variables |= requirement.default_variables
+        if not variables:
+            return
+        allowed = self._list_allowed(available)
+        if allowed and allowed[0] < self._start:
+            raise build_default_error(self._address, self._start, allowed[0], sorted(variables))
 
     def _require_recorded_bounds(self, previous: LockedProvider, version: Version) -> None:
         """An upgrade obeys the bounds that may come from an unread part. A repair follows the readable ones."""
@@ -218,7 +223,7 @@ class _Selector:
             raise build_recorded_bound_error(self._target, previous, version)
 
     def _list_recorded_bounds(self, previous: LockedProvider) -> set[Term]:
-        recorded = set(VersionConstraints.parse(previous.constraints).terms)
+        recorded = set(read_recorded_bounds(previous).terms)
         # The unread part may repeat an edited term. That risk is taken only if the locked version cannot stay.
         if self.may_allow(previous.version) and not self._is_denied(previous):
             return recorded

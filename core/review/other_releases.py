@@ -16,10 +16,9 @@ from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.constraint_conflicts import can_edit_all, select_allowed
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.version_advice import prefer_locked_major, warn_about_downgrade
+from lockwarden.core.review.version_advice import prefer_locked_major, read_recorded_bounds, warn_about_downgrade
 from lockwarden.core.values import ProblemCode, Severity, Version
 from lockwarden.core.values.candidate_versions import list_candidates
-from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hints import join_sentences
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
 from lockwarden.core.values.remedies import ANY_VERSION, NO_RELEASE_HINT, LockVersion, PinKey
@@ -77,7 +76,7 @@ class ReleaseSearch:
         """The lock file also records the constraints of modules that were not read."""
         if self._context.hints.constraints.required.get_constraints(self._entry.address) is not None:
             return list(allowed)
-        recorded = VersionConstraints.parse(self._entry.constraints)
+        recorded = read_recorded_bounds(self._entry)
         return sorted(allowed, key=lambda version: not recorded.allows(version))
 
     def _exceeds_level(self, version: Version) -> bool:

@@ -153,5 +153,14 @@ def warn_about_downgrade(version: Version, locked: Version, undenied: Iterable[V
 
 def _prefer_recorded_constraints(allowed: Sequence[Version], entry: LockedProvider) -> Version:
     """The lock file also records the constraints of modules that were not read."""
-    recorded = VersionConstraints.parse(entry.constraints)
+    recorded = read_recorded_bounds(entry)
     return next(filter(recorded.allows, allowed), allowed[0])
+
+
+def read_recorded_bounds(entry: LockedProvider) -> VersionConstraints:
+    """Return the recorded terms that may still apply. One that excludes the locked version is outdated.
+
+    Renovate leaves such terms behind, as in `>= 2.0.0, < 2.0.0`. `init` ignores them.
+    """
+    recorded = VersionConstraints.parse(entry.constraints).terms
+    return VersionConstraints.from_terms(term for term in recorded if term.allows(entry.version))

@@ -33,6 +33,8 @@ class Declaration(Struct, frozen=True, kw_only=True):
     arguments: tuple[tuple[str | None, Value], ...]
     """With the value of each expression that could be evaluated. A name that is not known is None."""
     uses_variable: bool = False
+    default_variables: frozenset[str] = frozenset()
+    """The root variables whose defaults were used to evaluate the arguments."""
 
     @property
     def name(self) -> str:
@@ -165,10 +167,7 @@ def read_declarations(files: Iterable[SourceFile], scope: ConstantScope) -> list
     by_name: dict[str, list[Declaration]] = {}
     for file in files:
         for entry in _iter_entries(file):
-            arguments = tuple(_evaluate_arguments(entry, scope))
-            declaration = Declaration(
-                file=file, entry=entry, arguments=arguments, uses_variable=scope.uses_variable(entry)
-            )
+            declaration = _evaluate_entry(file, entry, scope)
             if file.override:
                 by_name.pop(declaration.name, None)
             by_name.setdefault(declaration.name, []).append(declaration)
@@ -204,7 +203,9 @@ def _list_arguments(entry: Attribute) -> tuple[tuple[str | None, Value], ...]:
     return ((None, COMPUTED),)
 
 
-def _evaluate_arguments(entry: Attribute, scope: ConstantScope) -> Iterator[tuple[str | None, Value]]:
+def _evaluate_entry(file: SourceFile, entry: Attribute, scope: ConstantScope) -> Declaration:
+    arguments = []
+    variables: set[str] = set()
     for key, value in _list_arguments(entry):
         constant = None
         # `init` converts no number here, although the evaluator would.
@@ -213,6 +214,14 @@ def _evaluate_arguments(entry: Attribute, scope: ConstantScope) -> Iterator[tupl
             # The parser keeps only the text of the whole entry.
             constant = scope.evaluate(dataclasses.replace(entry, expression=f"({entry.expression}\n).{key}"))
         if constant is None:
-            yield key, value
+            arguments.append((key, value))
         else:
-            yield key, Text(constant.value)
+            arguments.append((key, Text(constant.value)))
+            variables |= constant.variables
+    return Declaration(
+        file=file,
+        entry=entry,
+        arguments=tuple(arguments),
+        uses_variable=scope.uses_variable(entry),
+        default_variables=frozenset(variables),
+    )

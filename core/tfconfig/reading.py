@@ -159,6 +159,8 @@ class _RequirementCollector:
         self._unassigned_constraints: list[tuple[str, UnknownConstraint]] = []
         self._floating_copies: list[RemoteCall] = []
         self._visits: list[_Visit] = []
+        self._selecting_variables: dict[str, frozenset[str]] = {"": frozenset()}
+        """By a module's prefix, the root variables whose defaults decide the calls that lead to it."""
 
     def collect(self, placement: Placement | None, variables: Collection[str]) -> ConfigurationRequirements:
         root_reader = RootReader(self._root, self._reader, placement, self._find_unit_source, self._environ)
@@ -251,6 +253,8 @@ class _RequirementCollector:
         destination = self._find_destination(visit, call)
         if destination is not None:
             self._directories.add(destination.directory)
+            variables = self._selecting_variables[visit.prefix] | call.variables
+            self._selecting_variables[f"{visit.prefix}{call.key}."] = variables
         return destination
 
     def _find_destination(self, visit: _Visit, call: ChildModule) -> Destination[_Caller | None] | None:
@@ -307,7 +311,11 @@ class _RequirementCollector:
     def finish(self, visit: _Visit, located: set[ChildModule]) -> None:
         self._visits.append(visit)
         module, caller = replace(visit.instance.evaluate_requirements(), children=visit.calls), visit.tag
-        in_module = (replace(item, module_key=visit.prefix) for item in module.requirements)
+        variables = self._selecting_variables[visit.prefix]
+        in_module = (
+            replace(item, module_key=visit.prefix, default_variables=item.default_variables | variables)
+            for item in module.requirements
+        )
         self._requirements.update(_locate_in_checkout(item, caller) for item in in_module)
         self._invalid_requirements += (_locate_invalid(item, caller) for item in module.invalid_requirements)
         self._invalid_files += module.invalid_files

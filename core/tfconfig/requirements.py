@@ -69,6 +69,8 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
     """Whether the requirement is in a downloaded or installed module, which the user cannot edit."""
     uses_variable: bool = False
     """Whether the module's caller can set the constraint."""
+    default_variables: frozenset[str] = frozenset()
+    """The root variables whose defaults set the constraint, or select the module that has it."""
 
     @property
     def version_line(self) -> int:
@@ -424,6 +426,7 @@ class _Use(NamedTuple):
     is_evaluated: bool = False
     syntax_error: Rejection | None = None
     uses_variable: bool = False
+    default_variables: frozenset[str] = frozenset()
 
     def iter_rejections(self) -> Iterator[Rejection]:
         if self.syntax_error is not None:
@@ -523,6 +526,7 @@ def _convert_declaration(declaration: Declaration) -> _Use:
         is_evaluated=declaration.has_evaluated_version,
         syntax_error=declaration.check_syntax(),
         uses_variable=declaration.uses_variable,
+        default_variables=declaration.default_variables,
     )
 
 
@@ -656,5 +660,6 @@ def _build_requirement(source: str, use: _Use, gaps: list[str], *, is_implied: b
         rejection=next(use.iter_rejections(), None),
         is_evaluated=use.is_evaluated,
         uses_variable=use.uses_variable,
+        default_variables=use.default_variables,
         is_generated=use.file.is_generated,
     )
