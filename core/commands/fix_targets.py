@@ -8,9 +8,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.fix.installed_modules import check_installed_modules
 from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
-from lockwarden.core.tfconfig.downloads import UnreadCause
+from lockwarden.core.tfconfig.downloads import DownloadedModules, UnreadCause
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 
 LoadedTargets: TypeAlias = tuple[list[FixTarget], list[FileResult], tuple[SkippedPaths, ...]]
@@ -23,27 +24,36 @@ async def load_with_modules(
     runtime: Runtime,
     needs_modules: Callable[[FixTarget], bool] = lambda _: True,
 ) -> LoadedTargets:
-    """Call `load`, and call it again after downloading the modules that it could not read."""
+    """Call `load`, and call it again after downloading the modules that are missing or may be outdated."""
+    downloads = checker.model.downloads
+    may_fetch = options.fetch_modules and not options.offline
+    downloads.replace_floating = may_fetch
     targets, unreadable, skipped = await asyncio.to_thread(load)
-    if not options.fetch_modules:
-        return [replace(target, skips_modules=True) for target in targets], unreadable, skipped
-    if options.offline:
-        return targets, unreadable, skipped
+    installed = {target.lock_file.path: target.requirements for target in targets}
 
     # The lock file of a downloaded Terragrunt source can select the other client, which takes a second round.
     fetched = None
-    while _has_pending_downloads(selected := list(filter(needs_modules, targets))):
+    while may_fetch and _has_pending_downloads(selected := list(filter(needs_modules, targets)), downloads):
         from lockwarden.core.module_audit.downloads import download_modules
 
         roots = [(root, target.client) for target in selected for root in target.roots]
         fetched = await download_modules(checker.model, roots, options, runtime, fetched)
         targets, unreadable, skipped = await asyncio.to_thread(load)
-    targets = [replace(target, has_failed_download=_has_failed_download(target, checker)) for target in targets]
-    return targets, unreadable, skipped
+
+    def add_module_facts(target: FixTarget) -> FixTarget:
+        before = installed.get(target.lock_file.path, target.requirements)
+        return replace(
+            target,
+            skips_modules=not options.fetch_modules,
+            has_failed_download=may_fetch and _has_failed_download(target, checker),
+            module_warnings=tuple(dict.fromkeys(check_installed_modules(before, target, downloads))),
+        )
+
+    return list(map(add_module_facts, targets)), unreadable, skipped
 
 
-def _has_pending_downloads(targets: Sequence[FixTarget]) -> bool:
-    return any(not unread.failure for target in targets for unread in target.requirements.unread_calls)
+def _has_pending_downloads(targets: Sequence[FixTarget], downloads: DownloadedModules) -> bool:
+    return any(target.requirements.list_pending_calls(downloads) for target in targets)
 
 
 def _has_failed_download(target: FixTarget, checker: ConfigurationChecker) -> bool:

@@ -92,7 +92,10 @@ async def download_modules(
         runtime = _limit_to_known_hosts(runtime)
 
     def list_pending() -> _PendingCalls:
-        return _group_pending(unread for root, client in selected for unread in model.read(root, client).unread_calls)
+        readings = (model.read(root, client) for root, client in selected)
+        return _group_pending(
+            unread for required in readings for unread in required.list_pending_calls(model.downloads)
+        )
 
     fetched = earlier or FetchedModules()
     download = partial(
@@ -110,8 +113,6 @@ async def download_modules(
 def _group_pending(unread_calls: Iterable[UnreadCall]) -> _PendingCalls:
     pending: _PendingCalls = {}
     for unread in unread_calls:
-        if unread.failure:
-            continue
         packages = pending.setdefault(unread.call, set())
         if unread.package is not None:
             packages.add(unread.package)

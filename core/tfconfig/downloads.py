@@ -89,8 +89,10 @@ class DownloadedModules:
     """The results of a run's module downloads."""
 
     def __init__(self) -> None:
+        self.replace_floating = False
+        """Whether to download the installed modules whose call follows the latest version, as a fresh `init` does."""
         self.replace_installed = False
-        """Whether to download the modules that are installed too, because a fresh `init` may get other files."""
+        """Whether to download those with an exact version or a tag too, because its owner can move it."""
         self.directories: dict[RemoteCall, Path] = {}
         self.failures: dict[RemoteCall, CallFailure] = {}
         self.files = MountedFiles()

@@ -31,6 +31,7 @@ from lockwarden.core.tfconfig.passed_providers import iter_passed_names
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import (
     ConfigurationRequirements,
+    FloatingCopy,
     InvalidFile,
     InvalidRequirement,
     PassedProvider,
@@ -157,7 +158,7 @@ class _RequirementCollector:
         self._invalid_requirements: list[InvalidRequirement] = []
         self._removed_blocks: list[RemovedBlock] = []
         self._unassigned_constraints: list[tuple[str, UnknownConstraint]] = []
-        self._floating_copies: list[RemoteCall] = []
+        self._floating_copies: list[FloatingCopy] = []
         self._visits: list[_Visit] = []
         self._selecting_variables: dict[str, frozenset[str]] = {"": frozenset()}
         """By a module's prefix, the root variables whose defaults decide the calls that lead to it."""
@@ -272,7 +273,7 @@ class _RequirementCollector:
         caller = self._build_caller(package_call, package_visit)
         # A change to either of the two calls can bring new requirements.
         caller = caller._replace(origin=f"{caller.origin}\n{in_package.subdirectory}")
-        if self._use_installed(in_package.key, package_call, caller.call):
+        if self._use_installed(in_package.key, package_call, caller):
             return Destination(path, _ANYWHERE, caller)
         directory = self._find_downloaded(caller)
         if directory is None:
@@ -282,7 +283,7 @@ class _RequirementCollector:
 
     def _locate_remote(self, visit: _Visit, call: ChildModule) -> Destination[_Caller | None] | None:
         caller = self._build_caller(call, visit)
-        directory = self._use_installed(visit.prefix + call.key, call, caller.call) or self._find_downloaded(caller)
+        directory = self._use_installed(visit.prefix + call.key, call, caller) or self._find_downloaded(caller)
         if directory is None:
             return None
         return Destination(directory, find_package(directory) or _ANYWHERE, caller)
@@ -354,16 +355,19 @@ class _RequirementCollector:
     def _find_installed(self) -> InstalledFinder:
         return self._load_installed(self._reader.files)
 
-    def _use_installed(self, key: str, child: ChildModule, call: RemoteCall) -> Path | None:
+    def _use_installed(self, key: str, child: ChildModule, caller: _Caller) -> Path | None:
         """Return the directory of an installed module, unless a download is to replace it."""
         copy = self._find_installed(key, child)
         if copy is None:
             return None
         # If the download fails, the installed copy is still better than nothing.
-        if self._downloads.replace_installed and not copy.is_immutable and call not in self._downloads.failures:
-            return None
+        downloads, call = self._downloads, caller.call
         if copy.is_floating:
-            self._floating_copies.append(call)
+            if downloads.replace_floating and call in downloads.directories:
+                return None
+            self._floating_copies.append(FloatingCopy(call=call, key=key, path=caller.path, line=caller.line))
+        elif downloads.replace_installed and not copy.is_immutable and call not in downloads.failures:
+            return None
         return copy.directory
 
     def _find_unit_source(self, source: TerragruntSource) -> Path | None:

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from lockwarden.core.tfconfig.calls import ChildModule, evaluate_call, extract_calls
 from lockwarden.core.tfconfig.constants import ConstantScope, Inputs
 from lockwarden.core.tfconfig.declarations import Declaration, is_known, read_declarations
-from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
+from lockwarden.core.tfconfig.downloads import CallFailure, DownloadedModules, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.hosts import RemoteBackend, find_remote_backend
 from lockwarden.core.tfconfig.input_paths import InputPaths, merge_input_paths
 from lockwarden.core.tfconfig.invalid_values import Rejection, check_constraint
@@ -127,6 +127,18 @@ class UnreadCall(Struct, frozen=True, kw_only=True):
         return UnreadCause.NOT_FETCHED if self.failure is None else self.failure.cause
 
 
+class FloatingCopy(Struct, frozen=True, kw_only=True):
+    """An installed module whose call has a version range, a branch or no version."""
+
+    call: RemoteCall
+    key: str
+    path: str
+    line: int
+
+    def __str__(self) -> str:
+        return str(self.call)
+
+
 class RemovedBlock(Struct, frozen=True, kw_only=True):
     """A `removed` block. It requires no provider, but shows that the state may still have the resource."""
 
@@ -199,7 +211,7 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     unassigned_constraints: tuple[tuple[str, UnknownConstraint], ...] = ()
     """The constraints of the root's own entries whose `source` is unknown or invalid, by local name."""
     mismatched_providers: tuple[PassedProvider, ...] = ()
-    floating_copies: tuple[RemoteCall, ...] = ()
+    floating_copies: tuple[FloatingCopy, ...] = ()
     """The calls to a version range or a branch that were read from an installed copy, which may be outdated."""
     upgrade_arguments: tuple[UpgradeArgument, ...] = ()
     includes: frozenset[Path] = frozenset()
@@ -239,6 +251,14 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
         False is conclusive only if there are no `gaps`.
         """
         return any(address in requirement.addresses for requirement in self.requirements)
+
+    def list_pending_calls(self, downloads: DownloadedModules) -> list[UnreadCall]:
+        """Return the calls whose download is wanted, and has not been tried."""
+        pending = [unread for unread in self.unread_calls if not unread.failure]
+        if downloads.replace_floating:
+            copies = (copy for copy in self.floating_copies if copy.call not in downloads.failures)
+            pending += (UnreadCall(call=copy.call, path=copy.path, line=copy.line) for copy in copies)
+        return pending
 
     def find_removed_block(self, address: ProviderAddress) -> RemovedBlock | None:
         """Return a `removed` block for which `apply` may need the provider."""
@@ -334,7 +354,7 @@ def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> Configurat
         unassigned_constraints=tuple(item for root in roots for item in root.unassigned_constraints),
         mismatched_providers=tuple(dict.fromkeys(item for root in roots for item in root.mismatched_providers)),
         upgrade_arguments=tuple(dict.fromkeys(item for root in roots for item in root.upgrade_arguments)),
-        floating_copies=tuple(call for root in roots for call in root.floating_copies),
+        floating_copies=tuple(copy for root in roots for copy in root.floating_copies),
     )
 
 

@@ -72,6 +72,8 @@ class ProblemCode(StrEnum):
     LOCK_FILE_UNUSED = "lock-file-unused", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION
     MODULE_CHANGE_UNCHECKED = ("module-change-unchecked", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION)
     MODULE_NOT_READ = "module-not-read", Exit.INCOMPLETE, Fix.REVIEW, Ignore.NEVER, Group.CONFIGURATION
+    MODULE_COPY_OUTDATED = "module-copy-outdated", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION
+    MODULE_COPY_UNCHECKED = "module-copy-unchecked", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION
     GENERIC_HOSTNAME = "generic-hostname", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.CONFIGURATION
     LOCK_FILE_MISSING = "lock-file-missing", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     PLUGIN_CACHE_DAMAGED = "plugin-cache-damaged", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED

@@ -165,7 +165,9 @@ class RepositoryModel:
 
     def apply_downloads(self) -> None:
         """Read the roots that were waiting for a download again."""
-        self._requirements = {key: root for key, root in self._requirements.items() if not root.unread_calls}
+        self._requirements = {
+            key: root for key, root in self._requirements.items() if not root.unread_calls and not root.floating_copies
+        }
 
     def assume_requirements(
         self, root: Path, client: Client, edited: Mapping[ProviderRequirement, ProviderRequirement]

@@ -75,6 +75,18 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Restore access to the module's host, check out the submodule, or install the module with `terraform get` or "
         "`tofu get`. Otherwise test the change with `init -lockfile=readonly`.",
     ),
+    ProblemCode.MODULE_COPY_OUTDATED: ProblemDescription(
+        "installed module outdated",
+        "A fresh `init` would install a version of the module that has other provider requirements. `fix` and "
+        "`upgrade` follow that version, but `check` and `init` in this checkout read the copy in `.terraform`.",
+        "Run `terraform get -update` or `tofu get -update` in the root module.",
+    ),
+    ProblemCode.MODULE_COPY_UNCHECKED: ProblemDescription(
+        "installed module may be outdated",
+        "A module call has a version range, a branch or no version, and `fix` or `upgrade` could read only the copy "
+        "in `.terraform`. A fresh `init` may install a newer one, and then reject the lock file.",
+        "Let Lockwarden download the module, or run `terraform get -update` or `tofu get -update` first.",
+    ),
     ProblemCode.GENERIC_HOSTNAME: ProblemDescription(
         "generic hostname",
         "In a provider address, localterraform.com stands for the host of the root's `cloud` block or `remote` "
