@@ -29,7 +29,7 @@ from lockwarden.core.review.constraint_conflicts import (
     select_allowed,
     suggest_editing_all,
 )
-from lockwarden.core.review.version_advice import warn_about_downgrade
+from lockwarden.core.review.version_advice import suggest_lifting_pins, warn_about_downgrade
 from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates
@@ -163,6 +163,9 @@ def build_no_match_error(address: ProviderAddress, target: FixTarget, available:
 
     message, hint = f"no available version matches “{combined}”", explain_conflict(constraints, available)
     if is_contradictory(constraints):  # No other source can help.
+        if locked := find_starting_version(address, target):
+            edit = suggest_lifting_pins(address, locked, available, target.context.hints.constraints)
+            hint = join_sentences(hint, edit)
         return FixRefusedError(message, hint=hint)
     return NoMatchingVersionError(wanted, message, hint=hint)
 

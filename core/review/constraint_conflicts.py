@@ -82,6 +82,10 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
         level = dict(self.levels).get(address, Level.MAJOR)
         return not level.allows(dict(self.locked_versions).get(address), version)
 
+    def may_edit(self, address: ProviderAddress) -> bool:
+        """`--edit-constraints` needs a lock file and all the constraints on the provider."""
+        return self.has_lock_file and self.required.find_unknown_constraint(address) is None and not self.required.gaps
+
     def suggest_locking(self, address: ProviderAddress, version: Version) -> str:
         """Return a sentence on how to lock a version, which the constraints may exclude."""
         lock = LockVersion(address, version).offer()
@@ -93,8 +97,7 @@ class RootConstraints(Struct, frozen=True, kw_only=True):
             return LockVersion(address, version).offer_after("To lock it")
 
         # This sentence names no file, so that all pinned roots share one block of the report.
-        can_move = self.has_lock_file and unknown is None and not self.required.gaps
-        if can_move and can_offer_edit(excluding, version):
+        if self.may_edit(address) and can_offer_edit(excluding, version):
             edit = LockVersion(address, version, edits_constraints=True).offer()
             return "To edit the constraints and lock it, " + add_roots(edit, list_other_roots(excluding))
         return f"To use it, {suggest_editing_all(excluding)}. Then " + lock

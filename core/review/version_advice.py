@@ -7,17 +7,24 @@ from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.constraint_conflicts import (
+    LocatedConstraint,
+    RootConstraints,
+    can_offer_edit,
     describe_constraints,
     explain_conflict,
     is_contradictory,
+    list_other_roots,
     select_allowed,
 )
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Platform, ProblemCode, Version
+from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates
+from lockwarden.core.values.constraint_edits import is_below
 from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.hints import add_roots, join_sentences
+from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import ADD_TO_MIRROR_HINT, LockVersion, suggest_unhiding
 
 _MAX_NAMED: Final = 3
@@ -41,7 +48,39 @@ def explain_missing_version(audit: Audit, context: ReviewContext) -> str:
     # A mirror may only be out of date. `fix` finds out, and says how to update it.
     if audit.origin is None:
         return ""
-    return explain_conflict(constraints, available)
+    edit = suggest_lifting_pins(audit.address, audit.version, available, context.hints.constraints)
+    return join_sentences(explain_conflict(constraints, available), edit)
+
+
+def suggest_lifting_pins(
+    address: ProviderAddress, locked: Version, available: Iterable[Version], root: RootConstraints
+) -> str:
+    """If one constraint needs a newer version than the others allow, offer the upgrade that edits those."""
+    constraints = root.locate(address)
+
+    def is_too_old(version: Version) -> bool:
+        return any(is_below(str(located.constraints), version) for located in constraints)
+
+    def list_excluding(version: Version) -> list[LocatedConstraint]:
+        return [located for located in constraints if not located.allows(version)]
+
+    if not is_contradictory(constraints) or not is_too_old(locked) or not root.may_edit(address):
+        return ""
+    candidates = list_candidates(available, locked)
+    reachable = [version for version in candidates if not is_too_old(version) and can_offer_edit(constraints, version)]
+    if not reachable:
+        return ""
+
+    # The best version is the newest of those that take the smallest major step and the fewest edits.
+    best = min(reachable, key=lambda version: (version.major, len(list_excluding(version))))
+    level = Level.MAJOR
+    if best.major == locked.major:
+        level = Level.MINOR
+    upgrade = LockVersion(address, best, edits_constraints=True)
+    # Without a version, the command also skips the releases that are too new or that a denied key signed.
+    if best == list_candidates(reachable, locked, level=level)[0]:
+        upgrade = LockVersion(address, edits_constraints=True, level=level)
+    return "To edit the constraints and upgrade, " + add_roots(upgrade.offer(), list_other_roots(list_excluding(best)))
 
 
 def suggest_mirrored_version(provider: ProviderReview, context: ReviewContext) -> str:
