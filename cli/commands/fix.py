@@ -51,6 +51,7 @@ def run_fix(
     drop_platforms: tuple[str, ...],
     requires_modules: bool,
     only_upgrades: bool = False,
+    exclude: tuple[str, ...] = (),
     level: str = Level.MAJOR,
     edits_constraints: bool = False,
     changed_only: bool = False,
@@ -84,6 +85,7 @@ def run_fix(
             changed_only=changed_only,
             upgrade=upgrade,
             upgrade_all=upgrade_all,
+            exclude=exclude,
             only_upgrades=only_upgrades,
             level=Level(level),
             edits_constraints=edits_constraints,
@@ -103,9 +105,9 @@ def run_fix(
         if signals or (is_text and len(result.changed) < len(planned.changed)):
             write_stdout(join_escaped(_list_written(result, planned, is_interrupted=bool(signals))))
         if not signals:
-            is_limited = only_upgrades and not upgrade_all
+            is_limited = only_upgrades and (not upgrade_all or bool(result.exclusions.names))
             edits = summarize_edits(result, is_dry_run=dry_run, is_limited_to_providers=is_limited)
-            edits = replace(edits, upgrades_all=upgrade_all, has_several_paths=len(paths) > 1)
+            edits = replace(edits, upgrades_all=upgrade_all, level=Level(level), has_several_paths=len(paths) > 1)
             _write_reports(result.run, edits, output, report_files, is_hook=is_hook)
             if is_text and not dry_run and not output.quiet:
                 write_stdout(join_escaped(describe_next_steps(result.changed, has_named_sources=bool(options.sources))))

@@ -24,6 +24,7 @@ _EVERYDAY_OPTIONS: Final = {
     "upgrade": {
         "recursive",
         "upgrade_all",
+        "exclude",
         "level",
         "edit_constraints",
         "platform",

@@ -53,6 +53,13 @@ def _warn_about_ambiguous_paths(paths: tuple[str, ...]) -> None:
 @click.argument("paths", metavar="PROVIDER[=VERSION]... [PATH]...", nargs=-1, shell_complete=complete_providers)
 @click.option("--all", "upgrade_all", is_flag=True, help="Upgrade every provider, like `init -upgrade`.")
 @click.option(
+    "--exclude",
+    metavar="PROVIDER",
+    multiple=True,
+    shell_complete=complete_providers,
+    help="Leave this provider out of `--all`. Repeatable.",
+)
+@click.option(
     "--level",
     type=click.Choice(["patch", "minor", "major"]),
     default="major",
@@ -73,6 +80,7 @@ def upgrade(
     paths: tuple[str, ...],
     providers: tuple[str, ...],
     upgrade_all: bool,
+    exclude: tuple[str, ...],
     level: str,
     edit_constraints: bool,
     recursive: bool,
@@ -90,6 +98,7 @@ def upgrade(
     checked. After the first PROVIDER, an argument that exists on disk is a PATH, which limits the roots.
 
     With `--edit-constraints`, pinned roots move too. Roots that share an edited constraint move together or not at all.
+    `--all` with `--level patch` or `minor` keeps a bound such as `< 6.45.0`.
 
     A root keeps its version, with exit code 1, if `fix` would refuse the new one, for example because its signing key
     changed or the policy denies it.
@@ -108,6 +117,7 @@ def upgrade(
         dry_run=dry_run,
         upgrade=providers,
         upgrade_all=upgrade_all,
+        exclude=exclude,
         only_upgrades=True,
         level=level,
         edits_constraints=edit_constraints,

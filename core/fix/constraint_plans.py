@@ -7,108 +7,36 @@ If it refuses one, `withdraw_refused` takes back the moves and edits that depend
 
 import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import lru_cache, partial
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.candidates import DeniedVersions
 from lockwarden.core.fix.constraint_files import ConstraintFiles, ConstraintSite
-from lockwarden.core.fix.constraint_users import OtherUsers, Reason, describe_roots, find_other_users, has_upper_bound
+from lockwarden.core.fix.constraint_moves import Move
+from lockwarden.core.fix.constraint_users import (
+    OtherUsers,
+    PassiveReader,
+    Reason,
+    describe_roots,
+    find_other_users,
+    has_upper_bound,
+)
 from lockwarden.core.fix.groups import find_connected
 from lockwarden.core.fix.jobs import FixJob
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
-from lockwarden.core.fix.previous_entries import find_starting_version
-from lockwarden.core.fix.versions import Selection, select_version
+from lockwarden.core.fix.module_locks import Follower
+from lockwarden.core.fix.versions import Selection
 from lockwarden.core.reports.model.edits import ConstraintEdit, FileEdit
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.constraint_conflicts import EditFacts, find_edit_obstacle
-from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
-from lockwarden.core.values.constraint_edits import edit_constraint, is_below
-from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.levels import Level
+from lockwarden.core.values.constraint_edits import edit_constraint, text_allows
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 _MAX_ROOTS: Final = 3
-
-
-class _Move:
-    """The upgrade of one provider in one lock file."""
-
-    def __init__(self, job: FixJob, address: ProviderAddress, upgrade: Upgrade) -> None:
-        self.job = job
-        self.address = address
-        self._upgrade = upgrade
-        self.requirements = job.target.list_requirements(address)
-        self.editable: dict[ProviderRequirement, ConstraintSite] = {}
-        self.companions: set[tuple[str, Version]] = set()
-        """Shared constraints, each with another root's version that it must allow after the edit."""
-        self.limits: set[tuple[str, VersionConstraints]] = set()
-        """Shared constraints, each with an example's own constraints, which an edit must not leave."""
-
-    @property
-    def version(self) -> Version | None:
-        selection = self.job.selections[self.address]
-        if isinstance(selection, Selection):
-            return selection.version
-        return None
-
-    @property
-    def is_partly_read(self) -> bool:
-        return not self.job.target.knows_all_constraints(self.address)
-
-    @property
-    def lacks_starting_version(self) -> bool:
-        """Whether `--level` has nothing to measure the step from."""
-        return self._upgrade.level is not Level.MAJOR and find_starting_version(self.address, self.job.target) is None
-
-    async def select(self) -> None:
-        job, allows = self.job, None
-        if self.editable:
-            allows = partial(self._allows, may_lower=await self._may_lower())
-        try:
-            selection = await select_version(self.address, job.target, job.releases, self._upgrade, allows)
-            job.selections[self.address] = selection
-        except FixRefusedError as error:
-            job.selections[self.address] = error
-
-    async def _may_lower(self) -> bool:
-        """Lowering a constraint could undo a bump that is not locked yet. It takes a named version or a ban."""
-        if self._upgrade.version is not None:
-            return True
-        locked = find_starting_version(self.address, self.job.target)
-        denied = DeniedVersions(self.address, self.job.target, self.job.releases)
-        return locked is not None and await denied.find(locked) is not None
-
-    def _allows(self, version: Version, *, may_lower: bool) -> bool:
-        for text, other in self.companions:
-            if version > other and not _text_allows(edit_constraint(text, version), other):
-                return False
-        if any(not _text_allows(text, version) and not limit.covers(version) for text, limit in self.limits):
-            return False
-        if not may_lower and any(is_below(site.literal.value, version) for site in self.editable.values()):
-            return False
-        edits = {site: edit_constraint(site.literal.value, version) for site in self.editable.values()}
-        return self.combine_constraints(edits).allows(version)
-
-    def combine_constraints(self, edits: Mapping[ConstraintSite, str]) -> VersionConstraints:
-        """Return all constraints on the provider, as they are after the edits."""
-        texts: list[str] = []
-        for requirement in self.requirements:
-            site = self.editable.get(requirement)
-            if site is not None and site in edits:
-                texts.append(edits[site])
-            else:
-                texts += requirement.constraints or ()
-        return _combine(frozenset(texts))
-
-    def note_obstacle(self, site: ConstraintSite, reason: str, facts: EditFacts | None = None) -> None:
-        """Let the report say why the constraint holds this root back."""
-        facts = replace(facts or EditFacts(), obstacle=reason)
-        noted = {requirement: facts for requirement, own in self.editable.items() if own == site}
-        self.job.target = self.job.target.with_edit_facts(noted)
+_Member: TypeAlias = Move | Follower
+"""An entry that is written together with an edit."""
 
 
 class ConstraintPlan:
@@ -118,54 +46,61 @@ class ConstraintPlan:
         self._finder = finder
         self._model = finder.get_model()
         self._files = ConstraintFiles(finder)
-        self._moves: list[_Move] = []
-        self._readers: dict[ConstraintSite, list[_Move]] = {}
+        self._moves: list[Move] = []
+        self._readers: dict[ConstraintSite, list[Move]] = {}
         """The constraints that may still be edited."""
         self._others: dict[ConstraintSite, OtherUsers] = {}
         self._edits: dict[ConstraintSite, str] = {}
+        self._module_jobs: dict[Path, FixJob] = {}
+        """The selected lock files of called modules, by directory."""
+        self._followers: dict[tuple[Path, ProviderAddress], Follower] = {}
 
     async def select_versions(self, jobs: Sequence[FixJob], upgrades: Mapping[ProviderAddress, Upgrade]) -> None:
         """Fill in the jobs' selections for the upgrades that may edit constraints."""
+        # 1. Find the constraints that limit each upgrade, and the roots that share them.
         self._collect_moves(jobs, upgrades)
-        self._rule_out_uneditable()
 
-        # Each round rules out a version or an edit for good, so the loop ends.
+        # 2. Give up those that cannot be edited safely for any version.
+        self._rule_out_uneditable()
+        self._rule_out_shared_with_other_roots()
+
+        # 3. Let the roots select, until one edit of each constraint suits all its readers.
+        #    Each round rules out a version or an edit for good, so the loop ends.
         pending = self._moves
         while pending:
             for move in pending:
                 await move.select()
-            self._edits.clear()
-            pending = list(dict.fromkeys(move for site in list(self._readers) for move in self._reconcile(site)))
+            pending = self._plan_edits() or self._protect_passive_readers()
 
+        # 4. The lock files record the constraints as they will be.
         for move in self._moves:
             selection = move.job.selections[move.address]
             if isinstance(selection, Selection) and move.editable:
                 constraints = str(move.combine_constraints(self._edits))
-                warnings = (*selection.warnings, *dict.fromkeys(self._warn_about_module_lock_files(move)))
-                move.job.selections[move.address] = selection._replace(constraints=constraints, warnings=warnings)
+                move.job.selections[move.address] = selection._replace(constraints=constraints)
 
-    def _warn_about_module_lock_files(self, move: _Move) -> Iterator[str]:
-        for site in (site for site in move.editable.values() if site in self._edits):
-            for path, lock_file in sorted(self._others.get(site, OtherUsers()).module_lock_files.items()):
-                entry = lock_file.entry(move.address)
-                if entry is not None and not _text_allows(self._edits[site], entry.version):
-                    yield (
-                        f"{move.job.target.format_path(path)} still locks {entry.version}, which the edited constraint "
-                        "excludes. If you run `init` in that module, run `fix` there first"
-                    )
+        # 5. A called module's own lock file moves too, if an edit excludes its version.
+        for site in self._edits:
+            self._add_followers(site)
+
+    # Step 1
 
     def _collect_moves(self, jobs: Sequence[FixJob], upgrades: Mapping[ProviderAddress, Upgrade]) -> None:
         for job in jobs:
+            if job.target.is_leftover:
+                self._module_jobs[self._model.files.resolve(Path(job.target.lock_file.path).parent)] = job
             for address in job.target.addresses:
                 upgrade = upgrades.get(address, Upgrade())
                 if upgrade.edits_constraints and job.target.original is not None:
-                    self._moves.append(_Move(job, address, upgrade))
+                    self._moves.append(Move(job, address, upgrade))
         for move in self._moves:
             for requirement in move.requirements:
                 if has_upper_bound(requirement) and not find_edit_obstacle(requirement):
                     move.editable[requirement] = self._files.locate(requirement)
             for site in dict.fromkeys(move.editable.values()):
                 self._readers.setdefault(site, []).append(move)
+
+    # Step 2
 
     def _rule_out_uneditable(self) -> None:
         for site, readers in list(self._readers.items()):
@@ -177,6 +112,7 @@ class ConstraintPlan:
             elif unlocked := [move for move in readers if move.lacks_starting_version]:
                 self._rule_out(site, _blame("without a locked version", unlocked, readers))
 
+    def _rule_out_shared_with_other_roots(self) -> None:
         roots = {
             site: {root for move in readers for root in move.job.target.roots}
             for site, readers in self._readers.items()
@@ -187,7 +123,7 @@ class ConstraintPlan:
                 format_path = self._readers[site][0].job.target.format_path
                 self._rule_out(site, describe_roots(users.roots, format_path), users.summarize(format_path))
 
-    def _rule_out(self, site: ConstraintSite, reason: str, facts: EditFacts | None = None) -> list[_Move]:
+    def _rule_out(self, site: ConstraintSite, reason: str, facts: EditFacts | None = None) -> list[Move]:
         """Treat the constraint as fixed, and return the moves that read it."""
         readers = self._readers.pop(site)
         for move in readers:
@@ -195,29 +131,36 @@ class ConstraintPlan:
             move.editable = {requirement: own for requirement, own in move.editable.items() if own != site}
         return readers
 
-    def _reconcile(self, site: ConstraintSite) -> list[_Move]:
+    # Step 3
+
+    def _plan_edits(self) -> list[Move]:
+        """Plan the edits for the current selections, and return the moves that must select again."""
+        self._edits.clear()
+        return list(dict.fromkeys(move for site in list(self._readers) for move in self._reconcile(site)))
+
+    def _reconcile(self, site: ConstraintSite) -> list[Move]:
         """Record the edit that suits all readers, or else return the moves that must select again."""
         text, readers = site.literal.value, self._readers[site]
         versions = {move: move.version for move in readers if move.version is not None}
-        excluded = [version for version in set(versions.values()) if not _text_allows(text, version)]
+        excluded = [version for version in set(versions.values()) if not text_allows(text, version)]
         if not excluded:
             return []
 
-        # 1. A root without a version keeps its lock file, which the edit would break.
+        # 3a. A root without a version keeps its lock file, which the edit would break.
         if refused := [move for move in readers if move not in versions]:
             return self._rule_out(site, _blame("refused", refused, readers))
 
-        # 2. An example must still find a version within its own constraints.
+        # 3b. An example must still find a version within its own constraints.
         if limited := self._limit_to_examples(site, max(excluded)):
             return limited
 
-        # 3. Usually one edit suits them all.
+        # 3c. Usually one edit suits them all.
         edited = edit_constraint(text, max(excluded))
-        if all(_text_allows(edited, version) for version in versions.values()):
+        if all(text_allows(edited, version) for version in versions.values()):
             self._edits[site] = edited
             return []
 
-        # 4. Otherwise the roots that are ahead must come closer to the lowest version.
+        # 3d. Otherwise the roots that are ahead must come closer to the lowest version.
         lowest = min(versions.values())
         behind = [move for move, version in versions.items() if version == lowest]
         reason = _blame(f"limited to {lowest}", behind, readers)
@@ -229,7 +172,7 @@ class ConstraintPlan:
             move.note_obstacle(site, reason)
         return ahead or self._rule_out(site, reason)
 
-    def _limit_to_examples(self, site: ConstraintSite, version: Version) -> list[_Move]:
+    def _limit_to_examples(self, site: ConstraintSite, version: Version) -> list[Move]:
         """Return the moves that must select again, because an example excludes the version."""
         examples = self._others.get(site, OtherUsers()).examples
         limits = {path: limit for path, limit in examples.items() if not limit.covers(version)}
@@ -244,9 +187,54 @@ class ConstraintPlan:
             move.note_obstacle(site, reason)
         return limited or self._rule_out(site, reason)
 
+    def _protect_passive_readers(self) -> list[Move]:
+        """Give up the edits that would break an example or a module, and return the moves that must select again."""
+        pending = []
+        for site in self._edits:
+            if reasons := dict(self._iter_broken_readers(site)):
+                format_path = self._readers[site][0].job.target.format_path
+                facts = replace(self._others[site], roots=reasons).summarize(format_path)
+                pending += self._rule_out(site, describe_roots(reasons, format_path), facts)
+        return list(dict.fromkeys(pending))
+
+    def _iter_broken_readers(self, site: ConstraintSite) -> Iterator[tuple[Path, Reason]]:
+        for directory, reader in self._others.get(site, OtherUsers()).passive.items():
+            constraints = reader.combine_constraints(self._edits)
+            if reader.entry is not None and constraints.allows(reader.entry.version):
+                continue
+            # 3e. It may read two shared constraints, whose roots have not agreed on a version.
+            if not any(map(constraints.allows, self._list_versions(reader))):
+                yield directory, Reason.OTHER_CONSTRAINT
+            # 3f. A lock file that the user did not select is never written.
+            elif reader.entry is not None:
+                job = self._module_jobs.get(directory)
+                if job is None or not job.target.selects(reader.entry.address):
+                    yield directory, Reason.NOT_SELECTED
+
+    def _list_versions(self, reader: PassiveReader) -> set[Version]:
+        """Return the selections of the roots with which the reader shares an editable constraint."""
+        moves = (move for site in reader.sites.values() for move in self._readers.get(site, ()))
+        return {move.version for move in moves if move.version is not None}
+
+    # Step 5
+
+    def _add_followers(self, site: ConstraintSite) -> None:
+        for directory, reader in self._others.get(site, OtherUsers()).passive.items():
+            entry = reader.entry
+            if entry is not None and not text_allows(self._edits[site], entry.version):
+                follower = Follower(self._module_jobs[directory], entry, reader)
+                follower.select(self._list_versions(reader), self._edits)
+                self._followers[directory, entry.address] = follower
+
+    # After the gate
+
+    def _list_members(self, site: ConstraintSite) -> list[_Member]:
+        followers = (follower for follower in self._followers.values() if site in follower.editable.values())
+        return [*self._readers[site], *followers]
+
     def withdraw_refused(self) -> None:
         """Take back the edits of each root that was refused, and the moves of the roots that share one of them."""
-        for group in find_connected(self._readers[site] for site in self._edits):
+        for group in find_connected(map(self._list_members, self._edits)):
             refusals = {move: error for move in group if (error := move.job.find_refusal(move.address))}
             if not refusals:
                 continue
@@ -262,7 +250,8 @@ class ConstraintPlan:
         """Give each job its edits, and let the final check see the configurations as they will be."""
         contents = self._files.apply(self._edits.items())
         file_edits: dict[Path, FileEdit] = {}
-        for move in self._moves:
+        members: list[_Member] = [*self._moves, *self._followers.values()]
+        for move in members:
             target, replacements = move.job.target, {}
             for requirement, site in move.editable.items():
                 if site not in self._edits:
@@ -290,27 +279,18 @@ def _name_file(path: Path, target: FixTarget) -> str:
     return os.path.relpath(path)
 
 
-@lru_cache(maxsize=4096)
-def _combine(texts: frozenset[str]) -> VersionConstraints:
-    return VersionConstraints.from_terms(term for text in texts for term in VersionConstraints.parse(text).terms)
-
-
-def _text_allows(text: str, version: Version) -> bool:
-    return all(term.allows(version) for term in VersionConstraints.parse(text).terms)
-
-
-def _name_roots(moves: Iterable[_Move]) -> str:
+def _name_roots(moves: Iterable[_Member]) -> str:
     return summarize_roots((move.job.target.lock_file.path for move in moves), _MAX_ROOTS)
 
 
-def _blame(reason: str, culprits: Sequence[_Move], readers: Sequence[_Move]) -> str:
+def _blame(reason: str, culprits: Sequence[Move], readers: Sequence[Move]) -> str:
     """Without names, the report can fold the roots that only hold themselves back."""
     if len(culprits) == len(readers):
         return f"in a root that is {reason}"
     return f"shared with a root that is {reason}: {_name_roots(culprits)}"
 
 
-def _build_group_error(refusals: Mapping[_Move, FixRefusedError]) -> FixRefusedError:
+def _build_group_error(refusals: Mapping[_Member, FixRefusedError]) -> FixRefusedError:
     names = _name_roots(refusals)
     message = f"the root shares a version constraint with {names}, which could not be upgraded"
     hint = f"resolve the problem in {names}, then try again"

@@ -8,21 +8,24 @@ from pathlib import Path
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.fix.constraint_files import ConstraintFiles, ConstraintSite
 from lockwarden.core.fix.hidden_readers import HiddenReaders
+from lockwarden.core.fix.linked_files import LinkedFiles
 from lockwarden.core.fix.versions import collect_terms
-from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
 from lockwarden.core.review.constraint_conflicts import EditFacts
 from lockwarden.core.tfconfig.downloads import RemoteCall
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values.amounts import summarize_names
-from lockwarden.core.values.constraint_edits import has_editable_term
+from lockwarden.core.values.constraint_edits import combine_texts, has_editable_term
 from lockwarden.core.values.constraints import VersionConstraints
-from lockwarden.core.values.errors import LockFileError, ModuleSourceError
+from lockwarden.core.values.errors import InputError, LockFileError, ModuleSourceError
 from lockwarden.core.workspace.configuration_index import ConfigurationIndex
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
+from lockwarden.core.workspace.unlocked_roots import UnlockedRoot, should_create_lock_file
 
 _MAX_ROOTS: Final = 3
 
@@ -35,6 +38,19 @@ class Reason(StrEnum):
     PARTLY_READ = "partly read"
     NO_LOCK_FILE = "without a lock file"
     INVALID_LOCK_FILE = "without a readable lock file"
+    OTHER_CONSTRAINT = "limited by another constraint"
+
+
+class PassiveReader(Struct, frozen=True, kw_only=True):
+    """A configuration that selects no version itself: an example, or a called module that has its own lock file."""
+
+    sites: Mapping[ProviderRequirement, ConstraintSite]
+    """Its readable constraints on one provider."""
+    entry: LockedProvider | None = None
+    is_partly_read: bool = False
+
+    def combine_constraints(self, edits: Mapping[ConstraintSite, str]) -> VersionConstraints:
+        return combine_texts(frozenset(edits.get(site, site.literal.value) for site in self.sites.values()))
 
 
 class OtherUsers(Struct):
@@ -43,15 +59,17 @@ class OtherUsers(Struct):
     roots: dict[Path, Reason] = {}
     """Any edit could break these."""
     examples: dict[Path, VersionConstraints] = {}
-    """Configurations with no lock file and no state. They accept any version within their own constraints."""
-    module_lock_files: dict[Path, LockFile] = {}
-    """The tracked lock files of called modules, which no root uses."""
+    """Configurations that need no lock file. They accept any version within their own constraints."""
+    passive: dict[Path, PassiveReader] = {}
+    """The examples again, and the called modules whose tracked lock file works now."""
 
     def summarize(self, format_path: Callable[[Path], str]) -> EditFacts:
         """A root that only needs to be selected is no obstacle for a suggested command."""
         if blocking := {root: reason for root, reason in self.roots.items() if reason is not Reason.NOT_SELECTED}:
             return EditFacts(obstacle=describe_roots(blocking, format_path))
-        return EditFacts(other_roots=tuple(sorted(map(format_path, self.roots))), limits=tuple(self.examples.values()))
+        modules = (directory for directory, reader in self.passive.items() if reader.entry is not None)
+        other_roots = tuple(sorted(map(format_path, {*self.roots, *modules})))
+        return EditFacts(other_roots=other_roots, limits=tuple(self.examples.values()))
 
 
 def describe_roots(roots: Mapping[Path, Reason], format_path: Callable[[Path], str]) -> str:
@@ -67,7 +85,7 @@ def find_other_users(
 ) -> dict[ConstraintSite, OtherUsers]:
     """Search the whole repository. `upgraded` has the roots that are known to move with each tracked constraint."""
     search, model = _Search(upgraded, files, finder), finder.get_model()
-    repositories = {model.get_index(site.path.parent): site.path.parent for site in upgraded}
+    repositories = {model.get_full_index(site.path.parent): site.path.parent for site in upgraded}
     for index, directory in repositories.items():
         search.visit_repository(index, HiddenReaders(directory, files, finder))
     return search.users
@@ -87,8 +105,9 @@ class _Search:
         absent = hidden.list_absent_files()
         # A module that is not checked out may lead to a constraint.
         paths = {str(site.path) for site in self._upgraded}.union(map(str, absent))
+        links = LinkedFiles(index.directories)
         for directory in self._find_possible_readers(index, paths):
-            self._visit(directory, hidden)
+            self._visit(directory, hidden, links)
         for directory in {path.parent for path in absent}:
             self._visit_absent(directory, hidden)
 
@@ -108,7 +127,7 @@ class _Search:
             readers |= locked
         return readers
 
-    def _visit(self, directory: Path, hidden: HiddenReaders) -> None:
+    def _visit(self, directory: Path, hidden: HiddenReaders, links: LinkedFiles) -> None:
         required = self._model.inspect(directory)
         read = {self._files.locate(requirement) for requirement in required.requirements if requirement.constraints}
         candidates = read.union(_iter_possible_sites(required, self._upgraded))
@@ -118,9 +137,13 @@ class _Search:
         if not shared:
             return
 
-        # A called module needs no `init` of its own. Its callers are found too.
+        # A called module's callers are found too, so only its own lock file matters.
         if self._model.find_caller(directory) is not None:
             self._visit_module(directory, shared)
+            return
+
+        # A directory that only stores the files that roots link to is not run, even if one has a `backend` block.
+        if self._find_lock_file(directory) is None and links.has_only_targets(directory):
             return
 
         reason = self._classify(directory, required)
@@ -130,14 +153,24 @@ class _Search:
             elif reason is not None:
                 self.users[site].roots[directory] = reason
             else:
-                self.users[site].examples[directory] = self._collect_own_constraints(required, site)
+                reader = self._describe_reader(required, site)
+                own = (item for item, other in reader.sites.items() if other not in self._upgraded)
+                self.users[site].examples[directory] = VersionConstraints.from_terms(collect_terms(own))
+                self.users[site].passive[directory] = reader
 
     def _visit_module(self, directory: Path, sites: Collection[ConstraintSite]) -> None:
         path = directory / LOCK_FILE_NAME
         is_leftover = self._files.is_tracked(path) and not self._model.find_use(path).roots
-        if is_leftover and (lock_file := self._read_lock_file(path)):
-            for site in sites:
-                self.users[site].module_lock_files[path] = lock_file
+        if not is_leftover or (lock_file := self._read_lock_file(path)) is None:
+            return
+        client = self._model.get_client(lock_file)
+        for site in sites:
+            reader = self._describe_reader(self._model.read(directory, client), site)
+            entries = (lock_file.entry(item.get_address(client)) for item in reader.sites)
+            entry = next(entries, None)
+            # If `init` rejects the file already, it was committed by accident, and no edit can break it.
+            if entry is not None and reader.combine_constraints({}).allows(entry.version):
+                self.users[site].passive[directory] = replace(reader, entry=entry)
 
     def _visit_absent(self, directory: Path, hidden: HiddenReaders) -> None:
         required = hidden.read_committed(directory)
@@ -152,17 +185,27 @@ class _Search:
                 self.users[site].roots[directory] = Reason.NOT_CHECKED_OUT
 
     def _classify(self, directory: Path, required: ConfigurationRequirements) -> Reason | None:
-        """Return None for an example or an unused module, which has nothing to move."""
+        """Return None for an example, an unused module or an exempt root, which has nothing to move."""
         lock_file = self._find_lock_file(directory)
         if lock_file is None and not required.has_state:
             return None
-        if lock_file is None:
+        if lock_file is None and not self._is_exempt(directory, required):
             return Reason.NO_LOCK_FILE
+        if lock_file is None:
+            return _classify_exempt(required)
         if self._read_lock_file(lock_file) is None:
             return Reason.INVALID_LOCK_FILE
         if stays_partly_read(required):
             return Reason.PARTLY_READ
         return Reason.NOT_SELECTED
+
+    def _is_exempt(self, directory: Path, required: ConfigurationRequirements) -> bool:
+        """Return whether the policy lets the root do without a lock file. An unusable policy does not."""
+        root = UnlockedRoot(file=directory / LOCK_FILE_NAME, required=required, ignore_rule=None, may_be_child=False)
+        try:
+            return not should_create_lock_file(root, self._finder)
+        except InputError:
+            return False
 
     def _find_lock_file(self, directory: Path) -> Path | None:
         if self._model.files.exists(directory / LOCK_FILE_NAME):
@@ -175,14 +218,19 @@ class _Search:
         except LockFileError:
             return None
 
-    def _collect_own_constraints(
-        self, required: ConfigurationRequirements, shared: ConstraintSite
-    ) -> VersionConstraints:
-        """Return the constraints on the same provider in the places that no upgraded root reads."""
-        sites = {item: self._files.locate(item) for item in required.requirements}
+    def _describe_reader(self, required: ConfigurationRequirements, shared: ConstraintSite) -> PassiveReader:
+        """Collect the constraints on the provider that the shared constraint is for."""
+        sites = {item: self._files.locate(item) for item in required.requirements if not item.has_unknown_constraint}
         addresses = {address for item, site in sites.items() if site == shared for address in item.addresses}
-        own = (item for item, site in sites.items() if site not in self._upgraded and item.addresses & addresses)
-        return VersionConstraints.from_terms(collect_terms(own))
+        on_provider = {item: site for item, site in sites.items() if item.addresses & addresses}
+        return PassiveReader(sites=on_provider, is_partly_read=not required.is_complete)
+
+
+def _classify_exempt(required: ConfigurationRequirements) -> Reason | None:
+    """An exempt root may still be run, so its own constraints must be known to allow the new version."""
+    if stays_partly_read(required) or any(item.has_unknown_constraint for item in required.requirements):
+        return Reason.PARTLY_READ
+    return None
 
 
 def stays_partly_read(required: ConfigurationRequirements) -> bool:

@@ -36,9 +36,10 @@ from lockwarden.core.audit.release_evidence import EvidenceCollector
 from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
 from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
 from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
+from lockwarden.core.fix.previous_entries import find_equivalent_entry
 from lockwarden.core.fix.proposals import pass_gate, refuse_early
 from lockwarden.core.fix.releases import AuditRequest, Releases
-from lockwarden.core.fix.versions import Selection, find_equivalent_entry
+from lockwarden.core.fix.versions import Selection
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.approved_builds import iter_approved_builds
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses

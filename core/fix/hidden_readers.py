@@ -1,23 +1,29 @@
-"""Find the files that a configuration may read behind a syntax error, or outside a sparse checkout."""
+"""Find the files that a configuration may read behind a syntax error, beyond a limit, or outside a sparse checkout."""
 
 import os
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 from typing import Final
 
 from lockwarden.core.fix.constraint_files import ConstraintFiles
+from lockwarden.core.fix.linked_files import list_configuration_files
 from lockwarden.core.git.listing import list_tracked_files
 from lockwarden.core.git.revisions import is_head_unborn
 from lockwarden.core.git.trees import find_tree_file
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.tfconfig.names import may_define_root
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
+from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT
 from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
 from lockwarden.core.workspace.context_finder import ContextFinder
 
+_MAX_SCANNED_BYTES: Final = 128 * 1024 * 1024
+"""More than GitHub accepts for one file."""
 _LOCAL_SOURCE: Final = re.compile(rb'\bsource"?\s*+[=:]\s*+"(\.\.?/[^"\r\n\0]*+)')
 
 
@@ -55,10 +61,14 @@ class HiddenReaders:
 
     def list_hidden_paths(self, directory: Path) -> set[Path]:
         """Return the files with requirements that the configuration may read once all its files are readable."""
-        if not any(part.has_syntax_error or part.is_missing for part in self._model.inspect(directory).unread_parts):
-            return set()
+        parts = self._model.inspect(directory).unread_parts
+        paths: set[Path] = set()
+        if any(map(_may_exceed_limit, parts)):
+            paths = self._scan_without_limits(directory)
+        if not any(part.has_syntax_error or part.is_missing for part in parts):
+            return paths
         # HEAD shows computed sources too, but it may have the same error, or lack a call that a merge adds.
-        paths = self.list_committed_paths(directory)
+        paths |= self.list_committed_paths(directory)
         visited, pending = {directory}, [directory]
         while pending:
             required = self._model.inspect(pending.pop())
@@ -70,11 +80,35 @@ class HiddenReaders:
 
     def _scan_broken_files(self, required: ConfigurationRequirements) -> Iterator[Path]:
         """Yield the repository's directories that a file with a syntax error names as a `source`."""
-        resolve = self._model.files.resolve
-        for path in (Path(part.path) for part in required.unread_parts if part.has_syntax_error):
-            sources = _LOCAL_SOURCE.findall(self._files.read(resolve(path)))
-            called = (resolve(path.parent / os.fsdecode(source)) for source in sources)
-            yield from (directory for directory in called if directory.is_relative_to(self._repository.root))
+        for part in required.unread_parts:
+            if part.has_syntax_error:
+                yield from self._scan_file(Path(part.path))
+
+    def _scan_without_limits(self, directory: Path) -> set[Path]:
+        """Return every file that local calls lead to. A text search is cheap enough to finish where parsing stopped."""
+        visited = {directory, *self._model.inspect(directory).directories}
+        pending, paths = list(visited), set()
+        while pending:
+            for path in list_configuration_files(pending.pop()):
+                paths.add(self._model.files.resolve(path))
+                called = set(self._scan_file(path)) - visited
+                visited |= called
+                pending += called
+        return paths
+
+    def _scan_file(self, path: Path) -> Iterator[Path]:
+        resolve, top = self._model.files.resolve, self._repository.root
+        data = None
+        if resolve(path).is_relative_to(top):
+            with suppress(OSError):
+                data = read_regular_file(resolve(path), follow=False, max_bytes=_MAX_SCANNED_BYTES)
+        called = (resolve(path.parent / os.fsdecode(source)) for source in set(_LOCAL_SOURCE.findall(data or b"")))
+        return (directory for directory in called if directory.is_relative_to(top))
+
+
+def _may_exceed_limit(part: UnreadPart) -> bool:
+    is_unread_file = bool(part.input_path) and not part.is_missing and not part.has_syntax_error
+    return part.is_over_limit or is_unread_file
 
 
 def _is_root_file(git_path: bytes) -> bool:

@@ -1,5 +1,9 @@
 """Explain why an upgrade did not select the newest release."""
 
+from typing import Final
+
+from msgspec.structs import replace
+
 from lockwarden.core.fix.candidates import DeniedVersions
 from lockwarden.core.fix.missing_versions import may_offer_edit, select_blocking
 from lockwarden.core.fix.model import FixTarget, Upgrade
@@ -13,8 +17,11 @@ from lockwarden.core.review.constraint_conflicts import (
 )
 from lockwarden.core.values import Version
 from lockwarden.core.values.candidate_versions import list_candidates
+from lockwarden.core.values.constraint_edits import exceeds_ceiling
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.levels import Level
+
+KEPT_CEILING: Final = "a `<` bound that is kept unless you name the provider"
 
 
 async def find_hold(
@@ -29,8 +36,12 @@ async def find_hold(
         return None
 
     constraints = _list_excluding(entry, target, next_step) + _list_excluding(entry, target, newest)
+    has_ceiling = any(exceeds_ceiling(located.constraints.terms, next_step) for located in constraints)
+    if upgrade.keeps_ceilings:
+        constraints = [_mark_ceiling(located, newest) for located in constraints]
+    is_deliberate = has_ceiling and upgrade.keeps_ceilings
     options = None
-    if may_offer_edit(entry.address, target, next_step, upgrade):
+    if not is_deliberate and may_offer_edit(entry.address, target, next_step, upgrade):
         # Advice stays within the locked major version if that has a newer release.
         level = upgrade.level
         if level is Level.MAJOR and next_step.major == entry.version.major != newest.major:
@@ -43,8 +54,15 @@ async def find_hold(
         newest=newest,
         constraints=tuple(select_blocking(list(dict.fromkeys(constraints)), [next_step, newest], upgrade)),
         edit_options=options,
+        has_ceiling=has_ceiling,
         other_roots=frozenset(list_other_roots(located for located in constraints if not located.allows(next_step))),
     )
+
+
+def _mark_ceiling(located: LocatedConstraint, version: Version) -> LocatedConstraint:
+    if located.obstacle or not exceeds_ceiling(located.constraints.terms, version):
+        return located
+    return replace(located, obstacle=KEPT_CEILING)
 
 
 async def find_beyond_level(

@@ -34,6 +34,7 @@ from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.clients import is_placeholder_host
+from lockwarden.core.values.constraint_edits import exceeds_ceiling
 from lockwarden.core.values.constraints import Operator, VersionConstraints
 from lockwarden.core.values.hints import add_roots, join_sentences, quote_command, record_plan
 from lockwarden.core.values.levels import Level
@@ -365,7 +366,9 @@ async def find_mirror_lag(
     constraints = target.locate_constraints(address)
     hint = _suggest_lock_and_fill(address, upgrade, sources[0])
     allowed = select_allowed(constraints, newer)
-    will_edit = upgrade.edits_constraints and can_edit_all(constraints, newer[0])
+    terms = (term for located in constraints for term in located.constraints.terms)
+    is_kept = upgrade.keeps_ceilings and exceeds_ceiling(terms, newer[0])
+    will_edit = upgrade.edits_constraints and not is_kept and can_edit_all(constraints, newer[0])
     if not allowed and not will_edit:
         hint = suggest_editing_all([item for item in constraints if not item.allows(newer[0])]) + ". Then " + hint
     best = (allowed or newer)[0]

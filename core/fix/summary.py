@@ -40,6 +40,7 @@ def summarize_edits(result: FixResult, *, is_dry_run: bool, is_limited_to_provid
     remarks = (
         *describe_skipped_versions(result.files, names),
         *_describe_lags(result.files, names, result.run.options),
+        *(f"{name}: not upgraded or checked, because of `--exclude`" for name in result.exclusions.names),
     )
     files = (FileEdit(file.result.path, file.before or b"", file.after or b"") for file in result.changed)
     beyond_level = sorted(
@@ -56,6 +57,7 @@ def summarize_edits(result: FixResult, *, is_dry_run: bool, is_limited_to_provid
         remarks=remarks,
         outcomes=_count_outcomes(result.files),
         has_outage=result.has_outage,
+        exclusions=result.exclusions,
     )
 
 

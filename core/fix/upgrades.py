@@ -7,6 +7,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.fix.model import FixTarget, Upgrade
+from lockwarden.core.reports.model.edits import Exclusions
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.values import ProviderAddress, Version
@@ -29,12 +30,14 @@ def match_upgrades(
     upgrade_all: bool = False,
     level: Level = Level.MAJOR,
     edits_constraints: bool = False,
+    exclude: Iterable[str] = (),
 ) -> dict[ProviderAddress, Upgrade]:
     """Resolve `PROVIDER[=VERSION]` arguments. A provider is a type, `NAMESPACE/TYPE` or a full address.
 
     Raises InputError for an unknown or ambiguous provider or version.
     """
     addresses = {address for target in targets for address in target.addresses}
+    excluded = {address for name in split_lists(exclude) for address in match_providers(name, addresses)}
     upgrades: dict[ProviderAddress, Upgrade] = {}
     to_newest = Upgrade(level=level, edits_constraints=edits_constraints)
     for argument in split_lists(arguments):
@@ -43,16 +46,30 @@ def match_upgrades(
             continue
         name, version_text = split_release(argument)
         matches = _match_one_provider(name, addresses)
+        if matches <= excluded:
+            raise InputError(f"cannot both upgrade and exclude “{name}”", hint="remove one of the two arguments")
         upgrade = to_newest
         if version_text is not None:
             version = _parse_version(name, version_text, _list_locked_versions(matches, targets))
             upgrade = Upgrade(version, edits_constraints=edits_constraints)  # The level does not limit it.
         if any(upgrades.get(address, upgrade) != upgrade for address in matches):
             raise InputError(f"cannot upgrade “{name}” to two different versions", hint="name each provider once")
-        upgrades |= dict.fromkeys(matches, upgrade)
+        upgrades |= dict.fromkeys(matches - excluded, upgrade)
     if upgrade_all:
-        return dict.fromkeys(addresses, to_newest) | upgrades
+        routine = replace(to_newest, keeps_ceilings=level is not Level.MAJOR)
+        return dict.fromkeys(addresses - excluded, routine) | upgrades
     return upgrades
+
+
+def describe_exclusions(exclude: Iterable[str], targets: Sequence[FixTarget]) -> Exclusions:
+    """A name that matches nothing is no error, so that a scheduled job survives the removal of a provider."""
+    names, warnings = [], []
+    for name in dict.fromkeys(split_lists(exclude)):
+        if any(match_providers(name, target.addresses) for target in targets):
+            names.append(name)
+        else:
+            warnings.append(f"`--exclude {name}` has no effect, because no selected root uses a provider of that name")
+    return Exclusions(names=tuple(names), warnings=tuple(warnings))
 
 
 def is_upgradable(target: FixTarget, arguments: Iterable[str], *, upgrade_all: bool) -> bool:

@@ -181,7 +181,7 @@ class _RequirementCollector:
         root = Visit(instance=instance, calls=instance.list_calls(), package=package, tag=self._source_caller)
         if exceeded := walk_modules(root, self._reader, self):
             self._gaps.append(exceeded)
-            self._unread_parts.append(UnreadPart(reason=exceeded, origin=exceeded))
+            self._unread_parts.append(UnreadPart(reason=exceeded, origin=exceeded, is_over_limit=True))
         for name in sorted({*inputs.needed_variables, *variables}):
             self._unread_parts.append(self._describe_variable(name, instance, inputs))
 

@@ -4,12 +4,18 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
+from typing import NamedTuple
 
 from lockwarden.core.tfconfig.constants import Constant
 from lockwarden.core.tfconfig.files import ConfigurationFiles
 from lockwarden.core.tfconfig.names import UNIT_FILE
 from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
 from lockwarden.core.tfconfig.variable_files import VARIABLE_FILE_SUFFIXES
+
+
+class _FoundFiles(NamedTuple):
+    paths: list[Path]
+    is_complete: bool
 
 
 class RootInputs:
@@ -52,21 +58,26 @@ class RootInputs:
     def describe_assignment(self, name: str) -> str:
         """Return text that changes when a variable's assignment is edited. May contain secrets."""
         description = describe_variable_files(self._root, name, self._files)
-        for path in self._other_files:
+        for path in self._other_files.paths:
             with suppress(UnreadableProblem):
                 description += describe_assignments(path, name, self._files)
         return description + self._describe_unit_input(name)
 
     @cached_property
-    def _other_files(self) -> list[Path]:
-        return list(self._find_other_files())
+    def _other_files(self) -> _FoundFiles:
+        paths: list[Path] = []
+        try:
+            paths.extend(self._find_other_files())
+        except UnreadableProblem:
+            return _FoundFiles(paths, is_complete=False)
+        return _FoundFiles(paths, is_complete=True)
 
     def _may_be_set_by_file(self, name: str) -> bool:
         try:
             listing = self._files.list_directory(self._root)
-            if listing is None or UNIT_FILE in listing.names:
+            if listing is None or UNIT_FILE in listing.names or not self._other_files.is_complete:
                 return True
-            paths = _list_variable_files(self._root, self._files) + self._other_files
+            paths = _list_variable_files(self._root, self._files) + self._other_files.paths
             bodies = [self._files.parse_file(path) or Body() for path in paths]
         except UnreadableProblem:
             return True

@@ -29,6 +29,8 @@ class UnreadPart(Struct, frozen=True, kw_only=True):
     hides_requirements: bool = False
     """Whether that block writes `required_providers` with a `version`, in a part that was not read."""
     has_syntax_error: bool = False
+    is_over_limit: bool = False
+    """Whether the part is the rest of a configuration that has too many modules or calls."""
     is_computed_version: bool = False
     """Whether the part is only the `version` of one known provider."""
     variable: str = ""

@@ -13,11 +13,14 @@ from lockwarden.core.tfconfig.syntax import UnreadableProblem
 VARIABLE_FILE_SUFFIXES: Final = (".tfvars", ".tfvars.json")
 _SHARED_DIRECTORIES: Final = frozenset({"config", "env", "environments", "envs", "tfvars", "variables", "vars"})
 """The usual names of directories with variable files for several roots. Searching all would be too slow."""
-_MAX_DIRECTORIES: Final = 200
+_MAX_DIRECTORIES: Final = 5_000
 
 
 def iter_nearby_variable_files(root: Path, files: RecordedFiles) -> Iterator[Path]:
-    """Search below the root, in its parent directories, and in their shared directories."""
+    """Search below the root, in its parent directories, and in their shared directories.
+
+    Raises UnreadableProblem if the search cannot be finished.
+    """
     pending = deque(_list_subdirectories(root, _list_names(root, files)))
     has_repository = files.within != Path("/")
     for parent in root.parents:
@@ -36,6 +39,8 @@ def iter_nearby_variable_files(root: Path, files: RecordedFiles) -> Iterator[Pat
         if not any(map(may_define_root, names)):
             yield from _select_variable_files(directory, names, files)
             pending += _list_subdirectories(directory, names)
+    if pending:
+        raise UnreadableProblem(f"more than {_MAX_DIRECTORIES} directories may have variable files")
 
 
 def _list_names(directory: Path, files: RecordedFiles) -> list[str]:

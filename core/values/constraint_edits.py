@@ -1,6 +1,7 @@
 """Rewrite a version constraint so that it allows a version, in the style that its author chose."""
 
 import re
+from collections.abc import Iterable
 from functools import lru_cache
 from typing import Final
 
@@ -64,3 +65,22 @@ def is_below(text: str, version: Version) -> bool:
     """Return whether the constraint excludes the version for being too old."""
     terms = VersionConstraints.parse(text).terms
     return any(version < term.boundary and not term.allows(version) for term in terms)
+
+
+def exceeds_ceiling(terms: Iterable[Term], version: Version) -> bool:
+    """Return whether a `<` bound inside a major version excludes the version.
+
+    `< 7.0` only guards against the next major version, but a team writes `< 6.45.0` because 6.45.0 is broken.
+    """
+    bounds = (term.boundary for term in terms if term.operator is Operator.LESS and not term.allows(version))
+    return any(bound.minor or bound.patch for bound in bounds)
+
+
+def text_allows(text: str, version: Version) -> bool:
+    """Ignore the pre-release rule, which applies to all of a provider's constraints together."""
+    return all(term.allows(version) for term in VersionConstraints.parse(text).terms)
+
+
+@lru_cache(maxsize=4096)
+def combine_texts(texts: frozenset[str]) -> VersionConstraints:
+    return VersionConstraints.from_terms(term for text in texts for term in VersionConstraints.parse(text).terms)

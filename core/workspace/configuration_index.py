@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from itertools import islice
 from pathlib import Path
 
 from msgspec import Struct
@@ -36,10 +35,21 @@ class Directory(Struct, frozen=True, kw_only=True):
     """Whether it has a Terragrunt file, whose functions can read a file with any name."""
 
 
-def find_configurations(files: FileTree, top: Path, limit: int | None = None) -> dict[Path, Directory]:
-    """Return the configurations in `top` and below it, in path order. `limit` caps the directories visited."""
+def find_configurations(
+    files: FileTree, top: Path, limit: int | None = None, *, finishes_tracked: bool = False
+) -> dict[Path, Directory]:
+    """Return the configurations in `top` and below it, in path order. `limit` caps the directories visited.
+
+    With `finishes_tracked`, the search goes on after the limit, but only in the directories that Git tracks.
+    """
     found = {}
-    for path, subdirectories, names in islice(files.walk(top), limit):
+    for count, (path, subdirectories, names) in enumerate(files.walk(top)):
+        if limit is not None and count >= limit:
+            if not finishes_tracked:
+                break
+            if files.is_untracked(path):
+                subdirectories.clear()
+                continue
         subdirectories[:] = sorted(name for name in subdirectories if _may_contain_roots(files, path, name))
         candidates = [name for name in names if may_define_root(name)]
         if not candidates:

@@ -48,7 +48,7 @@ from lockwarden.core.workspace.files.client_lock_files import read_for_client
 LIBRARY_DIRECTORIES: Final = frozenset({"modules", "example", "examples", "test", "tests", "fixtures", "testdata"})
 """Directories that usually hold modules and their examples instead of deployed roots."""
 _MAX_OTHER_DIRECTORIES: Final = 20_000
-"""How much of a repository is searched for callers outside the paths that the user named."""
+"""Beyond this, the search for callers skips directories that Git does not track and the user did not name."""
 
 
 class LockFileUse(Struct, frozen=True, kw_only=True):
@@ -250,15 +250,23 @@ class RepositoryModel:
         if index is not None:
             return index
 
-        directories = {}
-        if top not in self._searched:
-            directories = find_configurations(self.files, top, _MAX_OTHER_DIRECTORIES)
+        directories = dict(self._listings.get(top, {}))
+        if top not in self._searched and top not in self._listings:
+            is_repository = self.files.find_repository(top) is not None
+            directories = find_configurations(self.files, top, _MAX_OTHER_DIRECTORIES, finishes_tracked=is_repository)
         # The limit does not apply to the paths that the user named.
         for searched in sorted(self._searched):
             if searched.is_relative_to(top):
                 directories |= self._search(searched)
         index = self._indexes[top] = ConfigurationIndex(directories, self.inspect, self._estimate_called)
         return index
+
+    def get_full_index(self, directory: Path) -> ConfigurationIndex:
+        """Like `get_index`, without the limit. An edit to a shared file could break a root that is not tracked yet."""
+        top = self._find_top(directory)
+        if top not in self._listings and not self._search(top).keys() <= self.get_index(directory).directories.keys():
+            del self._indexes[top]
+        return self.get_index(directory)
 
     def _estimate_called(self, directory: Path) -> set[str] | None:
         """A check of one root or of one change should not parse the whole repository."""

@@ -130,7 +130,7 @@ class EditsJson(Struct, frozen=True, kw_only=True):
     beyond_level: list[NewerReleaseJson]
     holds: list[HoldJson]
     remarks: list[str]
-    """Other reasons why a newer version was not selected, such as its age."""
+    """Other reasons why a newer version was not selected, such as its age, and warnings about `--exclude`."""
     only_named_providers: bool
     """Whether other providers, and the lock files that have only those, were left out without being checked."""
     outage: bool = False
@@ -151,7 +151,7 @@ class EditsJson(Struct, frozen=True, kw_only=True):
                 for address, version in edits.beyond_level.items()
             ],
             holds=list(map(HoldJson.from_model, edits.holds)),
-            remarks=list(map(str, edits.remarks)),
+            remarks=list(map(str, (*edits.remarks, *edits.exclusions.warnings))),
             only_named_providers=edits.is_limited_to_providers,
             outage=edits.has_outage,
         )

@@ -14,6 +14,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import Hash, ProviderAddress, Version
+from lockwarden.core.values.levels import Level
 
 
 class EditKind(StrEnum):
@@ -151,6 +152,17 @@ class Hold(Struct, frozen=True, kw_only=True):
     """The options of an `upgrade` that would edit the constraints, if that may work."""
     other_roots: frozenset[str] = frozenset()
     """The directories that this `upgrade` must also select, because they share a constraint."""
+    has_ceiling: bool = False
+    """Whether a `<` bound inside a major version excludes the next release."""
+
+
+class Exclusions(Struct, frozen=True, kw_only=True):
+    """The arguments of `upgrade --exclude`."""
+
+    names: tuple[str, ...] = ()
+    """Those that match a provider."""
+    warnings: tuple[str, ...] = ()
+    """One for each of the others."""
 
 
 class Edits(Struct, frozen=True, kw_only=True):
@@ -161,6 +173,8 @@ class Edits(Struct, frozen=True, kw_only=True):
     is_limited_to_providers: bool = False
     """Whether the run left out the providers that the user did not name."""
     upgrades_all: bool = False
+    level: Level = Level.MAJOR
+    exclusions: Exclusions = Exclusions()
     has_several_paths: bool = False
     """Whether the user named several paths, whose common directory may have other roots."""
     constraints: tuple[ConstraintEdit, ...] = ()

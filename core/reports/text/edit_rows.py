@@ -66,6 +66,8 @@ class EditRows:
 
     def list_warnings(self) -> Iterator[ReportDiagnostic]:
         """Give each distinct warning once, with the roots that it applies to."""
+        for warning in self._edits.exclusions.warnings:
+            yield ReportDiagnostic(severity=Severity.WARNING, code=None, message=warning)
         paths: defaultdict[str, list[str]] = defaultdict(list)
         for edit in self._edits.entries:
             for warning in edit.warnings:

@@ -9,6 +9,8 @@ from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, co
 from lockwarden.core.review.constraint_conflicts import describe_constraints
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hints import add_roots, quote_command
+from lockwarden.core.values.levels import Level
+from lockwarden.core.values.shell_words import quote_word
 
 _MAX_NAMES: Final = 3
 
@@ -27,9 +29,7 @@ def offer_editing(edits: Edits, options: RepeatedOptions) -> Iterator[str]:
     editable = [hold for hold in edits.holds if hold.edit_options is not None]
     if not editable:
         return
-    providers = sorted({f"{hold.address.namespace}/{hold.address.type}" for hold in editable})
-    if len(providers) > 1 and edits.upgrades_all:
-        providers = ["--all"]
+    providers = _select_providers(editable, edits)
     # If any root can move within a level, the command has that level.
     edit_options = max((hold.edit_options or () for hold in editable), key=len)
     other_roots = {root for hold in editable for root in hold.other_roots}
@@ -38,6 +38,16 @@ def offer_editing(edits: Edits, options: RepeatedOptions) -> Iterator[str]:
     )
     hint = "To edit the constraints and upgrade, run " + add_roots(command, other_roots)
     yield str(complete_commands(hint, (hold.path for hold in editable), options))
+
+
+def _select_providers(holds: Sequence[Hold], edits: Edits) -> list[str]:
+    """Naming a provider lifts its ceilings, and `--all` with a level does not."""
+    names = sorted({f"{hold.address.namespace}/{hold.address.type}" for hold in holds})
+    if not edits.upgrades_all or any(hold.has_ceiling for hold in holds):
+        return names
+    if len(names) == 1 and edits.level is Level.MAJOR:
+        return names
+    return ["--all", *(word for name in edits.exclusions.names for word in ("--exclude", quote_word(name)))]
 
 
 def describe_constraint_edits(edits: Iterable[ConstraintEdit], *, verbose: bool) -> list[str]:

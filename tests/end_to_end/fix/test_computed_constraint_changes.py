@@ -77,10 +77,10 @@ def test_input_of_a_remote_module_is_compared_with_the_base(project: Project) ->
     assert list_codes(project.check(*CHANGE).out) == ["module-change-unchecked"]
 
 
-@pytest.mark.parametrize(("locked", "default", "warns"), [("new", "1.0.0", True), ("old", "1.1.0", False)])
-def test_downgrade_to_a_variables_default_warns(project: Project, locked: str, default: str, warns: bool) -> None:
+@pytest.mark.parametrize(("locked", "default", "exit_code"), [("new", "1.0.0", 1), ("old", "1.1.0", 0)])
+def test_variables_default_only_raises_a_version(project: Project, locked: str, default: str, exit_code: int) -> None:
     variable = f'variable "pin" {{\n  const = true\n  default = "{default}"\n}}\n'
     project.write({"main.tf": variable + require_widget("PIN").replace('"PIN"', "var.pin")})
     project.lock_file.write_text(project.render(locked))
-    assert ("TF_VAR_name" in project.run("fix").out) is warns
-    assert f'"{default}"' in project.lock_file.read_text()
+    assert ("TF_VAR_pin" in project.run("fix", expected=exit_code).out) is bool(exit_code)
+    assert '"1.1.0"' in project.lock_file.read_text()

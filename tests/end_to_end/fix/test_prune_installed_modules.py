@@ -1,4 +1,4 @@
-"""`fix --prune` goes by the modules that a fresh `init` would install, not by those on this machine."""
+"""`fix` goes by the modules that a fresh `init` would install, not by those on this machine."""
 
 import json
 
@@ -41,7 +41,7 @@ def install_first_version(project: Project, source: str, version: str = "") -> N
 def test_provider_of_the_current_module_is_kept(project: Project, module_site, source: str, version: str) -> None:
     project.publish("old", "old gadget", sites=[module_site])
     install_first_version(project, source, version)
-    assert list_codes(project.assert_unchanged("--prune", expected=0)) == []
+    assert list_codes(project.assert_unchanged("--prune", expected=0)) == ["module-copy-outdated"] * bool(version)
 
 
 def test_removed_block_of_the_current_module_is_located_at_the_call(project: Project, module_site) -> None:
@@ -61,15 +61,31 @@ def test_without_a_download_only_a_pinned_copy_is_trusted(project: Project, opti
     project.publish("old", "old gadget")
     install_first_version(project, REGISTRY_MODULE, "~> 1.0")
     output = project.assert_unchanged("--prune", *options, expected=0)
-    assert list_codes(output) == ["provider-not-required"]
+    assert list_codes(output) == ["module-copy-unchecked", "provider-not-required"]
     assert REGISTRY_MODULE in output
     install_first_version(project, REGISTRY_MODULE, "1.0.0")
     project.assert_fixed(project.render("old"), "--prune", *options)
 
 
-@pytest.mark.parametrize(("ref", "options"), [("a" * 40, ("--prune",)), ("main", ())], ids=["commit", "no prune"])
+@pytest.mark.parametrize(("ref", "options"), [("a" * 40, ("--prune",)), ("v1.0.0", ())], ids=["commit", "no prune"])
 def test_installed_copy_needs_no_download(project: Project, ref: str, options: tuple[str, ...]) -> None:
     project.publish("old", "old gadget")
     install_first_version(project, f"{GIT_MODULE}?ref={ref}")
     project.run("fix", *options)
     assert not any("net.git" in request.path for request in project.server.journal.requests)
+
+
+def test_repair_follows_the_newest_module_in_the_range(project: Project, module_site) -> None:
+    project.publish("old", "old gadget", sites=[module_site])
+    install_first_version(project, REGISTRY_MODULE, "~> 1.0")
+    project.lock_file.write_text(project.render("old"))
+    assert list_codes(project.assert_unchanged("--no-fetch-modules", expected=0)) == ["module-copy-unchecked"]
+    assert list_codes(project.run("fix").out) == ["module-copy-outdated"]
+    assert "acme/gadget" in project.lock_file.read_text()
+
+
+def test_newer_module_with_the_same_requirements_needs_no_update(project: Project, module_site) -> None:
+    project.publish("old", sites=[module_site])
+    install_first_version(project, REGISTRY_MODULE, "< 1.2")
+    project.lock_file.write_text(project.render("old"))
+    assert list_codes(project.run("upgrade", "widget").out) == []

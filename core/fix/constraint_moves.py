@@ -1,0 +1,109 @@
+"""Select the version that one root could have if its editable constraints were changed."""
+
+from collections.abc import Mapping
+from functools import partial
+
+from msgspec.structs import replace
+
+from lockwarden.core.fix.candidates import DeniedVersions
+from lockwarden.core.fix.constraint_files import ConstraintSite
+from lockwarden.core.fix.jobs import FixJob
+from lockwarden.core.fix.model import FixRefusedError, Upgrade
+from lockwarden.core.fix.previous_entries import find_starting_version
+from lockwarden.core.fix.versions import Selection, collect_terms, select_version
+from lockwarden.core.review.constraint_conflicts import EditFacts
+from lockwarden.core.tfconfig.requirements import ProviderRequirement
+from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values.constraint_edits import (
+    combine_texts,
+    edit_constraint,
+    exceeds_ceiling,
+    is_below,
+    text_allows,
+)
+from lockwarden.core.values.constraints import VersionConstraints
+from lockwarden.core.values.levels import Level
+
+
+class Move:
+    """The upgrade of one provider in one lock file."""
+
+    def __init__(self, job: FixJob, address: ProviderAddress, upgrade: Upgrade) -> None:
+        self.job = job
+        self.address = address
+        self._upgrade = upgrade
+        self.requirements = job.target.list_requirements(address)
+        self._terms = collect_terms(self.requirements)
+        self.editable: dict[ProviderRequirement, ConstraintSite] = {}
+        self.companions: set[tuple[str, Version]] = set()
+        """Shared constraints, each with another root's version that it must allow after the edit."""
+        self.limits: set[tuple[str, VersionConstraints]] = set()
+        """Shared constraints, each with an example's own constraints, which an edit must not leave."""
+
+    @property
+    def version(self) -> Version | None:
+        selection = self.job.selections[self.address]
+        if isinstance(selection, Selection):
+            return selection.version
+        return None
+
+    @property
+    def is_partly_read(self) -> bool:
+        return not self.job.target.knows_all_constraints(self.address)
+
+    @property
+    def lacks_starting_version(self) -> bool:
+        """Whether `--level` has nothing to measure the step from."""
+        return self._upgrade.level is not Level.MAJOR and find_starting_version(self.address, self.job.target) is None
+
+    async def select(self) -> None:
+        job, allows = self.job, None
+        if self.editable:
+            allows = partial(self._allows, may_lower=await self._may_lower())
+        try:
+            selection = await select_version(self.address, job.target, job.releases, self._upgrade, allows)
+            job.selections[self.address] = selection
+        except FixRefusedError as error:
+            job.selections[self.address] = error
+
+    async def _may_lower(self) -> bool:
+        """Lowering a constraint could undo a bump that is not locked yet. It takes a named version or a ban."""
+        if self._upgrade.version is not None:
+            return True
+        locked = find_starting_version(self.address, self.job.target)
+        denied = DeniedVersions(self.address, self.job.target, self.job.releases)
+        return locked is not None and await denied.find(locked) is not None
+
+    def _allows(self, version: Version, *, may_lower: bool) -> bool:
+        # 1. An unattended upgrade must not lock the release that a ceiling avoids.
+        if self._upgrade.keeps_ceilings and exceeds_ceiling(self._terms, version):
+            return False
+        # 2. The edit of a shared constraint must suit the other roots, and the examples.
+        for text, other in self.companions:
+            if version > other and not text_allows(edit_constraint(text, version), other):
+                return False
+        if any(not text_allows(text, version) and not limit.covers(version) for text, limit in self.limits):
+            return False
+        # 3. A constraint is lowered only for a reason.
+        if not may_lower and any(is_below(site.literal.value, version) for site in self.editable.values()):
+            return False
+        # 4. The terms that cannot be edited still apply.
+        edits = {site: edit_constraint(site.literal.value, version) for site in self.editable.values()}
+        return self.combine_constraints(edits).allows(version)
+
+    def combine_constraints(self, edits: Mapping[ConstraintSite, str]) -> VersionConstraints:
+        """Return all constraints on the provider, as they are after the edits."""
+        texts: list[str] = []
+        for requirement in self.requirements:
+            site = self.editable.get(requirement)
+            if site is not None and site in edits:
+                texts.append(edits[site])
+            else:
+                texts += requirement.constraints or ()
+        return combine_texts(frozenset(texts))
+
+    def note_obstacle(self, site: ConstraintSite, reason: str, facts: EditFacts | None = None) -> None:
+        """Let the report say why the constraint holds this root back."""
+        facts = replace(facts or EditFacts(), obstacle=reason)
+        noted = {requirement: facts for requirement, own in self.editable.items() if own == site}
+        self.job.target = self.job.target.with_edit_facts(noted)

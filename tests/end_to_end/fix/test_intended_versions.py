@@ -1,0 +1,148 @@
+"""`upgrade` and `fix` choose the versions that the team meant."""
+
+import json
+
+import pytest
+from builders.versioned_releases import LOCK_FILE, make_key, make_release, render_configuration
+from end_to_end.fix_project import ADDRESS, Project, list_codes, list_commands, require_widget
+from end_to_end.incidents import deny_versions
+from end_to_end.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
+from end_to_end.rule_changes import POLICY
+
+from lockwarden.core.fix.holds import KEPT_CEILING
+
+ROUTINE = "--all", "--level=minor"
+SELECTED_CALL = """
+variable "edition" {
+  const   = true
+  default = "classic"
+}
+module "app" {
+  source = "../${var.edition}"
+}
+"""
+
+
+@pytest.fixture
+def roots(project: Project) -> PinnedRoots:
+    return PinnedRoots.publish(project)
+
+
+def test_routine_upgrade_keeps_a_ceiling(roots: PinnedRoots) -> None:
+    roots.add("held", "< 1.1.0")
+    roots.add("pinned")
+    roots.merge()
+    (command,) = list_commands(roots.run("upgrade", *ROUTINE).out)
+    assert "--all" in command
+    assert list_obstacles(roots.upgrade(*ROUTINE, EDIT)) == {KEPT_CEILING}
+    assert roots.list_versions("held", "pinned") == ["1.0.0", "1.1.0"]
+    assert not list_commands(roots.run("upgrade", *ROUTINE).out)
+
+    assert not roots.upgrade("--all", EDIT, "--dry-run")["holds"]
+    roots.upgrade("widget", *ROUTINE, EDIT)
+    assert roots.list_versions("held") == ["1.1.0"]
+
+
+def test_ceiling_of_one_root_holds_a_shared_pin(roots: PinnedRoots) -> None:
+    roots.share("dev")
+    roots.add("prod", "< 1.1.0", CALL, recorded="1.0.0, < 1.1.0")
+    roots.merge()
+    assert KEPT_CEILING in list_obstacles(roots.upgrade(*ROUTINE, EDIT))
+    assert not roots.list_changed()
+
+
+def test_excluded_provider_stays(roots: PinnedRoots) -> None:
+    roots.add("dev")
+    roots.lock("other", "old gadget")
+    roots.merge({"other/main.tf": render_configuration({"acme/gadget": "1.0.0"})})
+    roots.run("upgrade", "widget", "--exclude=acme/widget", expected=2)
+    edits = roots.upgrade(*ROUTINE, EDIT, "--exclude=widget", "--exclude=gadget")
+    assert (edits["paths"], edits["outage"], edits["only_named_providers"]) == ([], False, True)
+
+    output = roots.run("upgrade", *ROUTINE, "--exclude=widget,gadgte").out
+    (warning,) = (line for line in output.splitlines() if line.startswith("warning"))
+    assert "gadgte" in warning
+    (command,) = list_commands(output)
+    assert command[1:4] == ["--all", "--exclude", "widget"]
+    roots.run(*command, ".", "-r")
+    assert roots.list_changed() == [f"other/{LOCK_FILE}", "other/main.tf"]
+
+
+def test_only_a_root_on_a_prerelease_moves_to_a_later_one(roots: PinnedRoots, key_maker) -> None:
+    project, key = roots.project, make_key(key_maker, "publisher")
+    versions = "1.0.0", "2.0.0-rc1", "2.0.0-rc2", "2.1.0-rc1"
+    project.releases = {version: make_release(key_maker, key, ADDRESS, version) for version in versions}
+    project.publish(*versions)
+    roots.add("stable", release="1.0.0")
+    roots.add("early", "2.0.0-rc1", release="2.0.0-rc1")
+    roots.merge()
+    listed = project.lockwarden.run("list", "--outdated", "--format=json", folder=project.directory, expected=None)
+    assert [row["latest"] for row in json.loads(listed.out)["releases"]] == ["2.0.0-rc2"]
+    assert [hold["newest"] for hold in roots.upgrade("widget")["holds"]] == ["2.0.0-rc2"]
+
+    roots.merge({POLICY: deny_versions("2.0.0-rc1")})
+    assert "acme/widget=2.0.0-rc2" in list_commands(roots.run("check", expected=1).out)[0]
+    roots.upgrade("widget", EDIT)
+    assert roots.list_versions("stable", "early") == ["1.0.0", "2.0.0-rc2"]
+
+
+def test_recorded_bound_applies_only_if_the_locked_version_meets_it(roots: PinnedRoots) -> None:
+    unread = 'module "m" {\n  source = "s3::https://example.test/m.zip"\n}\n'
+    roots.add("dev", "", unread, recorded="< 1.0.0, < 2.0.0")
+    roots.merge()
+    roots.upgrade("widget")
+    assert roots.list_versions("dev") == ["1.1.0"]
+
+
+def test_module_that_a_default_selects_lowers_no_version(roots: PinnedRoots) -> None:
+    roots.add("dev", "", SELECTED_CALL, release="newest")
+    roots.merge({"classic/main.tf": CALL, SHARED: require_widget("~> 1.0")})
+    output = roots.run("fix", expected=1).out
+    assert "fix-refused" in list_codes(output)
+    assert "var.edition" in output
+    assert not roots.list_changed()
+    (command,) = list_commands(output)
+    roots.run(*command)
+    assert roots.list_versions("dev") == ["1.1.0"]
+
+    # The default allows the locked version now, so only the root's own pin lowers it.
+    roots.merge({"dev/main.tf": require_widget("1.0.0") + SELECTED_CALL})
+    roots.run("fix")
+    assert roots.list_versions("dev") == ["1.0.0"]
+
+
+def test_default_is_unknown_after_an_unfinished_search_for_variable_files(roots: PinnedRoots, monkeypatch) -> None:
+    roots.add("dev", "", SELECTED_CALL)
+    roots.merge({"classic/main.tf": require_widget("2.0.0"), "dev/a/b/live.tfvars": 'edition = "current"\n'})
+    monkeypatch.setattr("lockwarden.core.tfconfig.variable_files._MAX_DIRECTORIES", 1)
+    roots.run("fix", "dev")
+    assert not roots.list_changed()
+
+
+@pytest.mark.parametrize(("needed", "expected"), [(">= 1.1", "1.1.0"), (">= 1.2", "2.0.0")])
+def test_conflict_with_a_pin_offers_the_smallest_edit(roots: PinnedRoots, needed: str, expected: str) -> None:
+    roots.add("dev", "1.0.0", CALL)
+    roots.merge({SHARED: require_widget(needed)})
+    (command,) = list_commands(roots.run("check", expected=1).out)
+    assert list_commands(roots.run("fix", expected=1).out) == [command]
+    roots.run(*command)
+    assert roots.list_versions("dev") == [expected]
+
+
+def test_conflict_between_two_pins_keeps_the_newer_pin(roots: PinnedRoots, key_maker) -> None:
+    project = roots.project
+    later = make_release(key_maker, make_key(key_maker, "publisher"), ADDRESS, "1.2.0")
+    project.releases = project.releases | {"later": later}
+    project.publish("old", "new", "later")
+    roots.add("dev", "1.0.0", CALL)
+    roots.merge({SHARED: require_widget("1.1.0")})
+    (command,) = list_commands(roots.run("fix", expected=1).out)
+    roots.run(*command)
+    assert roots.list_changed() == [f"dev/{LOCK_FILE}", "dev/main.tf"]
+
+
+def test_conflict_with_a_generated_pin_offers_no_edit(roots: PinnedRoots) -> None:
+    roots.add("dev", "1.0.0", CALL)
+    roots.merge({SHARED: require_widget(">= 1.1"), "dev/main.tf": "# DO NOT EDIT\n" + roots.read("dev/main.tf")})
+    for name in ("check", "fix"):
+        assert not list_commands(roots.run(name, expected=1).out)
