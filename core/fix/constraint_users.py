@@ -25,6 +25,7 @@ from lockwarden.core.values.errors import InputError, LockFileError, ModuleSourc
 from lockwarden.core.workspace.configuration_index import ConfigurationIndex
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
+from lockwarden.core.workspace.template_readers import list_possible_templates
 from lockwarden.core.workspace.unlocked_roots import UnlockedRoot, should_create_lock_file
 
 _MAX_ROOTS: Final = 3
@@ -131,7 +132,8 @@ class _Search:
         required = self._model.inspect(directory)
         read = {self._files.locate(requirement) for requirement in required.requirements if requirement.constraints}
         candidates = read.union(_iter_possible_sites(required, self._upgraded))
-        if hidden_paths := hidden.list_hidden_paths(directory):
+        templates = list_possible_templates(required, (site.path for site in self._upgraded), self._model.files.resolve)
+        if hidden_paths := hidden.list_hidden_paths(directory) | templates:
             candidates.update(site for site in self._upgraded if site.path in hidden_paths)
         shared = [site for site in candidates if site in self._upgraded and directory not in self._upgraded[site]]
         if not shared:

@@ -44,6 +44,7 @@ from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.workspace.configuration_index import ConfigurationIndex, Directory, find_configurations
 from lockwarden.core.workspace.file_trees import FileTree, WorkingTree
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
+from lockwarden.core.workspace.unit_clients import find_usual_client
 
 LIBRARY_DIRECTORIES: Final = frozenset({"modules", "example", "examples", "test", "tests", "fixtures", "testdata"})
 """Directories that usually hold modules and their examples instead of deployed roots."""
@@ -406,22 +407,37 @@ class RepositoryModel:
         if explicit := self._client or self.find_declared_client(directory / LOCK_FILE_NAME):
             return explicit
 
-        # 4. Terragrunt runs OpenTofu if it is installed.
-        if self.inspect(directory).is_unit and Client.OPENTOFU in self._list_installed_clients():
-            return Client.OPENTOFU
-
-        # 5. Terraform ignores `.tofu` files and rejects a `language` block. Next is a version manager's file.
+        # 4. Terraform ignores `.tofu` files and rejects a `language` block. Next is a version manager's file.
         has_tofu_files = any(directory.glob("*.tofu")) or any(directory.glob("*.tofu.json"))
         if has_tofu_files or self.inspect(directory).has_language_block:
             return Client.OPENTOFU
+        if self.inspect(directory).is_unit:
+            return self._find_unit_client(directory)
         if pinned := self._find_pinned_client(directory):
             return pinned
 
-        # 6. Installed modules show which registry `init` used. A new root probably uses the client of all others.
+        # 5. Installed modules show which registry `init` used. A new root probably uses the client of all others.
         if installer := self._find_installing_client(directory):
             return installer
         headers = {self.files.read_client(path) for path in self.get_index(directory).by_lock_file}
         return _get_only(headers - {None})
+
+    def _find_unit_client(self, directory: Path) -> Client | None:
+        # 4. Terragrunt prefers OpenTofu, so a `.terraform-version` above units that use it has no effect.
+        pinned = self._find_pinned_client(directory)
+        has_own_file = pinned is not None and self.files.exists(directory / f".{pinned}-version")
+        if pinned is Client.OPENTOFU or has_own_file:
+            return pinned
+
+        # 5. The repository shows what the team runs, and `PATH` only what this machine has.
+        usual = find_usual_client(directory, self.get_index(directory), self.files)
+        if client := usual or pinned or self._find_installing_client(directory):
+            return client
+
+        # 6. Terragrunt runs OpenTofu if it is installed.
+        if Client.OPENTOFU in self._list_installed_clients():
+            return Client.OPENTOFU
+        return None
 
     def find_declared_client(self, path: Path) -> Client | None:
         """Return the client that Terragrunt's settings or a stack select for a lock file's roots, if they agree."""

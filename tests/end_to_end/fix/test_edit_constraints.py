@@ -56,9 +56,8 @@ def test_only_hand_written_tracked_files_are_edited(roots: PinnedRoots) -> None:
     for name in ("plain", "generated", "escaped", "untracked", "unit"):
         roots.add(name)
     roots.share("caller")
-    heredoc = (
-        f'generate "v" {{\npath = "v.tf"\nif_exists = "overwrite"\ncontents = <<EOF\n{require_widget("1.0.0")}EOF\n}}\n'
-    )
+    pin = require_widget('${"1.0.0"}')
+    heredoc = f'generate "v" {{\npath = "v.tf"\nif_exists = "overwrite"\ncontents = <<EOF\n{pin}EOF\n}}\n'
     for command in ("init", "add .", "-c user.name=T -c user.email=t@example.test commit -m Module"):
         git(directory / "modules/shared", *command.split())
     roots.merge(
@@ -72,7 +71,7 @@ def test_only_hand_written_tracked_files_are_edited(roots: PinnedRoots) -> None:
     roots.git("rm", "--cached", "untracked/main.tf")
     edits = roots.upgrade("widget", EDIT, str(directory))
     assert roots.list_changed() == [f"plain/{LOCK_FILE}", "plain/main.tf"]
-    assert len(edits["holds"]) == len(list_obstacles(edits) - {None}) == 5
+    assert len(list_obstacles(edits) - {None}) == 4
 
 
 def test_nothing_is_edited_outside_git(roots: PinnedRoots) -> None:

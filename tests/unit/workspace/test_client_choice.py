@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 from builders.reading import SECOND_READER
+from fakes.git_commands import git
 
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.roots import RepositoryModel
@@ -52,3 +53,31 @@ def test_invalid_lock_file_keeps_the_order_of_the_steps(tmp_path, option, lock_f
     files = {**ROOT, ".terraform-version": "1.15.5\n", ".terraform.lock.hcl": lock_file}
     model, root = make_model(tmp_path, files, [], option)
     assert model.find_client(root, SECOND_READER) is expected
+
+
+@pytest.mark.parametrize(
+    ("units", "plain", "version_file", "expected"),
+    [
+        ({"a": TERRAFORM}, {}, "", TERRAFORM),
+        ({}, {"a": TERRAFORM}, "", TERRAFORM),
+        ({}, {}, ".terraform-version", TERRAFORM),
+        ({"a": TERRAFORM, "b": TERRAFORM, "c": OPENTOFU}, {}, "", TERRAFORM),
+        ({"a": TERRAFORM, "b": OPENTOFU}, {}, "", OPENTOFU),
+        ({"dev/a": TERRAFORM, "b": OPENTOFU, "c": OPENTOFU}, {}, "", TERRAFORM),
+        ({"a": OPENTOFU}, {"dev/b": TERRAFORM}, ".terraform-version", OPENTOFU),
+        ({"a": OPENTOFU}, {}, "dev/new/.terraform-version", TERRAFORM),
+        ({"a": TERRAFORM}, {}, ".opentofu-version", OPENTOFU),
+    ],
+)
+def test_new_unit_follows_the_repository_before_path(tmp_path, units, plain, version_file, expected) -> None:
+    model, top = make_model(tmp_path, {}, ["terraform", "tofu"])
+    git(top, "init")
+    files = {f"{name}/terragrunt.hcl": UNIT["terragrunt.hcl"] for name in (*units, "dev/new")}
+    files |= {f"{name}/main.tf": "" for name in plain}
+    files[version_file or "README"] = "1.10.0\n"
+    for name, client in (units | plain).items():
+        files[f"{name}/.terraform.lock.hcl"] = f'# This file is maintained automatically by "{client.command} init".\n'
+    for name, text in files.items():
+        (top / name).parent.mkdir(parents=True, exist_ok=True)
+        (top / name).write_text(text)
+    assert model.choose_client(top / "dev/new") is expected
