@@ -18,7 +18,7 @@ def add_advice(results: Iterable[FileResult], finder: ContextFinder) -> tuple[Fi
         from lockwarden.core.commands.target_advice import TargetAdvisor
 
         files = tuple(map(TargetAdvisor(finder).advise, files))
-    if any(provider.offers_constraint_edit for review in reviews for provider in review.providers):
+    if any(review.offers_constraint_edit(provider) for review in reviews for provider in review.providers):
         from lockwarden.core.fix.edit_survey import review_edit_offers
 
         files = tuple(review_edit_offers(files, finder))

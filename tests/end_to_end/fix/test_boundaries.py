@@ -161,6 +161,7 @@ def test_unit_is_locked_for_opentofu_if_both_clients_are_installed(project: Proj
     for name in ("terraform", "tofu"):
         (tmp_path / "bin").mkdir(exist_ok=True)
         (tmp_path / "bin" / name).touch(0o755)
+    project.lock_file.unlink()  # Another lock file would show which client the team runs.
     project.write({"unit/terragrunt.hcl": "", "unit/main.tf": require_widget()})
     project.commit()
     search_path = f"{tmp_path / 'bin'}:{project.lockwarden.environment['PATH']}"

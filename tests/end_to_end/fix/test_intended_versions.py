@@ -85,6 +85,11 @@ def test_only_a_root_on_a_prerelease_moves_to_a_later_one(roots: PinnedRoots, ke
     roots.upgrade("widget", EDIT)
     assert roots.list_versions("stable", "early") == ["1.0.0", "2.0.0-rc2"]
 
+    # Without any stable release, `list` names the newest pre-release.
+    project.publish(*versions[1:])
+    listed = project.lockwarden.run("list", "early", "--format=json", folder=project.directory, expected=0)
+    assert [row["latest"] for row in json.loads(listed.out)["releases"]] == ["2.1.0-rc1"]
+
 
 def test_recorded_bound_applies_only_if_the_locked_version_meets_it(roots: PinnedRoots) -> None:
     unread = 'module "m" {\n  source = "s3::https://example.test/m.zip"\n}\n'
@@ -146,3 +151,8 @@ def test_conflict_with_a_generated_pin_offers_no_edit(roots: PinnedRoots) -> Non
     roots.merge({SHARED: require_widget(">= 1.1"), "dev/main.tf": "# DO NOT EDIT\n" + roots.read("dev/main.tf")})
     for name in ("check", "fix"):
         assert not list_commands(roots.run(name, expected=1).out)
+
+
+def test_conflict_without_a_lock_file_offers_no_upgrade(roots: PinnedRoots) -> None:
+    roots.merge({SHARED: require_widget(">= 1.1"), "dev/main.tf": require_widget("1.0.0") + CALL})
+    assert EDIT not in roots.run("fix", "dev", expected=1).out
