@@ -84,7 +84,11 @@ def select_glyph_set(said: GlyphSet | None, environ: Mapping[str, str], outlet: 
     if outlet.terminal and environ.get("TERM", "") in _LIMITED_FONT_TERMINALS:
         return GlyphSet.ASCII
     locale = "" if environ.get("PYTHONIOENCODING") else next(filter(None, map(environ.get, _LOCALE)), "")
-    return GlyphSet.UNICODE if not locale or _is_unicode(locale.partition(".")[2].partition("@")[0]) else GlyphSet.ASCII
+    # macOS also has a locale that is only an encoding, `UTF-8`.
+    encoding = locale.partition("@")[0].rpartition(".")[2]
+    if not locale or _is_unicode(encoding):
+        return GlyphSet.UNICODE
+    return GlyphSet.ASCII
 
 
 def _is_unicode(encoding: str) -> bool:

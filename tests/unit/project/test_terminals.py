@@ -64,6 +64,7 @@ def test_colours(when: ColourMode | None, environ: dict[str, str], target: Outpu
         (None, {"LANG": "en_US.UTF-8", "LC_ALL": "C"}, TERMINAL, GlyphSet.ASCII),
         (None, {"LC_ALL": "", "LC_CTYPE": "", "LANG": "POSIX"}, PIPE, GlyphSet.ASCII),
         (None, {"LC_ALL": "C", "LANG": "C"}, PIPE, GlyphSet.ASCII),
+        (None, {"LC_CTYPE": "UTF-8", "LANG": "C"}, TERMINAL, GlyphSet.UNICODE),
         (None, {"LC_CTYPE": "C.UTF-8", "LANG": "C"}, PIPE, GlyphSet.UNICODE),
         (None, {"LC_ALL": "de_DE.ISO-8859-1"}, PIPE, GlyphSet.ASCII),
         (None, {"LC_ALL": "C", "PYTHONIOENCODING": "utf-8"}, PIPE, GlyphSet.UNICODE),
