@@ -9,7 +9,9 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from textual import events
+from textual._compositor import CompositorMap
 from textual.await_complete import AwaitComplete
+from textual.geometry import Size
 from textual.message import Message
 from textual.screen import ModalScreen
 
@@ -19,6 +21,21 @@ _Result = TypeVar("_Result")
 
 
 class GuardedScreen(HintKeysScreen[_Result]):
+    _last_layout: "CompositorMap | None" = None
+
+    def _refresh_layout(self, size: Size | None = None, scroll: bool = False) -> None:
+        """Make Textual compare a new layout with the one that it last painted.
+
+        After scrolling, Textual rebuilds its record of that layout on demand, from the styles as they are by then.
+        A pane that has changed its size in between seems unchanged, and is not repainted.
+        """
+        is_only_scrolling = scroll and not self._layout_widgets
+        if not is_only_scrolling and self._last_layout is not None:
+            self._compositor._full_map = self._last_layout
+        super()._refresh_layout(size, scroll)
+        if not is_only_scrolling:
+            self._last_layout = self._compositor._full_map
+
     @property
     def is_on_stack(self) -> bool:
         """Whether the screen is still on the stack, on top or not."""
