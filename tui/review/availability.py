@@ -2,9 +2,11 @@
 
 from collections.abc import Iterable, Sequence
 
+from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.decisions import list_allowed_decisions
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import find_hash_row
+from lockwarden.core.review.gate.responses import has_missing_response
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode
@@ -43,6 +45,7 @@ _DIRECTORY_ACTIONS = frozenset(
     {"approve_package", "base", "edit", "export", "fetch_modules", "fix", "modules", "sources", "write"}
 )
 """The actions that read or write relative paths."""
+_ONLINE_ACTIONS = frozenset({"builds", "browse", "versions"})
 
 
 def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
@@ -141,9 +144,20 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
     actions = [action for action, is_offered in offered.items() if is_offered]
     actions += filter(is_enabled, ("versions", "deny"))
     actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "ask_again", "modules"]
+    actions = _put_retry_first(actions, view)
     if is_in_tab:
         return ["back", *actions, "help", "leave"]
     return [*actions, *shown[-2:]]
+
+
+def _put_retry_first(actions: list[str], view: View) -> list[str]:
+    """If a source is unavailable, another try or another source helps. The actions that need a response would fail."""
+    provider = view.provider
+    if provider is None or provider.audit is None or not has_missing_response(provider):
+        return actions
+    if not any(result.outcome is Outcome.ANSWERED for result in provider.audit.source_answers):
+        actions = [action for action in actions if action not in _ONLINE_ACTIONS]
+    return ["ask_again", "sources", *actions]
 
 
 def _explain_review_action(action: str, view: View, review: Review) -> str:
