@@ -1,26 +1,30 @@
 """Read a conflicted lock file, audit its sides and write the resolution."""
 
 import asyncio
-from collections.abc import Callable, Coroutine
+import os
+from collections.abc import Callable, Coroutine, Mapping, Sequence
 from functools import partial
+from pathlib import Path
 from typing import Final, TypeVar
 
 from textual.app import App
 from textual.worker import Worker
 
 from lockwarden.core.conflicts.merge import MergeChoices, ResolvedProvider, VersionPreference
-from lockwarden.core.conflicts.resolution import Resolution, ResolvedFile
+from lockwarden.core.conflicts.resolution import ResolvedFile
 from lockwarden.core.conflicts.text_report import format_row_verdicts
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
-from lockwarden.core.reports.model.diffs import compute_diff
+from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
+from lockwarden.core.reports.model.release_groups import format_root, summarize_roots
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.tui.conflicts.screen import ConflictScreen
+from lockwarden.tui.file_edits import add_written_files
+from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.screens.confirm import build_error_dialog
-from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.lock_preview import LockPreviewScreen
 from lockwarden.tui.screens.review_app import ReviewApp
 from lockwarden.tui.screens.workers import run_in_worker, wait_for_worker
@@ -32,6 +36,7 @@ from lockwarden.tui.state.resolving import ConflictState
 
 _GROUP: Final = "resolving"
 _SLOW_NOTICE_SECONDS: Final = 0.5
+_MAX_NAMED_ROOTS: Final = 8
 _Made = TypeVar("_Made")
 
 
@@ -41,6 +46,8 @@ class ConflictController:
     def __init__(self, host: App[int], app: ReviewApp) -> None:
         self._host, self._app = host, app
         self._worker: Worker[None] | None = None
+        self._audited: dict[Path, tuple[ConflictedLockFile, tuple[Review, ...]]] = {}
+        """The sides of the row's other lock files. They are audited for the first preview."""
 
     @property
     def _files(self) -> ConflictFiles:
@@ -52,9 +59,10 @@ class ConflictController:
     def _state(self) -> ConflictState:
         return self._app.resolving
 
-    def open(self) -> None:
-        """Read the selected lock file and audit each side."""
-        self._app.resolving = transitions.start_loading(self._app.files.current)
+    def open(self, others: tuple[Path, ...] = ()) -> None:
+        """Read the selected lock file and audit each side. A write also resolves the `others`."""
+        self._audited = {}
+        self._app.resolving = transitions.start_loading(self._app.files.current, others)
         self.cancel()
         before = self._worker
         self._worker = run_in_worker(self._host, partial(self._run_after, before, self._open), group=_GROUP)
@@ -149,46 +157,117 @@ class ConflictController:
         resolved = self._state.resolved_file
         if resolved is None or resolved.after is None:
             return
-        lines = await self._run_in_thread(partial(compute_diff, resolved.resolution.conflict.data, resolved.after))
-        title, notes = self._app.lock_file_title, tuple(_build_diff_notes(resolved))
-        screen: FileDiffScreen
-        if resolved.review is not None:
-            preview = await self._run_in_thread(partial(self._build_preview, resolved.resolution, resolved.review))
-            screen = LockPreviewScreen(preview, lines, title=title, notes=notes, writing=writing)
-        else:
-            screen = FileDiffScreen(lines, title=title, notes=notes, writing=writing)
+        others, skipped = await self._resolve_others(self._state)
+        files = {self._state.path: resolved, **others}
+        lines = await self._run_in_thread(partial(_diff_files, files))
+        preview = await self._run_in_thread(partial(self._build_preview, list(files.values())))
+        title = self._app.lock_file_title
+        if others:
+            title = format_count(len(files), "lock file")
+        notes = _summarize_files(list(files.values()), skipped)
+        screen = LockPreviewScreen(preview, lines, title=title, notes=notes, writing=writing)
 
         def on_dismiss(confirmed: bool | None) -> None:
             if confirmed:
-                run_in_worker(self._host, partial(self._write, resolved), group="write")
+                run_in_worker(self._host, partial(self._write, files), group="write")
 
         if self._state.resolved_file is resolved and isinstance(self._host.screen, ConflictScreen):
             self._host.push_screen(screen, on_dismiss)
 
-    def _build_preview(self, resolution: Resolution, resolved: Review) -> Preview:
-        """Return the evidence for the entries that differ from our side. Blocks."""
-        ours = resolution.reviews[0]
-        audits = [provider.audit for provider in ours.providers if provider.audit is not None]
-        proposed = ProposedFile(ours.lock_file, resolved.lock_file.data, resolved, audits)
-        return build_preview([proposed], self._app.files, self._app.setup.second_reader)
+    async def _resolve_others(self, state: ConflictState) -> tuple[dict[Path, ResolvedFile], list[str]]:
+        """Return the row's other files that can be resolved, and a warning for each of the rest."""
+        files, warnings = {}, []
+        # Roots can share a lock file through symlinks. It is written once.
+        by_target = {os.path.realpath(path): path for path in state.others}
+        by_target.pop(os.path.realpath(state.path), None)
+        for number, path in enumerate(by_target.values(), start=1):
+            self._app.show_message(f"checking the other roots: {number:,} of {len(by_target):,}")
+            try:
+                files[path] = await self._resolve_other(path, state.choices)
+            except LockwardenError as error:
+                warnings.append(f"▲ Skips {format_root(str(path))}: {error.message}")
+        return files, warnings
 
-    async def _write(self, resolved: ResolvedFile) -> None:
+    async def _resolve_other(self, path: Path, choices: MergeChoices) -> ResolvedFile:
+        """Each root has its own constraints and policy, so each one passes the gate. Raises LockwardenError."""
+        if path not in self._audited:
+            conflict = await asyncio.to_thread(self._files.find, path)
+            if conflict is None:
+                raise LockwardenError("it no longer has a conflict")
+            self._audited[path] = conflict, await self._audit_sides(conflict)
+        resolved = await asyncio.to_thread(self._files.resolve, *self._audited[path], choices)
+        if resolved.after is None:
+            problems = (
+                item for provider in resolved.resolution.unresolved for item in resolved.list_problems(provider)
+            )
+            raise LockwardenError(next((problem.message for problem in problems), "no hash may be locked"))
+        return resolved
+
+    def _build_preview(self, files: Sequence[ResolvedFile]) -> Preview:
+        """Return the evidence for the entries that differ from our side. Blocks."""
+        proposed = []
+        for file in files:
+            ours = file.resolution.reviews[0]
+            audits = [provider.audit for provider in ours.providers if provider.audit is not None]
+            if file.review is not None:
+                proposed.append(ProposedFile(ours.lock_file, file.review.lock_file.data, file.review, audits))
+        return build_preview(proposed, self._app.files, self._app.setup.second_reader)
+
+    async def _write(self, files: Mapping[Path, ResolvedFile]) -> None:
+        written: list[WrittenFile] = []
+        failure = None
         try:
-            await asyncio.to_thread(self._files.save, resolved)
+            for path, resolved in files.items():
+                await asyncio.to_thread(self._files.save, resolved)
+                before, after = resolved.resolution.conflict.data, resolved.after or b""
+                written.append(WrittenFile(path=path, before=before, after=after, is_lock_file=True))
         except LockwardenError as error:
-            self._host.push_screen(build_error_dialog("Nothing was written", error))
-            return
+            if not written:
+                self._host.push_screen(build_error_dialog("Nothing was written", error))
+                return
+            failure = add_written_files(error, written, total=len(files))
+
         if isinstance(self._host.screen, ConflictScreen):
             self._host.screen.dismiss(None)
-        before, after = resolved.resolution.conflict.data, resolved.after or b""
-        file = WrittenFile(path=self._app.files.current, before=before, after=after, is_lock_file=True)
-        await self._app.writer.record(Write(name="the resolution of the merge conflict", files=(file,)))
-        self._app.show_message("lock file written. Run `git add` to mark the conflict as resolved")
+        await self._app.writer.record(Write(name="the resolution of the merge conflict", files=tuple(written)))
+        if failure is not None:
+            self._host.push_screen(build_error_dialog("Not every file was written", failure))
+            return
+        count = format_count(len(written), "lock file")
+        self._app.show_message(f"{count} written. Run `git add` to mark the conflict as resolved")
+
+
+def _diff_files(files: Mapping[Path, ResolvedFile]) -> tuple[DiffLine, ...]:
+    contents = [
+        (format_relative_path(path), file.resolution.conflict.data, file.after or b"") for path, file in files.items()
+    ]
+    if len(contents) == 1:
+        _, before, after = contents[0]
+        return compute_diff(before, after)
+    return compute_file_diffs(contents)
+
+
+def _summarize_files(files: Sequence[ResolvedFile], warnings: Sequence[str]) -> tuple[str, ...]:
+    providers = {provider.address for file in files for provider in file.resolution.providers}
+    heading = f"Resolves conflicts in {format_count(len(providers), 'provider')}"
+    if len(files) > 1 or warnings:
+        heading += f" of {summarize_roots((file.path for file in files), _MAX_NAMED_ROOTS)}"
+    paths_by_note: dict[str, list[str]] = {}
+    for file in files:
+        for note in _build_diff_notes(file):
+            paths_by_note.setdefault(note, []).append(file.path)
+    notes = []
+    for note, paths in paths_by_note.items():
+        if len(paths) < len(files):
+            notes.append(f"{note} (in {summarize_roots(paths, _MAX_NAMED_ROOTS)})")
+        else:
+            notes.append(note)
+    return heading, *warnings, *notes
 
 
 def _build_diff_notes(resolved: ResolvedFile) -> list[str]:
     resolution = resolved.resolution
-    notes = [f"Resolves conflicts in {format_count(len(resolution.providers), 'provider')}"]
+    notes = []
     omitted_rows = [
         omitted.row for provider in resolution.providers for omitted in provider.omitted if not omitted.other_version
     ]

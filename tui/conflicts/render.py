@@ -6,6 +6,7 @@ from textual.content import Content
 
 from lockwarden.core.conflicts.merge import ResolvedProvider
 from lockwarden.core.conflicts.text_report import count_retained_hashes, describe_conflict, format_row_verdicts
+from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
@@ -84,6 +85,9 @@ def render_conflict_summary(state: ConflictState, width: int) -> Content:
         unaffected = len(resolved.resolution.unchanged)
         text = f"{format_count(len(state.providers), 'provider')} in conflict, {unaffected} unaffected; {key_hint}"
         rows += render_message(TONES[Tone.FOR], text, width)
+        if state.others:
+            roots = summarize_roots(map(str, state.others), 3)
+            rows += wrap_hanging(Content("  "), render_plain(f"Your choices also apply to {roots}"), width)
     return join_lines(*rows)
 
 

@@ -145,7 +145,7 @@ class ConflictScreen(BaseScreen):
         self.lockwarden.conflict_controller.preview(writing=True)
 
     def action_read_again(self) -> None:
-        self.lockwarden.conflict_controller.open()
+        self.lockwarden.conflict_controller.open(self.state.others)
 
     def action_help(self) -> None:
         self.app.push_screen(HelpScreen(self))

@@ -35,11 +35,15 @@ def open_builds(screen: BaseScreen, view: View) -> None:
             return
 
 
-def open_conflict(screen: BaseScreen) -> None:
-    """Show the merge conflict in the selected lock file."""
+def open_conflict(screen: BaseScreen, view: View) -> None:
+    """Show the merge conflict in the selected lock file, which stands for all those of its row."""
     from lockwarden.tui.conflicts.screen import ConflictScreen
 
-    screen.lockwarden.conflict_controller.open()
+    files = view.files
+    others: tuple[Path, ...] = ()
+    if view.row is not None:
+        others = tuple(path for path in view.row.paths if path != files.current and files.sessions[path].has_conflict)
+    screen.lockwarden.conflict_controller.open(others)
     screen.app.push_screen(ConflictScreen())
 
 

@@ -163,8 +163,8 @@ class ModuleActions(Protocol):
 class ConflictActions(Protocol):
     """Resolves a conflicted lock file. The result is previewed first."""
 
-    def open(self) -> None:
-        """Read the selected lock file, and audit its sides."""
+    def open(self, others: tuple[Path, ...] = ()) -> None:
+        """Read the selected lock file, and audit its sides. A write also resolves the `others`."""
 
     def cancel(self) -> None: ...
 

@@ -19,6 +19,8 @@ _KEYS = (("⟨reload conflict⟩", "reload"), ("⟨resolving back⟩", "go back"
 
 class ConflictState(Struct, frozen=True, kw_only=True):
     path: Path = Path()
+    others: tuple[Path, ...] = ()
+    """The other conflicted lock files of the selected row. The same choices resolve them."""
     conflict: ConflictedLockFile | None = None
     reviews: tuple[Review, ...] = ()
     """One review per side. Empty until the audit finishes."""
@@ -38,8 +40,8 @@ class ConflictState(Struct, frozen=True, kw_only=True):
         return self.providers[self.selected] if self.selected < len(self.providers) else None
 
 
-def start_loading(path: Path) -> ConflictState:
-    return ConflictState(path=path, placeholder=_build_loading_placeholder(f"Reading {path}"))
+def start_loading(path: Path, others: tuple[Path, ...] = ()) -> ConflictState:
+    return ConflictState(path=path, others=others, placeholder=_build_loading_placeholder(f"Reading {path}"))
 
 
 def apply_conflict(state: ConflictState, conflict: ConflictedLockFile | None) -> ConflictState:
