@@ -39,6 +39,10 @@ class Proposal(NamedTuple):
     edits: Sequence[FileEdit]
     notes: tuple[str, ...]
     on_written: Callable[[], object] | None = None
+    with_other_keys: "Proposal | None" = None
+    """For a pin, the edits that also pin the keys that it would lock out."""
+    pins: frozenset[str] = frozenset()
+    """The fingerprints of those keys."""
 
 
 def get_content(file: Policy | Approvals) -> bytes | None:

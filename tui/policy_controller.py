@@ -12,7 +12,7 @@ from textual.content import Content
 
 from lockwarden.core.approvals.record import append_approval
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
-from lockwarden.core.policy.edit import with_denial, with_mirror, with_signing_key
+from lockwarden.core.policy.edit import with_denial, with_mirror
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.propagation import is_same_entry
@@ -40,7 +40,7 @@ from lockwarden.tui.file_edits import (
     group_by_path,
     name_edits,
 )
-from lockwarden.tui.policy_edits import propose_denial, propose_unpinning
+from lockwarden.tui.policy_edits import propose_denial, propose_pin, propose_unpinning
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import format_sentence, render_message
 from lockwarden.tui.render.reasons import format_provider_name
@@ -110,16 +110,20 @@ class PolicyController:
         """Preview the pin, and write it to the policy of each review."""
         files = self._app.files
         self._app.show(replace(files, own_pins=files.own_pins | {key.fingerprint}))
-        owner = next(iter(key.user_ids), "")
-        self._change_policies(
-            "the pin",
-            reviews,
-            lambda policy: with_signing_key(policy, key.fingerprint, owner, patterns),
-            "Keys that are already pinned stay pinned. Any other key is rejected for these providers",
-            warning,
-            _BASE_POLICY_NOTE,
-            on_written=on_written,
-        )
+        rule = "Keys that are already pinned stay pinned. Any other key is rejected for these providers"
+        notes = [format_sentence(note) for note in (warning, rule, _BASE_POLICY_NOTE) if note]
+
+        def propose() -> Proposal:
+            # The pin applies to every root of an edited policy, not only to those that led to it.
+            by_policy = group_by_path(iter_reviews(files), self._get_policy_path)
+            edited = group_by_path(reviews, self._get_policy_path)
+            governed = [review for path, own in edited.items() for review in by_policy.get(path, own)]
+            return propose_pin(self._store, governed, key, patterns, notes)._replace(on_written=on_written)
+
+        self.preview("the pin", propose)
+
+    def _get_policy_path(self, review: Review) -> Path:
+        return self._store.get_policy_path(review.lock_file)
 
     def unpin_key(self, fingerprint: str) -> None:
         """Preview and remove the key's pins from every open policy."""
@@ -231,11 +235,10 @@ class PolicyController:
         reviews: Sequence[Review],
         edit: Callable[[Policy], bytes],
         *notes: str,
-        on_written: Callable[[], object] | None = None,
     ) -> None:
         build = partial(edit_policies, self._store, reviews, lambda policy, *_: edit(policy))
         sentences = ("Adds one rule to the policy", *map(format_sentence, filter(None, notes)))
-        self.preview(name, lambda: Proposal(build(), sentences, on_written))
+        self.preview(name, lambda: Proposal(build(), sentences))
 
     def record_approval(self, provider: ProviderReview, rows: tuple[HashRow, ...]) -> None:
         """Prompt for a reason, preview the change and record an approval of the hashes."""
@@ -297,14 +300,19 @@ class PolicyController:
 
     async def _preview_and_write(self, name: str, propose: Callable[[], Proposal], follow_up: str) -> None:
         try:
-            edits, notes, on_written = await asyncio.to_thread(propose)
+            proposal = await asyncio.to_thread(propose)
         except LockwardenError as error:
             self._host.push_screen(build_error_dialog("Nothing was written", error))
             return
-        if not await self._host.push_screen_wait(
-            FileDiffScreen(diff_edits(edits), title=name_edits(edits), notes=notes)
-        ):
+        edits, on_written, extended = proposal.edits, proposal.on_written, proposal.with_other_keys
+        screen = FileDiffScreen(diff_edits(edits), title=name_edits(edits), notes=proposal.notes)
+        if extended is not None:
+            screen.offer_other_keys(diff_edits(extended.edits), extended.notes)
+        if not await self._host.push_screen_wait(screen):
             return
+        if extended is not None and screen.shows_other_keys:
+            edits = extended.edits
+            self._app.show(replace(self._app.files, own_pins=self._app.files.own_pins | extended.pins))
         try:
             await self._app.writer.save(name, edits)
         except LockwardenError as error:

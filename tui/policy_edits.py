@@ -1,4 +1,4 @@
-"""Prepare the edits that deny a version or a key, or that unpin a key, and say what they will do."""
+"""Prepare the edits that deny a version or a key, or that pin or unpin a key, and say what they will do."""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
@@ -7,13 +7,17 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.policy.edit import parse_generated_policy
+from lockwarden.core.policy.edit import parse_generated_policy, with_signing_key
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.policy.unpin import without_signing_key
 from lockwarden.core.reports.model.release_groups import summarize_roots
+from lockwarden.core.review.editing.pin_effects import KeyInUse, list_keys_in_use
 from lockwarden.core.review.editing.policy_effects import AffectedEntry, find_new_failures, list_unpinned, remove_pins
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.file_edits import Proposal, edit_policies
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.reasons import format_provider_name
@@ -41,6 +45,62 @@ def propose_denial(
     elif failures:
         notes.append(expand_keys("Afterwards, press ⟨fix⟩ to move them to a version that is not denied"))
     return Proposal(edits, tuple(notes))
+
+
+def propose_pin(
+    store: ContextStore,
+    reviews: Sequence[Review],
+    key: KeySeen,
+    patterns: Sequence[ProviderPattern],
+    notes: Sequence[str],
+) -> Proposal:
+    """Pin the key in the policies of `reviews`, which are all the roots that those govern.
+
+    Blocks. Raises LockwardenError.
+    """
+    failures: list[AffectedEntry] = []
+    remaining_failures: list[AffectedEntry] = []
+    other_keys: dict[Path, list[KeyInUse]] = {}
+
+    def pin_one(policy: Policy, path: Path, governed: Sequence[Review]) -> bytes:
+        edited = _add_pin(policy, key, patterns)
+        broken = list(find_new_failures(governed, edited))
+        failures.extend(broken)
+        other_keys[path] = list_keys_in_use(broken, governed)
+        return edited.data
+
+    def pin_all(policy: Policy, path: Path, governed: Sequence[Review]) -> bytes:
+        edited = _add_pin(policy, key, patterns)
+        for other in other_keys[path]:
+            edited = _add_pin(edited, other.key, [ProviderPattern.parse(str(address)) for address in other.providers])
+        remaining_failures.extend(find_new_failures(governed, edited))
+        return edited.data
+
+    edits = edit_policies(store, reviews, pin_one)
+    heading = f"Pins key {format_fingerprint(key.fingerprint)}"
+    effects = list(_describe_failures(failures, reviews))
+    fingerprints = frozenset(other.key.fingerprint for others in other_keys.values() for other in others)
+    keys = [f"  {format_fingerprint(fingerprint)}" for fingerprint in sorted(fingerprints)]
+    if not keys:
+        return Proposal(edits, (heading, *effects, *notes))
+
+    all_edits = edit_policies(store, reviews, pin_all)
+    all_notes = (
+        heading,
+        "Also pins the signer that other roots still use. Press o to leave it out:",
+        *keys,
+        *_describe_failures(remaining_failures, reviews),
+        *notes,
+    )
+    extended = Proposal(all_edits, all_notes, pins=fingerprints)
+    offer = "If you still trust their signer, press o to pin it too:"
+    return Proposal(edits, (heading, *effects, offer, *keys, *notes), with_other_keys=extended)
+
+
+def _add_pin(policy: Policy, key: KeySeen, patterns: Sequence[ProviderPattern]) -> Policy:
+    owner = next(iter(key.user_ids), "")
+    rules = parse_generated_policy(with_signing_key(NO_POLICY, key.fingerprint, owner, patterns)).keys
+    return replace(policy, data=with_signing_key(policy, key.fingerprint, owner, patterns), keys=(*policy.keys, *rules))
 
 
 def propose_unpinning(store: ContextStore, reviews: Sequence[Review], fingerprint: str) -> Proposal:

@@ -50,6 +50,7 @@ class FileDiffScreen(GuardedScreen[bool]):
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="diff.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="diff.next"),
         Binding("y", "confirm", "Confirm", show=False, id="diff.confirm", tooltip="Write the changes shown"),
+        Binding("o", "other_keys", "Other keys", id="diff.other_keys", tooltip="Also pin the keys that are in use"),
         bind_help("diff"),
         Binding("escape,q", "close", "Back", id="diff.close", tooltip="Go back without writing"),
     ]
@@ -63,6 +64,24 @@ class FileDiffScreen(GuardedScreen[bool]):
         self._notes = notes
         self._writing = writing
         self._diff_lines = difference
+        self._hidden_variant: tuple[tuple[DiffLine, ...], tuple[str, ...]] | None = None
+        self.shows_other_keys = False
+
+    def offer_other_keys(self, difference: tuple[DiffLine, ...], notes: tuple[str, ...]) -> None:
+        """Let the user switch to a diff that pins more keys, and back."""
+        self._hidden_variant = difference, notes
+
+    def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
+        if action == "other_keys":
+            return self._hidden_variant is not None
+        return super().check_action(action, parameters)
+
+    def action_other_keys(self) -> None:
+        if self._hidden_variant is not None:
+            shown = self._diff_lines, self._notes
+            self._diff_lines, self._notes = self._hidden_variant
+            self._hidden_variant, self.shows_other_keys = shown, not self.shows_other_keys
+            self.redraw()
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="summary", can_focus=False):

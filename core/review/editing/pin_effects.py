@@ -1,0 +1,31 @@
+"""Find the keys that a new pin would lock out. The first pin of a provider rejects all its other signers."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from lockwarden.core.review.editing.policy_effects import AffectedEntry
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.signers.key_use import collect_key_uses, list_signer_fingerprints
+from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.signing_keys import KeySeen
+
+
+class KeyInUse(NamedTuple):
+    key: KeySeen
+    providers: tuple[ProviderAddress, ...]
+
+
+def list_keys_in_use(failures: Sequence[AffectedEntry], reviews: Sequence[Review]) -> list[KeyInUse]:
+    """Return the signers of the entries that pass now and would fail, each with only the providers that need it."""
+    by_path = {review.lock_file.path: review for review in reviews}
+    found: dict[str, KeyInUse] = {}
+    for path, failing in failures:
+        current = by_path[path].get_provider(failing.address)
+        # The key of an entry that fails already may be denied, revoked or the attacker's.
+        if current.has_failed or current.audit is None:
+            continue
+        signers = list_signer_fingerprints(current.audit)
+        for key in (use.key for use in collect_key_uses([current.audit]) if use.key.fingerprint in signers):
+            known = found.get(key.fingerprint, KeyInUse(key, ()))
+            found[key.fingerprint] = KeyInUse(key, tuple(dict.fromkeys((*known.providers, current.address))))
+    return list(found.values())
