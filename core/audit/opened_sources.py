@@ -22,6 +22,8 @@ class OpenedSources:
     preferred_ids: frozenset[str]
     """The mirrors whose copy is checked whenever the origin's package is."""
     hold_download_slot: Callable[[], AbstractAsyncContextManager[object]]
+    on_checked: Callable[[], None] = lambda: None
+    """Called after each package."""
     releases: dict[str, OpenRelease] = field(default_factory=dict)
     """By source ID. A source is missing until its metadata has been read."""
     _queried: set[PackageKey] = field(default_factory=set)
@@ -66,6 +68,7 @@ class OpenedSources:
             self._queried.add((source, platform))
             async with track_download(self.hold_download_slot()):
                 await self.releases[source].check(platform)
+            self.on_checked()
 
         async with asyncio.TaskGroup() as group:
             for source, platform in packages:

@@ -55,6 +55,8 @@ if TYPE_CHECKING:
     from lockwarden.core.signing.cosign.attestations import AttestationBundle
 
 _MAX_HINT_WAIT_SECONDS: Final = 60.0
+_SHORT_HINT_WAIT_SECONDS: Final = 3.0
+_SMALL_PACKAGE_BYTES: Final = 10 * 1024 * 1024
 OpenedOrigins = dict[tuple[str, ProviderAddress, Version], OpenRelease]
 """Releases by source ID, provider and version."""
 
@@ -136,6 +138,7 @@ class _ReleaseAudit:
             [source.ref for source in self._sources],
             plan.preferred_mirrors,
             lambda: queue.hold_download_slot(self._rank),
+            self._report_progress,
         )
         self._origin_id = self._opened.origin_id
         self._registry_date: RegistryDate | None = None
@@ -158,6 +161,7 @@ class _ReleaseAudit:
         async with self._queue.read_metadata(self._rank.position):
             await self._run_with_timeout(self._read_metadata)
         if not self._timed_out:
+            self._report_progress()
             await self._wait_and_check_packages(hints)
         audit = self.build_audit()
         self._report(ProviderAudited(audit=audit))
@@ -200,6 +204,11 @@ class _ReleaseAudit:
 
     def _report_partial_audit(self) -> None:
         self._report(ProviderPartlyAudited(audit=self.build_audit()))
+
+    def _report_progress(self) -> None:
+        """Report what is known so far, unless the full result follows at once."""
+        if self._rank.priority is not Priority.CACHED:
+            self._report(ProviderPartlyAudited(audit=self.build_audit(), is_progress=True))
 
     async def _read_metadata(self) -> None:
         # 1. Read each source's metadata. For the origin registry, this verifies the checksums and their signature.
@@ -429,8 +438,16 @@ class _ReleaseAudit:
             cached_only=self._choice.cached_only,
             is_replayable=self._plan.replayable,
             hint=hint,
-            max_hint_wait=min(_MAX_HINT_WAIT_SECONDS, self._plan.limits.seconds / 10),
+            max_hint_wait=min(self._choose_hint_wait(), self._plan.limits.seconds / 10),
         )
+
+    def _choose_hint_wait(self) -> float:
+        """A wrong guess costs a small provider less than waiting for a large one's downloads."""
+        results = (opened.build_result() for opened in self._opened.releases.values())
+        sizes = [package.size for result in results for package in result.packages if package.size is not None]
+        if sizes and max(sizes) <= _SMALL_PACKAGE_BYTES:
+            return _SHORT_HINT_WAIT_SECONDS
+        return _MAX_HINT_WAIT_SECONDS
 
     # The result.
 

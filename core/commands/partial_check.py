@@ -50,6 +50,8 @@ class PartialCheck:
         self._reported: set[Hashable] = set()
 
     def record(self, event: AuditEvent) -> None:
+        if isinstance(event, ProviderPartlyAudited) and event.is_progress:
+            return
         if isinstance(event, ProviderAudited | ProviderPartlyAudited):
             release = event.audit.address, event.audit.version, event.paths
             self._results[release] = self._unseen[release] = event

@@ -103,7 +103,7 @@ class RetryScheduled(Struct, frozen=True, kw_only=True):
 
 
 class ProviderPartlyAudited(Struct, frozen=True, kw_only=True):
-    """The results so far for a release whose metadata has been read. Sent only once a run is slow or is cancelled.
+    """The results so far for a release whose metadata has been read.
 
     The audit lacks packages, so it cannot show that anything passes. See `core/review/final_errors.py`.
     """
@@ -111,6 +111,8 @@ class ProviderPartlyAudited(Struct, frozen=True, kw_only=True):
     audit: Audit
     paths: frozenset[str] | None = None
     """As in `ProviderAudited`."""
+    is_progress: bool = False
+    """Whether the event only updates a display. Errors are looked for only once a run is slow or is cancelled."""
 
 
 class ProviderAudited(Struct, frozen=True, kw_only=True):

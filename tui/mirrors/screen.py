@@ -276,6 +276,7 @@ class MirrorScreen(BaseScreen):
         """The cursor stays on its package. It starts on the problem's package."""
         if not self.is_on_stack:
             return
+        self._remember_hashes(packages)
         before, options = self._highlighted, self.query_one(VimList)
         self._update(self.compared.with_packages(packages, is_complete=is_complete))
         if before is None:
@@ -286,6 +287,16 @@ class MirrorScreen(BaseScreen):
             options.highlighted = matches.index(True)
         if before is None and self.compared.packages:
             options.focus()
+
+    def _remember_hashes(self, packages: Sequence[MirrorPackage]) -> None:
+        files = self.lockwarden.files
+        hashed = {
+            (package.provider.address, package.provider.entry.version, row.hash)
+            for package in packages
+            for row in package.rows
+            if row.disposition.verified_locally
+        }
+        self.lockwarden.show(replace(files, hashed_on_mirrors=files.hashed_on_mirrors | hashed))
 
     async def _compare_files(self, mirror: SourceSpec, packages: Sequence[MirrorPackage]) -> MirrorReview:
         for package in packages:

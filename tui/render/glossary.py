@@ -33,7 +33,8 @@ COLUMNS: Final[Definitions] = (
         "Verified",
         "whether Lockwarden computed the hash locally, from a package that passed its checksum and signature checks",
     ),
-    ("not downloaded", "in the Verified column: the hash was confirmed without downloading its package"),
+    ("not downloaded", "in the Verified column: the hash was accepted without downloading its package"),
+    ("waiting, not yet", "in the Verified column: the audit is unfinished, and needs this package or may need it"),
     ("not locked", "a source has this hash, but the lock file does not"),
     (
         UNKNOWN_PLATFORM,

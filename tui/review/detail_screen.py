@@ -31,6 +31,7 @@ from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.hint_keys import get_binding, name_hint_action
 from lockwarden.tui.state import review_state as state
+from lockwarden.tui.state.early_facts import add_mirror_download
 from lockwarden.tui.state.ports import RereleaseLookup
 from lockwarden.tui.state.review_state import ReviewState, Tab
 from lockwarden.tui.state.session import Session
@@ -187,6 +188,7 @@ class DetailScreen(BaseScreen):
             notes = (*collect_file_notes(screen.review), *collect_configuration_notes(setup.configuration, setup.notes))
             details = render_provider_detail(provider, progress, notes, width, review_context=screen.review.context)
             return join_lines(*self._render_concerns(width), *self._render_facts(width), details)
+        row = add_mirror_download(row, provider, screen.view.files)
         decision = screen.review.get_decision(provider, row)
         _, rereleases = self._rereleases.get(HashKey.from_hash(provider.address, row.hash), (None, ()))
         return render_hash_detail(

@@ -31,17 +31,18 @@ from lockwarden.tui.render.rule_review import render_rule_problems
 from lockwarden.tui.render.styles import ATTENTION, REMOVED, UNWRITTEN
 from lockwarden.tui.render.text import join_spaced, render_plain, shorten_middle
 from lockwarden.tui.review.detail_pane import DetailPane
-from lockwarden.tui.review.hash_table import build_hash_lines
+from lockwarden.tui.review.hash_table import add_early_facts, build_hash_lines
 from lockwarden.tui.review.header import Header, build_headline
 from lockwarden.tui.review.review_list import ReviewList
 from lockwarden.tui.review.steps import choose_steps
 from lockwarden.tui.screens.review_app import get_review_app
 from lockwarden.tui.state import review_state as transitions
+from lockwarden.tui.state.early_facts import EarlyRows, add_mirror_download
 from lockwarden.tui.state.entry_diffs import list_entry_diffs
 from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.filters import explain_unmatched_value
 from lockwarden.tui.state.listing import Row, RowKind
-from lockwarden.tui.state.review_state import Pane, ReviewState, Tab
+from lockwarden.tui.state.review_state import Pane, Tab
 from lockwarden.tui.state.sections import Section
 from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.drawing import update_if_changed
@@ -64,6 +65,7 @@ class ReviewRenderer:
     def __init__(self, screen: Screen[None]) -> None:
         self._screen = screen
         self._root_names = RootNames(())
+        self._early_rows = EarlyRows()
 
     def draw(self, view: View, situation: Situation) -> None:
         self._draw_frame(view, situation)
@@ -130,7 +132,7 @@ class ReviewRenderer:
             pane.keys.show(view.files, review, provider)
         elif state.tab is Tab.HASHES and review is not None and provider is not None:
             pane.show_body(pane.table)
-            self._draw_hashes(pane, state, review, provider)
+            self._draw_hashes(pane, view, review, provider)
             if hash_row is not None and state.is_hash_focused:
                 pane.reason.show(lambda width: tuple(render_main_reason(provider, hash_row, width)))
         else:
@@ -139,12 +141,16 @@ class ReviewRenderer:
             topic = (state.tab, state.row, state.root, state.provider, state.is_diff_unfolded)
             body.show(topic, (view.listing,), lambda width: tuple(_render_text_tab(view, width)))
 
-    def _draw_hashes(self, pane: DetailPane, state: ReviewState, review: Review, provider: ProviderReview) -> None:
-        rows = transitions.get_visible_rows(state, provider)
+    def _draw_hashes(self, pane: DetailPane, view: View, review: Review, provider: ProviderReview) -> None:
+        state = view.state
+        rows = [add_mirror_download(row, provider, view.files) for row in transitions.get_visible_rows(state, provider)]
         marked = frozenset(transitions.get_marked_keys(state, review))
         lines = build_hash_lines(
             review, provider, dict(zip(build_hash_keys(provider, rows), rows, strict=True)), marked
         )
+        if provider.is_pending:
+            early = self._early_rows.find(review, provider, view.session.progress)
+            lines = add_early_facts(lines, early, review.platforms, is_running=not view.overview.is_stopped)
         pane.table.show(lines, state.hash, compared=review.context.change.can_compare)
 
 

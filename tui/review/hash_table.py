@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence
 from typing import ClassVar, Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 from rich.cells import cell_len
 from textual.binding import Binding, BindingType
 from textual.content import Content, Span
@@ -16,7 +17,8 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.signers.archive_signers import find_archive_signers
-from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.hashes import H1, Hash
+from lockwarden.core.values.platforms import Platform, by_popularity
 from lockwarden.tui.render.columns import GAP, Column, ColumnName, choose_hash_columns
 from lockwarden.tui.render.styles import DASH, STYLES, ColorRole, get_result_indicator
 from lockwarden.tui.render.text import escape_and_limit, shorten, shorten_hash
@@ -55,6 +57,8 @@ class HashLine(Struct, frozen=True, kw_only=True):
     """For an h1, the signers of the archive that it was computed from."""
     registry_lists_scheme: bool = True
     """Whether the registry reports any hash of this kind for the release. Terraform's registry reports no h1."""
+    is_waiting: bool = False
+    """Whether the running audit has yet to download the package."""
 
 
 class HashTable(LineList[HashKey]):
@@ -133,7 +137,7 @@ class HashTable(LineList[HashKey]):
 def _merge_empty_note(line: HashLine, columns: tuple[Column, ...]) -> tuple[Column, ...]:
     """Let "not downloaded" run into the note's column, so that it takes no room from the hash."""
     *others, local, note = columns
-    if local.name is not ColumnName.LOCAL or _build_note_cell(line, note.width)[0]:
+    if local.name is not ColumnName.LOCAL or _build_cell(line, note)[0]:
         return columns
     return (*others, Column(local.name, local.width + GAP + note.width))
 
@@ -159,7 +163,9 @@ def _build_cell(line: HashLine, column: Column) -> _Cell:
             return f"{'●' if line.marked else ' '}{indicator.glyph} {sign}"[: column.width], indicator.style
         case ColumnName.HASH:
             return shorten_hash(row.hash.text, column.width - 1), _choose_hash_style(line)
-        case _ if line.result is HashResult.PENDING:
+        case ColumnName.LOCAL:
+            return _build_local_cell(line, column.width)
+        case _ if line.result is HashResult.PENDING and not _is_known_early(line, column.name):
             return _EMPTY
         case ColumnName.PLATFORM:
             return _build_platform_cell(row, column.width)
@@ -169,10 +175,22 @@ def _build_cell(line: HashLine, column: Column) -> _Cell:
             return _build_signers_cell(row, column.width)
         case ColumnName.REGISTRY:
             return _build_registry_cell(line)
-        case ColumnName.LOCAL:
-            return _build_local_cell(line, column.width)
         case ColumnName.NOTE:
             return _build_note_cell(line, column.width)
+
+
+def _is_known_early(line: HashLine, name: ColumnName) -> bool:
+    """An unfinished audit shows only what it has found. A later download can turn any "no" into a "yes"."""
+    disposition = line.row.disposition
+    match name:
+        case ColumnName.PLATFORM:
+            return bool(line.row.label)
+        case ColumnName.SIGNED_BY:
+            return bool(line.archive_signers or disposition.signed_by_gpg_key_ids or disposition.signed_otherwise_by)
+        case ColumnName.REGISTRY:
+            return disposition.reported_by_registry or not line.registry_lists_scheme
+        case _:
+            return False
 
 
 def _choose_hash_style(line: HashLine) -> str:
@@ -228,12 +246,19 @@ def _build_registry_cell(line: HashLine) -> _Cell:
 def _build_local_cell(line: HashLine, width: int) -> _Cell:
     if line.row.disposition.verified_locally:
         return "yes", ""
+    if line.is_waiting:
+        return "waiting", STYLES[ColorRole.ACCENT]
+    if line.result is HashResult.PENDING and line.row.platforms:
+        return "not yet", _MUTED
+    if line.result is HashResult.PENDING:
+        return _EMPTY
     if line.result is HashResult.UNCHECKED:
         return "?", _MUTED
     if line.result is HashResult.CONFIRMED and not line.row.platforms:
         return "n/a", _MUTED  # It is not the hash of a package.
-    # The hash was confirmed without a download. Beside its tick, a "no" would read as a failure.
-    if line.result is HashResult.CONFIRMED:
+    # The hash was accepted without a download. Beside its tick, a "no" would read as a failure.
+    is_only_listed = bool(line.row.observations) and not line.row.computed
+    if line.result is HashResult.CONFIRMED or (line.result is HashResult.APPROVED and is_only_listed):
         return next(text for text in ("not downloaded", "skipped") if len(text) <= width), _MUTED
     return "no", _MUTED
 
@@ -254,3 +279,29 @@ def build_hash_lines(
         )
         for key, row in rows.items()
     )
+
+
+def add_early_facts(
+    lines: Sequence[HashLine], early: Mapping[Hash, HashRow], requested: frozenset[Platform], *, is_running: bool
+) -> tuple[HashLine, ...]:
+    """Fill the pending lines from the rows of an unfinished audit. Their result stays pending."""
+    listed_schemes = {row.hash.scheme for row in early.values() if row.disposition.reported_by_registry}
+
+    def fill(line: HashLine) -> HashLine:
+        if line.result is not HashResult.PENDING:
+            return line
+        found = early.get(line.row.hash, line.row)
+        row = line.row
+        if found.observations:
+            row = replace(row, disposition=found.disposition, platforms=found.platforms, label=found.label)
+        # A signed `zh` needs no download, unless its platform was requested.
+        needs_package = row.hash.scheme == H1 or not found.observations or bool(found.platforms & requested)
+        return replace(
+            line,
+            row=row,
+            archive_signers=find_archive_signers(found, early.values()),
+            registry_lists_scheme=row.hash.scheme in listed_schemes or not listed_schemes,
+            is_waiting=is_running and needs_package,
+        )
+
+    return tuple(map(fill, lines))

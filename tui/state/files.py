@@ -22,7 +22,7 @@ from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rule_comparison import RuleComparison
-from lockwarden.core.values import ClientSettings, ProviderAddress
+from lockwarden.core.values import ClientSettings, Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.uncommitted import NO_COMMIT, BranchAhead, PendingCommit
 from lockwarden.tui.state import session as transitions
@@ -78,6 +78,8 @@ class Files(Struct, frozen=True, kw_only=True, eq=False):
     """How often a load has replaced earlier results."""
     own_pins: frozenset[str] = frozenset()
     """The fingerprints that the user has pinned since the start."""
+    hashed_on_mirrors: frozenset[tuple[ProviderAddress, Version, Hash]] = frozenset()
+    """The hashes that the reviews of mirrors have computed since the start."""
 
     @property
     def has_multiple(self) -> bool:

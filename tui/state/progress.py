@@ -26,7 +26,7 @@ from lockwarden.core.evidence.events import (
     RequestSent,
     RetryScheduled,
 )
-from lockwarden.core.evidence.source_answers import format_source
+from lockwarden.core.evidence.source_answers import Audit, format_source
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count, format_size
 
@@ -48,6 +48,11 @@ class ProviderProgress(Struct, frozen=True, kw_only=True):
     packages: int = 0
     """The number of packages processed, including failures."""
     done: bool = False
+    partial_audits: tuple[ProviderPartlyAudited, ...] = ()
+    """The latest result for each group of lock files. The groups have different sources."""
+
+    def find_partial_audit(self, path: str) -> Audit | None:
+        return next((event.audit for event in self.partial_audits if event.paths is None or path in event.paths), None)
 
     @property
     def summary(self) -> str:
@@ -107,15 +112,23 @@ def advance_provider(before: ProviderProgress, event: ReleaseEvent) -> ProviderP
             return replace(before, activity=f"{event.platform}", received=event.received, total=event.total)
         case PackageChecked():
             activity = f"{format_count(before.packages + 1, 'package')} inspected"
-            return ProviderProgress(activity=activity, packages=before.packages + 1)
-        case ProviderPartlyAudited() if before.packages or before.received:
-            return before
+            return replace(before, activity=activity, packages=before.packages + 1, received=0, total=None)
         case ProviderPartlyAudited():
-            return replace(before, activity="waiting to download its packages")
+            after = replace(before, partial_audits=(*_list_other_groups(before, event), event))
+            if before.packages or before.received:
+                return after
+            return replace(after, activity="waiting to download its packages")
         case ProviderAudited():
-            return ProviderProgress(activity="", packages=before.packages, done=True)
+            others = _list_other_groups(before, event)
+            return ProviderProgress(activity="", packages=before.packages, done=True, partial_audits=others)
         case _:
             assert_never(event)
+
+
+def _list_other_groups(
+    progress: ProviderProgress, event: ProviderAudited | ProviderPartlyAudited
+) -> tuple[ProviderPartlyAudited, ...]:
+    return tuple(other for other in progress.partial_audits if other.paths != event.paths)
 
 
 def fold_events(progress: Progress, events: Iterable[AuditEvent], key: Callable[[ReleaseEvent], Hashable]) -> Progress:

@@ -42,6 +42,8 @@ def with_audit(
     sessions: Mapping[Path, Session], settings: ClientSettings, event: ProviderAudited | ProviderPartlyAudited
 ) -> dict[Path, Session]:
     """Return updated sessions for the files that lock the release. Identical entries are evaluated once."""
+    if isinstance(event, ProviderPartlyAudited) and event.is_progress:
+        return {}
     audit = event.audit
     evaluator = BatchEvaluator(settings)
     updated = {}

@@ -186,11 +186,15 @@ def test_time_in_the_queue_does_not_count_towards_the_timeout() -> None:
     assert [package.outcome for package in queued.origin.packages] == [Outcome.ANSWERED]
 
 
+def is_partial_result(event: object) -> bool:
+    return isinstance(event, ProviderPartlyAudited) and not event.is_progress
+
+
 def test_cancellation_never_reports_a_finished_audit() -> None:
     events = []
     run_until_blocked(make_plan(make_source("download a"), release("a"), release("b"), jobs=1), events.append)
     [running] = [event for event in events if isinstance(event, ProviderAudited)]
-    [queued] = [event for event in events if isinstance(event, ProviderPartlyAudited)]
+    [queued] = [event for event in events if is_partial_result(event)]
     assert (running.audit.address.type, running.is_cancelled, queued.audit.address.type) == ("a", True, "b")
 
 
@@ -199,7 +203,7 @@ def test_only_a_slow_run_reports_partial_audits(monkeypatch, slow_after, package
     monkeypatch.setattr(release_queue, "SLOW_RUN_SECONDS", slow_after)
     events = []
     asyncio.run(run_audit(make_plan(make_source(), release("a", "linux", "darwin")), events.append))
-    origins = [event.audit.origin for event in events if isinstance(event, ProviderPartlyAudited)]
+    origins = [event.audit.origin for event in events if is_partial_result(event)]
     assert {sum(bool(package.hashes) for package in origin.packages) for origin in origins} == package_counts
 
 
@@ -263,3 +267,21 @@ def test_slot_goes_to_the_lowest_rank_and_survives_cancellation() -> None:
         return served
 
     assert asyncio.run(main()) == [3, 4]
+
+
+@pytest.mark.parametrize(("megabytes", "finished"), [(5, ["follower"]), (100, [])])
+def test_only_a_large_provider_waits_for_the_platforms_of_a_slow_one(monkeypatch, megabytes, finished) -> None:
+    check = ScriptedRelease.check
+
+    async def check_with_size(opened, platform) -> None:
+        await check(opened, platform)
+        opened.packages[platform] = replace(opened.packages[platform], size=megabytes * 1_000_000)
+
+    monkeypatch.setattr(ScriptedRelease, "check", check_with_size)
+    monkeypatch.setattr(LoggedRelease, "claimed", {})
+    monkeypatch.setattr("lockwarden.core.audit.scheduler._SHORT_HINT_WAIT_SECONDS", 0)
+    events = []
+    releases = (release(name, "linux", "darwin") for name in ("slow", "follower"))
+    run_until_blocked(make_plan(make_source("download slow"), *releases), events.append)
+    audited = (event for event in events if isinstance(event, ProviderAudited) and not event.is_cancelled)
+    assert [event.audit.address.type for event in audited] == finished
