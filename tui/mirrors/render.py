@@ -184,12 +184,14 @@ def _describe_next_step(review: MirrorReview) -> str:
 
 def _describe_decisions(review: MirrorReview) -> str:
     selected = sum(package.needs_decision for package in review.selection)
+    if selected and not review.is_complete and not review.wants_all:
+        return f"the list is incomplete. Press ⟨approve mirror⟩ to approve only {format_count(selected, 'package')}"
     total = format_count(selected + len(review.unselected), "unconfirmed package")
-    keys = "⟨select package⟩ to select one"
+    keys = "⟨select package⟩ for one"
     if selected:
         keys = "⟨approve mirror⟩ to approve"
     if review.left_for_all:
-        keys += ", or ⟨select all packages⟩ for all"
+        keys += ", ⟨select all packages⟩ to select all"
     text = f"{selected:,} of {total} selected. Press {keys}"
     if doubted := sum(bool(package.doubt) for package in review.unselected):
         text += f". “All” leaves out {format_count(doubted, 'possible replacement')}"

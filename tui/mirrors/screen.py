@@ -330,8 +330,11 @@ class MirrorScreen(BaseScreen):
         if action not in {"approve", "select", "select_repackaged", "diff", "save_source"}:
             return ""
         package = self._highlighted
-        if self._comparison is not None and (package is None or action == "select_repackaged"):
-            return "the mirror is still being compared"
+        if self._comparison is not None:
+            if action == "select_repackaged":
+                return ""
+            if package is None or (action == "approve" and self.compared.wants_all):
+                return "the mirror is still being compared"
         if package is None:
             return "type the mirror's URL and press enter first"
         match action:
@@ -363,6 +366,8 @@ class MirrorScreen(BaseScreen):
 
     def action_select_repackaged(self) -> None:
         self._update(self.compared.select_all())
+        if self._comparison is not None:
+            self.show_message("the other packages will be selected once they have been compared")
 
     def action_save_source(self) -> None:
         self._save_source = not self._save_source

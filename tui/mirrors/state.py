@@ -19,13 +19,20 @@ class MirrorReview(Struct, frozen=True, kw_only=True):
     packages: tuple[MirrorPackage, ...] = ()
     is_complete: bool = False
     """False while only the subject's packages have been compared."""
+    wants_all: bool = False
+    """Whether the user has selected all before the list was complete."""
     choices: Mapping[PackageIdentity, bool] = {}
     """What the user has selected or deselected. A choice does not carry over to a package with other hashes."""
     diffs: Mapping[PackageIdentity, PackageDiff | LockwardenError] = {}
 
     def with_packages(self, packages: Sequence[MirrorPackage], *, is_complete: bool) -> "MirrorReview":
         limited = filter(None, map(self._limit_roots, packages))
-        return replace(self, packages=tuple(limited), is_complete=is_complete)
+        listed = replace(self, packages=tuple(limited), is_complete=is_complete)
+        if not self.wants_all:
+            return listed
+        # A package that the user has deselected in the meantime stays so.
+        selected = listed.select_all()
+        return replace(selected, choices={**selected.choices, **self.choices})
 
     def _limit_roots(self, package: MirrorPackage) -> MirrorPackage | None:
         """Solving one root's problem must not add the hash to roots that do not need it."""
@@ -72,7 +79,7 @@ class MirrorReview(Struct, frozen=True, kw_only=True):
 
     def select_all(self) -> "MirrorReview":
         added = {package.identity: True for package in self.left_for_all}
-        return replace(self, choices={**self.choices, **added})
+        return replace(self, choices={**self.choices, **added}, wants_all=not self.is_complete)
 
     def with_diff(self, package: MirrorPackage, diff: PackageDiff | LockwardenError) -> "MirrorReview":
         return replace(self, diffs={**self.diffs, package.identity: diff})

@@ -34,6 +34,19 @@ def list_selected(d: Driver) -> set[tuple[str, str]]:
     return {(item.provider.address.type, str(item.platforms[0])) for item in d.screen.compared.selection}
 
 
+def hold_other_packages(d: Driver) -> asyncio.Event:
+    """Let the comparison of the whole mirror wait for the returned event."""
+    access, gate = d.app.setup.mirrors(), asyncio.Event()
+
+    async def audit(reviews, mirror, platforms, report, only=None):
+        if only is None:
+            await gate.wait()
+        return await access.audit(reviews, mirror, platforms, report, only)
+
+    d.app.setup = replace(d.app.setup, mirrors=lambda: SimpleNamespace(audit=audit, diff=access.diff))
+    return gate
+
+
 def test_five_of_six_packages_need_one_reason_and_one_write(project: Project) -> None:
     repository = mirror_own_builds(project)
 
@@ -78,14 +91,7 @@ def test_problem_can_be_approved_while_the_other_packages_download(project: Proj
     repository = mirror_own_builds(project)
 
     async def scenario(d: Driver) -> None:
-        access = d.app.setup.mirrors()
-
-        async def audit(reviews, mirror, platforms, report, only=None):
-            if only is None:
-                await asyncio.Event().wait()
-            return await access.audit(reviews, mirror, platforms, report, only)
-
-        d.app.setup = replace(d.app.setup, mirrors=lambda: SimpleNamespace(audit=audit, diff=access.diff))
+        hold_other_packages(d)
         await d.press("C")
         await d.until_shown("[x] ✗")
         await d.press("a")
@@ -97,6 +103,22 @@ def test_problem_can_be_approved_while_the_other_packages_download(project: Proj
 
     repository.open(scenario, source=WITH_MIRROR)
     assert len(read_approved(project)) == 2
+
+
+@pytest.mark.integration
+def test_all_also_selects_the_packages_that_are_still_downloading(project: Project) -> None:
+    async def scenario(d: Driver) -> None:
+        gate = hold_other_packages(d)
+        await d.press("C")
+        await d.until_shown("[x] ✗")
+        first = list_selected(d)
+        await d.press("A", "a", "space")
+        gate.set()
+        await d.settle()
+        assert len(list_selected(d)) == 5
+        assert first.isdisjoint(list_selected(d))
+
+    mirror_own_builds(project).open(scenario, source=WITH_MIRROR)
 
 
 @pytest.mark.integration
