@@ -114,8 +114,13 @@ def find_version_spans(data: bytes, name: str, literal: VersionLiteral) -> tuple
     return ()
 
 
+def is_template(name: str) -> bool:
+    """Return whether a file's constraints can reach the client only through a `generate` block."""
+    return not is_configuration(name) and not name.endswith(STACK_SUFFIXES)
+
+
 def _list_version_literals(data: bytes, name: str) -> list[VersionLiteral]:
-    if not is_configuration(name) and not name.endswith(STACK_SUFFIXES):
+    if is_template(name):
         return [literal for body in iter_template_bodies(data, name) for literal in _iter_version_literals(body)]
     try:
         return list(_iter_version_literals(parse_configuration(data, name, outline=True)))

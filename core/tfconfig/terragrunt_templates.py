@@ -7,13 +7,12 @@ off, and once with each of them on. A directive is skipped if the file requires 
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from functools import lru_cache
-from itertools import takewhile
 from typing import Final, NamedTuple
 
 from lockwarden.core.tfconfig.expressions import MAX_LENGTH, TRUNCATED, Piece, Rendered, Template, iter_pieces
 from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.requirements import build_module
-from lockwarden.core.tfconfig.syntax import Body, SourceFile, UnreadableProblem
+from lockwarden.core.tfconfig.syntax import Block, Body, SourceFile, UnreadableProblem
 
 _MAX_COMPARED_LENGTH: Final = 512 * 1024
 """Limit on all renderings of one template together, because each is parsed."""
@@ -65,7 +64,7 @@ def _list_pieces(template: Template) -> list[Piece]:
 
 
 def _skip_directives(pieces: Sequence[Piece], name: str) -> str:
-    """Return the text up to the first directive that matters. Raises UnreadableProblem if a constraint may vary."""
+    """Return the text that no directive affects. Raises UnreadableProblem if a constraint may vary."""
     # A nested directive can be on only together with those around it.
     cases = dict.fromkeys(piece.needs_on for piece in pieces if piece.needs_on)
     everything = _join(pieces)
@@ -85,21 +84,32 @@ def _skip_directives(pieces: Sequence[Piece], name: str) -> str:
     if not relevant:
         return text
 
-    # 3. Otherwise the blocks before that directive are still certain, and the root is partly read.
-    opening = next(piece for piece in pieces if piece.needs_on == relevant[0])
-    outermost = min(opening.needs_on | opening.needs_off)
-    before = _join(_select(takewhile(lambda piece: outermost not in piece.needs_on, pieces)))
-    return _drop_open_block(before, _parse(text, name), name) + TRUNCATED
+    # 3. Otherwise only the blocks that never change are certain, and the root is partly read.
+    certain = _keep_constant_blocks(_render(pieces), [_join(_select(pieces, case)) for case in relevant], name)
+    if _find_effect(certain, name).constraints != usual.constraints:
+        raise UnreadableProblem("a directive changes a block that has a version constraint")
+    return certain.text + TRUNCATED
 
 
-def _drop_open_block(start: str, whole: Body, name: str) -> str:
-    """Shorten the start of a file so that it does not end inside a block."""
-    with suppress(UnreadableProblem):
-        _parse(start, name)
-        return start
-    lines = start.split("\n")
-    block_line = max((block.line for block in whole.blocks if block.line <= len(lines)), default=1)
-    return "\n".join(lines[: block_line - 1])
+def _keep_constant_blocks(usual: Contents, others: Iterable[str], name: str) -> Contents:
+    """Empty the lines of each block that another rendering lacks or changes."""
+    blocks = _parse(usual.text, name).blocks
+    constant = set(map(_identify, blocks))
+    for text in others:
+        constant.intersection_update(map(_identify, _parse(text, name).blocks))
+
+    is_constant_by_line = {block.line: _identify(block) in constant for block in blocks}
+    lines, is_constant = usual.text.split("\n"), True
+    for index in range(len(lines)):
+        is_constant = is_constant_by_line.get(index + 1, is_constant)
+        if not is_constant:
+            lines[index] = ""
+    return usual._replace(text="\n".join(lines))
+
+
+def _identify(block: Block) -> object:
+    """Blocks compare equal even if their computed values differ."""
+    return block, tuple(attribute.expression for attribute in block.body.attributes)
 
 
 def _render(pieces: Iterable[Piece], on: frozenset[int] = frozenset()) -> Contents:
@@ -128,10 +138,7 @@ def _find_effect(contents: Contents, name: str) -> _Effect:
     if module.own_gaps or any(item.constraints is None for item in requirements):
         raise UnreadableProblem("two unknown requirements cannot be compared")
 
-    values = [
-        (block, [attribute.expression for attribute in block.body.attributes])
-        for block in body.get_blocks(*_VALUE_BLOCKS)
-    ]
+    values = list(map(_identify, body.get_blocks(*_VALUE_BLOCKS)))
     # If both branches repeat a constraint, an edit would reach only one of them. So its line must be the same too.
     constraints = [
         (item.addresses, item.constraints, contents.source_lines[item.version_line - 1])

@@ -80,9 +80,10 @@ def test_directive_that_may_change_a_constraint_makes_it_unknown(tmp_path: Path,
     ],
 )
 def test_other_requirement_that_varies_leaves_the_root_partly_read(tmp_path: Path, part: str) -> None:
-    root = read_template(tmp_path, provider(TAGS) + PIN + part)
-    assert [item.constraints for item in root.requirements] == [{"1.0.0"}]
-    assert (root.is_complete, root.find_unknown_constraint(CLOUD)) == (False, None)
+    for template in (provider(TAGS) + PIN + part, part + PIN):
+        root = read_template(tmp_path, template)
+        assert [item.constraints for item in root.requirements] == [{"1.0.0"}]
+        assert (root.is_complete, root.find_unknown_constraint(CLOUD)) == (False, None)
 
 
 def test_loop_variable_hides_a_template_variable(tmp_path: Path) -> None:
