@@ -13,7 +13,10 @@ def find_usual_client(unit: Path, index: ConfigurationIndex, files: FileTree) ->
     locked = {path: found.lock_file for path, found in index.directories.items() if found.lock_file}
     # A team may run Terraform by hand and OpenTofu through Terragrunt, so other units come first.
     units = {path: lock_file for path, lock_file in locked.items() if index.directories[path].uses_terragrunt}
-    candidates = units or locked
+    # A module's lock file is often left over from a test.
+    top = files.find_repository(unit) or unit
+    roots = {path: lock_file for path, lock_file in locked.items() if "modules" not in path.parts[len(top.parts) :]}
+    candidates = units or roots
     for parent in unit.parents:
         prefix = parent.parts
         nearby = (lock_file for path, lock_file in candidates.items() if path.parts[: len(prefix)] == prefix)
