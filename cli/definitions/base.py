@@ -96,6 +96,10 @@ class Command(click.Command):
             ctx.params["paths"] = tuple(map(spell_as_on_disk, ctx.params["paths"]))
         if ctx.params.get("recursive") is False and self.implies_recursion(ctx):
             ctx.params.update(recursive=True, is_recursion_implied=True)
+            if self.name != "modules":  # It reads no lock files.
+                from lockwarden.core.workspace.recursion import add_ignored_lock_files
+
+                ctx.params["paths"] = add_ignored_lock_files(ctx.params["paths"])
         return super().invoke(ctx)
 
     def implies_recursion(self, ctx: click.Context) -> bool:

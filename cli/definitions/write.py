@@ -82,13 +82,15 @@ def fix(
     With `--dry-run`, the exit code is the same as if the fixes had been written.
     """
     from lockwarden.cli.commands.fix import Output, run_fix
-    from lockwarden.cli.shared.top_lock_file import note_new_top_lock_file
+    from lockwarden.cli.shared.top_lock_file import note_new_top_lock_file, note_skipped_top
     from lockwarden.core.audit.options import build_raw_options
     from lockwarden.core.workspace.recursion import add_own_lock_files
 
     context = click.get_current_context()
     if raw_options.get("is_recursion_implied"):
         paths = add_own_lock_files(paths)
+        if not is_hook_run():
+            note_skipped_top(paths)
     push = None
     if is_hook_run() and raw_options["base"] is None:
         from lockwarden.cli.shared.hook_base import find_range_base

@@ -1,4 +1,4 @@
-"""Tell the user when a new lock file at the top of a repository changes what later commands select."""
+"""Explain what `fix` did at the top of a repository, where a lock file changes what later commands select."""
 
 import os
 from collections.abc import Iterator, Sequence
@@ -8,7 +8,13 @@ from pathlib import Path
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.workspace.recursion import count_roots_below, is_repository_top, should_recurse
+from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.workspace.recursion import (
+    count_roots_below,
+    is_repository_top,
+    may_be_unrecognised_root,
+    should_recurse,
+)
 
 
 @contextmanager
@@ -22,5 +28,17 @@ def note_new_top_lock_file(paths: Sequence[str]) -> Iterator[None]:
             print_diagnostic(
                 "the top of the repository now has a lock file. "
                 f"Later commands there need `-r` to include the {format_count(count, 'root')} in subdirectories",
+                prefix="lockwarden: note: ",
+            )
+
+
+def note_skipped_top(paths: Sequence[str]) -> None:
+    """Only the user can tell a root with local state from a stray `.tf` file."""
+    for top in filter(is_repository_top, map(Path, paths or (".",))):
+        lock_file = str(top / LOCK_FILE_NAME)
+        if lock_file not in paths and may_be_unrecognised_root(top):
+            print_diagnostic(
+                "the top of the repository gets no lock file, because it has no backend or `provider` block",
+                hint=f"if you run `init` there, run `lockwarden fix {quote_word(lock_file)}`",
                 prefix="lockwarden: note: ",
             )

@@ -93,7 +93,7 @@ def search_lock_files(
     if not recursive:
         skipped += _note_roots_below(paths, finder)
     for path in paths:
-        for entry in _search_path(path, finder, base_files, skipped, recursive=recursive):
+        for entry in _search_path(path, finder, base_files, skipped, recursive=recursive, named=paths):
             by_path.setdefault(entry if isinstance(entry, str) else entry.path, entry)
     return SearchResult(
         present=tuple(entry for entry in by_path.values() if isinstance(entry, str | LockFileError)),
@@ -219,10 +219,16 @@ def load_removed_lock_files(
 
 
 def _search_path(
-    path: str, finder: ContextFinder, base_files: BaseFiles | None, skipped: list[SkippedPaths], *, recursive: bool
+    path: str,
+    finder: ContextFinder,
+    base_files: BaseFiles | None,
+    skipped: list[SkippedPaths],
+    *,
+    recursive: bool,
+    named: Sequence[str],
 ) -> Iterator[str | LockFileError | RemovedLockFile]:
     if recursive and is_directory(path):
-        yield from _search_directory(Path(path), finder, base_files, skipped)
+        yield from _search_directory(Path(path), finder, base_files, skipped, named)
         return
     removed = None if base_files is None else base_files.find_removed_file(path)
     missing = () if base_files is None or not recursive else base_files.find_in_deleted_directory(path)
@@ -232,13 +238,13 @@ def _search_path(
 
 
 def _search_directory(
-    top: Path, finder: ContextFinder, base_files: BaseFiles | None, skipped: list[SkippedPaths]
+    top: Path, finder: ContextFinder, base_files: BaseFiles | None, skipped: list[SkippedPaths], named: Sequence[str]
 ) -> Iterator[str | LockFileError | RemovedLockFile]:
     from lockwarden.core.workspace.files.tracked_lock_files import search_tree
     from lockwarden.core.workspace.search_boundary import SearchBoundary
     from lockwarden.core.workspace.unlocked_roots import find_lock_files_used_from
 
-    tree = search_tree(top, finder.open_repository)
+    tree = search_tree(top, finder.open_repository, named)
     skipped += tree.skipped
     hidden = () if base_files is None else tuple(base_files.find_removed(tree))
     hidden_paths = {hidden_file.path for hidden_file in hidden}

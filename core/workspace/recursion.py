@@ -52,6 +52,27 @@ def add_own_lock_files(paths: Iterable[str]) -> tuple[str, ...]:
     return (*named, *lock_files)
 
 
+def add_ignored_lock_files(paths: Iterable[str]) -> tuple[str, ...]:
+    """Keep a directory's own lock file selected when recursion is implied.
+
+    It can have one only if Git ignores the file. A search would skip it, although a local `init` uses it.
+    """
+    paths = tuple(paths)
+    named = paths or (".",)
+    lock_files = list(filter(os.path.lexists, (str(Path(path, LOCK_FILE_NAME)) for path in named)))
+    if not lock_files:
+        return paths
+    return (*named, *lock_files)
+
+
+def may_be_unrecognised_root(top: Path) -> bool:
+    """Return whether a directory's own `.tf` files need providers, but have no sign of being run."""
+    if not _has_terraform_files(str(top)):
+        return False
+    required = RepositoryModel(get_environ(), None).inspect(resolve_path(top))
+    return bool(required.requirements) and not required.has_state and not required.configures_providers
+
+
 def is_repository_top(directory: Path) -> bool:
     return os.path.lexists(directory / ".git")
 
@@ -69,7 +90,7 @@ def _is_named_root(path: str) -> bool:
 
 
 def _has_stray_lock_file(directory: Path) -> bool:
-    """An `init` at the top leaves a lock file. If Git ignores it, a command must select the same roots as in CI."""
+    """An `init` at the top leaves a lock file. If Git ignores it, a command must still find the roots below."""
     if not is_repository_top(directory):
         return False
     is_ignored = bool(_select_ignored(directory, [resolve_path(directory) / LOCK_FILE_NAME]))

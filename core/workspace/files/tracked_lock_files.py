@@ -76,13 +76,15 @@ def _find_tracked_lock_files(top: Path, index: RepositoryIndex) -> set[bytes]:
     return {path for path in index.entries if prefix is not None and path.startswith(prefix) and is_lock_file(path)}
 
 
-def search_tree(top: Path, open_repository: Callable[[Path], Repository]) -> TrackedLockFiles:
+def search_tree(
+    top: Path, open_repository: Callable[[Path], Repository], named: Collection[str] = ()
+) -> TrackedLockFiles:
     """Find the lock files under `top`. Performs blocking I/O.
 
     Tracked files are always included. Untracked files that are ignored or in download caches are skipped and counted.
-    If Git fails, nothing is skipped and a note is added.
+    If Git fails, nothing is skipped and a note is added. The caller itself selects the `named` paths.
     """
-    return _Search(top, open_repository).run()
+    return _Search(top, open_repository, named).run()
 
 
 def find_ignore_rules(repository: Repository, paths: Collection[Path]) -> dict[Path, IgnoreRule]:
@@ -94,8 +96,9 @@ def find_ignore_rules(repository: Repository, paths: Collection[Path]) -> dict[P
 class _Search:
     """The state of one recursive search."""
 
-    def __init__(self, top: Path, open_repository: Callable[[Path], Repository]) -> None:
+    def __init__(self, top: Path, open_repository: Callable[[Path], Repository], named: Collection[str]) -> None:
         self._top = top
+        self._named = named
         self._top_prefix = str(top / "_").removesuffix("_")
         """The prefix of every path in the walk. Empty for the current directory."""
         self._real_top = os.path.join(os.path.realpath(top), "")  # noqa: PTH118 - ends with a separator
@@ -167,7 +170,9 @@ class _Search:
                 )
             untracked = {file.path for file in files if not file.cache} - tracked_paths
             ignored = self._filter_ignored(index.repository, untracked)
-            self._count(len(ignored), "lock file ignored by Git was skipped", _IGNORED)
+            self._count(
+                sum(str(path) not in self._named for path in ignored), "lock file ignored by Git was skipped", _IGNORED
+            )
             selected |= tracked_paths | (untracked - ignored)
         return selected
 

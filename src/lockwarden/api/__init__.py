@@ -69,7 +69,12 @@ from lockwarden.core.values.errors import ArchiveError, InputError, LockwardenEr
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
-from lockwarden.core.workspace.recursion import WithoutLockFile, add_own_lock_files, should_recurse
+from lockwarden.core.workspace.recursion import (
+    WithoutLockFile,
+    add_ignored_lock_files,
+    add_own_lock_files,
+    should_recurse,
+)
 
 __all__ = [
     "AddedHash",
@@ -181,7 +186,7 @@ def check(
     configuration, policy, approvals or base, and ToolError if git or gpg is needed but missing.
     """
     names = _to_paths(paths)
-    options = _imply_recursion(names, options, with_modules=modules)
+    names, options = _imply_recursion(names, options, with_modules=modules)
     parsed, runtime, notices = _prepare(
         names,
         options,
@@ -210,7 +215,7 @@ def list_providers(
     """
     search = Search.parse(_to_strings(providers), _to_strings(keys), outdated=outdated)
     names = _to_paths(paths)
-    options = _imply_recursion(names, options)
+    names, options = _imply_recursion(names, options)
     parsed, runtime, notices = _prepare(names, options, fetch_modules=fetch_modules)
     result = asyncio.run(listing.list_providers(names, search, parsed, runtime, recursive=options.recursive))
     return replace(result, notices=(*notices, *result.notices))
@@ -229,7 +234,7 @@ def add_hashes(
     """
     names = _to_paths(paths)
     is_requested = options.recursive
-    options = _imply_recursion(names, options)
+    names, options = _imply_recursion(names, options)
     parsed, runtime, notices = _prepare(names, options)
     selection = Selection(paths=names, recursive=options.recursive, is_recursion_implied=not is_requested)
     loaded, finder = locking.load_for_locking(selection, parsed, runtime)
@@ -261,7 +266,7 @@ def fix(
     """
     names = _to_paths(paths)
     is_requested = options.recursive
-    options = _imply_recursion(names, options)
+    names, options = _imply_recursion(names, options)
     if options.recursive and not is_requested:
         names = add_own_lock_files(names)
     # Unlike in `check`, `changed_only` needs no base, because the default is HEAD.
@@ -289,7 +294,7 @@ def fill_mirror(
     Packages that are left out are reported in the result. Raises as `check` does, or InputError for a bad `output`.
     """
     names = _to_paths(paths)
-    options = _imply_recursion(names, options)
+    names, options = _imply_recursion(names, options)
     parsed, runtime, notices = _prepare(names, options)
     work = mirroring.fill_mirror(
         names, os.fspath(output), parsed, runtime, recursive=options.recursive, dry_run=dry_run
@@ -298,11 +303,15 @@ def fill_mirror(
     return convert_mirror_result(mirror, (*notices, *(skipped.message for skipped in mirror.run.left_out)))
 
 
-def _imply_recursion(paths: tuple[str, ...], options: Options, *, with_modules: bool = False) -> Options:
+def _imply_recursion(
+    paths: tuple[str, ...], options: Options, *, with_modules: bool = False
+) -> tuple[tuple[str, ...], Options]:
     if options.recursive or not paths:
-        return options
+        return paths, options
     without_lock_file = WithoutLockFile.READ_CONFIGURATION if with_modules else WithoutLockFile.FAIL
-    return replace(options, recursive=should_recurse(paths, without_lock_file=without_lock_file))
+    if not should_recurse(paths, without_lock_file=without_lock_file):
+        return paths, options
+    return add_ignored_lock_files(paths), replace(options, recursive=True)
 
 
 def _prepare(

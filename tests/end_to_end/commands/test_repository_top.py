@@ -102,7 +102,8 @@ class TestConfigurationAtTheTop:
 
     def test_named_or_tracked_lock_file_is_created(self, repository: Project) -> None:
         repository.write({"main.tf": require_widget("1.0.0")})
-        run(repository, "fix", LOCK_FILE)
+        (command,) = list_commands(run(repository, "fix").err)
+        run(repository, *command)
         repository.commit()
         repository.lock_file.unlink()
         run(repository, "fix")
@@ -121,9 +122,20 @@ class TestConfigurationAtTheTop:
         top = {".gitignore": f"{LOCK_FILE}\n", "main.tf": require_widget(), LOCK_FILE: repository.render("old")}
         repository.write({**top, "envs/prod/main.tf": require_widget("1.1.0")})
         assert "version-not-allowed" in list_codes(run(repository, "check", expected=1).out)
+        # A local `init` uses the ignored file, so it is checked too.
+        repository.write({"main.tf": require_widget("1.1.0"), "envs/prod/main.tf": ROOT})
+        assert not run(repository, "check", expected=1).err
+        repository.write(top)
         # If Git ignores every lock file, a search would find none.
         remove_lock_files(repository)
         run(repository, "check")
+
+
+@pytest.mark.integration
+def test_every_command_accepts_an_ignored_lock_file_at_the_top(repository: Project) -> None:
+    repository.write({".gitignore": f"/{LOCK_FILE}\n", "main.tf": ROOT, LOCK_FILE: repository.render("old")})
+    for arguments in (item for items in ARGUMENTS.values() for item in items):
+        assert run(repository, *arguments, expected=None).code != 2, arguments
 
 
 class TestWithoutAnyLockFile:
