@@ -1,5 +1,6 @@
 """Where the evidence about a release comes from, what it costs, and what the reports say about it."""
 
+from dataclasses import replace
 from unittest.mock import patch
 
 import pytest
@@ -68,6 +69,17 @@ def test_history_explains_the_hashes_of_a_withdrawn_version(project: Project, ca
     project.write({PROD: project.render("old")})
     project.commit()
     assert lock(roots).code == 0
+
+
+@pytest.mark.parametrize(("namespace", "code"), [("hashicorp", 0), ("acme", 1)])
+def test_edited_registry_explains_only_what_opentofu_builds_itself(project: Project, namespace: str, code: int) -> None:
+    roots = prepare(project, "agrees")
+    project.write({DEV: project.render("new, rebuilt").replace("terraform.io/acme", f"opentofu.org/{namespace}")})
+    project.commit()
+    project.write({DEV: project.read_lock("dev").replace("opentofu.org", "terraform.io"), "prod/main.tf": ""})
+    roots.served = project.releases["new"] = replace(roots.served, address=f"registry.terraform.io/{namespace}/widget")
+    project.publish("new")
+    assert lock(roots).code == code
 
 
 def test_leftover_h1_does_not_hide_a_replacement(project: Project) -> None:

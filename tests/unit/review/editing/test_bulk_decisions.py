@@ -45,6 +45,13 @@ def test_unknown_hash_yields_no_decision() -> None:
     )
 
 
+def test_range_needs_no_evidence_before_the_audit() -> None:
+    review = not_audited()
+    keys = build_hash_keys(edge(review), edge(review).rows)
+
+    assert Decision.ADD not in dict(decide_next(review, edge(review), keys, keys[0]).decisions).values()
+
+
 def test_range_applies_decision_only_where_allowed() -> None:
     review = audited()
     keys = build_hash_keys(edge(review), edge(review).rows)

@@ -1,0 +1,105 @@
+"""Whether another root's hashes contradict the Linux package that a write adds."""
+
+import pytest
+from fakes.releases import audit, h1, mirror, origin, release, zh
+from msgspec.structs import replace
+from unit.review.test_mirror_comparison import change_package, load_context, record_rebuilt_package
+
+from lockwarden.core.approvals.read import read_approvals
+from lockwarden.core.review.applied_rules import Rules
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.replacements.model import Answer, LockRecord, NewPackages, ReleaseEvidence
+from lockwarden.core.review.replacements.rules import judge_packages
+from lockwarden.core.values import Version
+
+LINUX, MAC = "linux_amd64", "darwin_arm64"
+WIDGET = release("registry.opentofu.org/acme/widget", "1.0.0", platforms=(LINUX, MAC))
+LINUX_H1, LINUX_ZH, MAC_H1, MAC_ZH = WIDGET.h1(LINUX), WIDGET.zh(LINUX), WIDGET.h1(MAC), WIDGET.zh(MAC)
+OLD_H1, OLD_ZH = WIDGET.h1(LINUX, build="rebuilt"), WIDGET.zh(LINUX, build="rebuilt")
+ORIGIN = (origin(WIDGET, downloaded=[LINUX, MAC]),)
+MIRROR = (mirror(WIDGET, LINUX), mirror(WIDGET, MAC))
+REPACKED = tuple(change_package(result, zh=zh(f"repacked {number}")) for number, result in enumerate(MIRROR))
+ORIGINAL = mirror(WIDGET, LINUX, build="rebuilt")
+
+
+def judge(results, locked, *, added=LINUX_H1, rules=None, cached=(), own=(), **evidence) -> Answer:
+    record = LockRecord(hashes=frozenset(locked), paths=("dev",), rules=rules)
+    new = NewPackages(audit=audit(WIDGET, *results), hashes=frozenset({added}), own_records=frozenset({frozenset(own)}))
+    return judge_packages(new, ReleaseEvidence(records=(record,), cached=(frozenset(cached),), **evidence))[
+        added
+    ].answer
+
+
+@pytest.mark.parametrize(
+    ("results", "locked", "expected"),
+    [
+        (ORIGIN, {OLD_ZH, MAC_ZH}, Answer.REPLACED),
+        (ORIGIN, {OLD_ZH, LINUX_H1}, Answer.REPLACED),
+        (ORIGIN, {OLD_ZH, LINUX_ZH}, Answer.NOT_REPLACED),
+        (ORIGIN, {MAC_ZH, MAC_H1}, Answer.NOT_REPLACED),
+        (ORIGIN, {OLD_H1, MAC_H1}, Answer.REPLACED),
+        (ORIGIN, {OLD_H1, LINUX_ZH}, Answer.NOT_REPLACED),
+        ((*ORIGIN, ORIGINAL), {OLD_H1}, Answer.REPLACED),
+        ((origin(WIDGET, downloaded=[LINUX]),), {OLD_H1}, Answer.UNCHECKED),
+        (MIRROR, {OLD_ZH, MAC_ZH}, Answer.REPLACED),
+        (MIRROR, {OLD_ZH}, Answer.REPLACED),
+        (MIRROR, {OLD_ZH, LINUX_H1}, Answer.NOT_REPLACED),
+        (MIRROR, {MAC_ZH, MAC_H1}, Answer.NOT_REPLACED),
+        (MIRROR, {OLD_H1, MAC_ZH}, Answer.UNKNOWN),
+        (REPACKED, {LINUX_ZH, MAC_ZH, MAC_H1}, Answer.UNKNOWN),
+    ],
+)
+def test_record(results, locked, expected: Answer) -> None:
+    assert judge(results, locked) is expected
+
+
+@pytest.mark.parametrize(
+    ("locked", "other", "expected"),
+    [
+        ({OLD_ZH, OLD_H1}, {OLD_ZH}, Answer.NOT_REPLACED),
+        ({OLD_ZH, OLD_H1}, {OLD_H1}, Answer.NOT_REPLACED),
+        ({OLD_ZH}, {zh("unrelated")}, Answer.REPLACED),
+        ({OLD_H1, h1("leftover")}, {h1("leftover")}, Answer.REPLACED),
+        ({OLD_ZH, MAC_ZH, zh("leftover")}, {zh("leftover")}, Answer.REPLACED),
+    ],
+)
+def test_other_version_explains_its_own_hashes_or_a_whole_edited_entry(locked, other, expected: Answer) -> None:
+    assert judge(ORIGIN, locked, other_releases=frozenset({frozenset(other)})) is expected
+
+
+@pytest.mark.parametrize(("version", "expected"), [("1.0.0", Answer.NOT_REPLACED), ("2.0.0", Answer.REPLACED)])
+def test_approval_explains_a_hash_unless_the_origin_published_it(version: str, expected: Answer) -> None:
+    approvals = read_approvals(record_rebuilt_package(), path="approvals")
+    approvals = replace(approvals, records=(replace(approvals.records[0], version=Version.parse(version)),))
+    rules = ReviewContext(rules=Rules(approvals=approvals))
+    assert judge(ORIGIN, {OLD_H1}, rules=rules) is expected
+    assert judge(ORIGIN, {OLD_H1}, rules=rules, cached={OLD_H1, OLD_ZH}) is Answer.REPLACED
+
+
+@pytest.mark.parametrize(
+    ("locked", "expected"), [({OLD_H1, OLD_ZH}, Answer.NOT_REPLACED), ({OLD_ZH, MAC_ZH}, Answer.REPLACED)]
+)
+def test_trusted_mirror_explains_its_build_but_not_the_publishers_checksum(locked, expected: Answer) -> None:
+    rules = load_context(f'mirror "{ORIGINAL.source.location}" {{\n providers = ["acme/*"]\n trusted = true\n}}\n')
+    assert judge((*ORIGIN, ORIGINAL), locked, rules=rules) is expected
+
+
+@pytest.mark.parametrize(
+    ("results", "cached", "expected"),
+    [
+        (ORIGIN, {OLD_H1, OLD_ZH}, Answer.REPLACED),
+        (ORIGIN, {OLD_H1, MAC_ZH}, Answer.NOT_REPLACED),
+        (ORIGIN, {OLD_H1, OLD_ZH, LINUX_ZH}, Answer.NOT_REPLACED),
+        (MIRROR, {OLD_H1, OLD_ZH}, Answer.NOT_REPLACED),
+    ],
+)
+def test_own_hash_is_compared_only_with_the_cache(results, cached, expected: Answer) -> None:
+    assert judge(results, {OLD_H1}, own={OLD_H1}, cached=cached) is expected
+
+
+def test_second_response_cannot_explain_the_first() -> None:
+    assert judge(MIRROR, {OLD_ZH, MAC_ZH}, further_audits=(audit(WIDGET, ORIGINAL),)) is Answer.REPLACED
+
+
+def test_hash_that_a_mirror_only_lists_is_not_taken_for_the_origins_package() -> None:
+    assert judge(ORIGIN, {OLD_H1, LINUX_H1}, added=h1("listed")) is Answer.REPLACED
