@@ -64,7 +64,7 @@ class Engineer:
                     self.team.transcript.append(f"Following: {hint}")
                     return self._take(steps)
         # The promise makes this exception, because only a person can accept other packages for the same version.
-        if self._code == "change-hashes-swapped" and self._is_republished():
+        if self._code in {"change-hashes-swapped", "hashes-withheld"} and self._is_republished():
             raise AbandonedError("a republished release needs a review")
         raise BrokenPromiseError(4, "no hint names an action", sorted(report.codes))
 
