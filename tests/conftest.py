@@ -44,7 +44,7 @@ settings.load_profile("thorough" if THOROUGH else "quick")
 _GC_THRESHOLDS = (200_000, 20, 20)
 """With Python's default thresholds, garbage collection takes a sixth of the suite's time."""
 _TIMEOUT_SECONDS = None if THOROUGH else 600
-"""A test file that runs this long is considered hung. The slowest ones take less than a minute."""
+"""A test that runs this long is considered hung. A whole file can take longer on a busy machine."""
 _STDERR: list[int] = []
 _MAX_VALUE_LENGTH = 60
 _MAX_ID_LENGTH = 500
@@ -61,13 +61,15 @@ def pytest_configure() -> None:
     block_unneeded_imports()
 
 
-@pytest.fixture(scope="module", autouse=True)
-def exit_if_hung() -> Iterator[None]:
-    """If a file's tests hang, print the traceback and exit the worker. The test fails and other workers continue."""
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol():
+    """If a test or its fixtures hang, print the traceback and exit the worker."""
     if _TIMEOUT_SECONDS:
         faulthandler.dump_traceback_later(_TIMEOUT_SECONDS, exit=True, file=_STDERR[0])
-    yield
-    faulthandler.cancel_dump_traceback_later()
+    try:
+        return (yield)
+    finally:
+        faulthandler.cancel_dump_traceback_later()
 
 
 def pytest_make_parametrize_id(val: object) -> str | None:
