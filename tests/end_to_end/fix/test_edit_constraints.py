@@ -71,7 +71,7 @@ def test_only_hand_written_tracked_files_are_edited(roots: PinnedRoots) -> None:
     roots.git("rm", "--cached", "untracked/main.tf")
     edits = roots.upgrade("widget", EDIT, str(directory))
     assert roots.list_changed() == [f"plain/{LOCK_FILE}", "plain/main.tf"]
-    assert len(list_obstacles(edits) - {None}) == 4
+    assert len(list_obstacles(edits) - {None}) == 5
 
 
 def test_nothing_is_edited_outside_git(roots: PinnedRoots) -> None:

@@ -72,3 +72,15 @@ def test_terragrunt_accepts_the_edited_units(units: PinnedRoots) -> None:
         folder = units.project.directory / name
         Workspace(folder=folder, program=program, environment=environment).run("init", "-lockfile=readonly")
         assert list(folder.rglob("widget/2.0.0"))
+
+
+def test_fix_says_if_terragrunt_would_start_the_other_client(units: PinnedRoots, tmp_path) -> None:
+    project = units.project
+    project.write({f"new/{name}": units.read(f"dev/{name}") for name in ("main.tf", "terragrunt.hcl")})
+    (tmp_path / "tofu").touch(mode=0o755)
+    path = f"{tmp_path}:{project.lockwarden.environment['PATH']}"
+    for unit, binary, has_note in (("new", "", True), ("new", "terraform", False), ("dev", "", False)):
+        result = project.lockwarden.run(
+            "fix", unit, "--dry-run", folder=project.directory, expected=0, PATH=path, TG_TF_PATH=binary
+        )
+        assert ("TG_TF_PATH" in result.err) is has_note
