@@ -15,7 +15,14 @@ from benchmarks.processes import LOCKWARDEN, RunError, Usage
 from benchmarks.releases import HOST, OPENTOFU_HOST, PLATFORMS, TERRAFORM_HOST, ProviderSet, Release
 from benchmarks.roots import COMMIT_ALL, verify_lock_file, write_root, write_tree
 from benchmarks.runner import Runner
-from benchmarks.slow_link import LARGE_PACKAGES, SMALL_PACKAGES, measure_slow_link, measure_slow_link_start
+from benchmarks.slow_link import (
+    LARGE_PACKAGES,
+    REAL_SIZED_PACKAGES,
+    SMALL_PACKAGES,
+    measure_real_sized_packages,
+    measure_slow_link,
+    measure_slow_link_start,
+)
 from benchmarks.start_up import measure_start_up
 from benchmarks.table import Row, compute_median, compute_ratio
 from benchmarks.tui import measure_tui
@@ -184,6 +191,7 @@ SCENARIOS: Final = {
     "latency": Scenario(ProviderSet("latency", 5, PLATFORMS, 2 * _MB), _measure_latency),
     "slow-link": Scenario(SMALL_PACKAGES, measure_slow_link),
     "slow-link-large": Scenario(LARGE_PACKAGES, measure_slow_link_start),
+    "real-size": Scenario(REAL_SIZED_PACKAGES, measure_real_sized_packages),
     "configuration": Scenario(_SHARED, _measure_configuration),
     "tree": Scenario(_SHARED, _measure_large_tree),
     "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),

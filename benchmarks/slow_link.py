@@ -17,7 +17,10 @@ _RELEASES: Final = 30
 _LOCKED: Final = PLATFORMS[:2]
 SMALL_PACKAGES: Final = ProviderSet("link", _RELEASES, _LOCKED, 2 * _MB)
 LARGE_PACKAGES: Final = ProviderSet("linklarge", _RELEASES, _LOCKED, 20 * _MB)
+REAL_SIZED_PACKAGES: Final = ProviderSet("linkreal", 1, PLATFORMS[:3], 600 * _MB)
+"""Each zip has about 150 MB, like that of a large cloud provider."""
 
+_OFFICE_MEGABITS_PER_SECOND: Final = 100
 _MEGABITS_PER_SECOND: Final = 20
 _BYTES_PER_SECOND: Final = _MEGABITS_PER_SECOND * _MB / 8
 _LATENCY: Final = 0.05
@@ -30,8 +33,7 @@ def measure_slow_link(runner: Runner) -> Iterator[Row]:
 
     write_root(tree / "last", runner.releases[-1:], _LOCKED)  # Removes the planted hash.
     runs = runner.measure({"lockwarden": lambda: runner.run(tree, LOCKWARDEN, "check", cold=True)})
-    size = sum(path.stat().st_size for path in runner.registry.files.values() if path.suffix == ".zip")
-    transfer_seconds = size / _BYTES_PER_SECOND
+    transfer_seconds = _sum_package_sizes(runner) / _BYTES_PER_SECOND
     share = transfer_seconds / compute_median(runs["lockwarden"])
     note = f"The link needs {transfer_seconds:.1f} s for the packages, which is {share:.0%} of the run."
     yield Row(f"Cold `check` of {_describe(runner)}", runs, note)
@@ -39,6 +41,27 @@ def measure_slow_link(runner: Runner) -> Iterator[Row]:
 
 def measure_slow_link_start(runner: Runner) -> Iterator[Row]:
     yield _measure_first_finding(runner, _prepare(runner))
+
+
+def measure_real_sized_packages(runner: Runner) -> Iterator[Row]:
+    """Compare a cold check with the time that the link alone needs for the packages."""
+    root, platforms = runner.create_directory("root"), runner.providers.platforms
+    write_root(root, runner.releases, platforms)
+    bytes_per_second = _OFFICE_MEGABITS_PER_SECOND * _MB / 8
+    runner.registry.latency = _LATENCY
+    runner.registry.link.bytes_per_second = bytes_per_second
+
+    runs = runner.measure({"lockwarden": lambda: runner.run(root, LOCKWARDEN, "check", cold=True)})
+    size = _sum_package_sizes(runner)
+    transfer_seconds = size / bytes_per_second
+    ratio = compute_median(runs["lockwarden"]) / transfer_seconds
+    packages = f"{len(platforms)} packages ({size / len(platforms) / _MB:.0f} MB each, zipped)"
+    title = f"Cold `check` of {packages} at {_OFFICE_MEGABITS_PER_SECOND} Mbit/s"
+    yield Row(title, runs, f"{ratio:.2f} times the link's own time ({transfer_seconds:.1f} s).")
+
+
+def _sum_package_sizes(runner: Runner) -> int:
+    return sum(path.stat().st_size for path in runner.registry.files.values() if path.suffix == ".zip")
 
 
 def _prepare(runner: Runner) -> Path:
