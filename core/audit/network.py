@@ -114,10 +114,15 @@ class Network:
         return source, http, services
 
     def create_network_mirror(self, ref: SourceRef, method: Method | None, settings: ClientSettings) -> VersionedSource:
+        from lockwarden.core.cli_config.credentials.mirror_logins import find_configured_login, split_login
         from lockwarden.core.sources.network_mirror.source import NetworkMirrorSource
 
         mirror = method if isinstance(method, NetworkMirror) else None
-        url = ref.location if mirror is None else mirror.base_url
+        url, login = ref.location, None
+        if mirror is not None:
+            url, login = split_login(mirror.base_url)
+        elif self._runtime.configured is not None:
+            login = find_configured_login(url, self._runtime.configured.installation.methods)
         trusted = mirror is not None and mirror.trust_all_hashes
         if self._runtime.evidence is not None:
             trusted = any(
@@ -125,7 +130,9 @@ class Network:
             )
         http, probes = self._select_http_client(method, settings.client), self._probes
         try:
-            source = NetworkMirrorSource(http, self._store, url, settings, id=ref.id, trusted=trusted, probes=probes)
+            source = NetworkMirrorSource(
+                http, self._store, url, settings, id=ref.id, trusted=trusted, probes=probes, login=login
+            )
         except httpx.InvalidURL:
             from lockwarden.core.sources.offline import OfflineSource
 

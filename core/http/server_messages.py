@@ -95,6 +95,7 @@ def _iter_secrets(authorization: str) -> Iterator[str]:
     yield credentials
     if scheme.lower() == "basic":
         try:
-            yield base64.b64decode(credentials).decode().partition(":")[2]
+            user, _, password = base64.b64decode(credentials).decode().partition(":")
         except (binascii.Error, UnicodeDecodeError):
             return
+        yield password or user  # Some servers take a token as the username.

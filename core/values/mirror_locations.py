@@ -135,8 +135,8 @@ def _validate_url(text: str, format_hint: str) -> tuple[SplitResult, str]:
     if parts.username is not None or parts.password is not None:
         raise InputError(
             f"the network mirror URL for {host} contains a username or password",
-            hint=f'remove the credentials from the URL and put the token in a `credentials "{host}"` block in the '
-            "CLI configuration",
+            hint="remove the login from this URL. Put it in the `network_mirror` URL in your CLI configuration, or "
+            f'put a token in a `credentials "{host}"` block there',
         )
     if parts.query or parts.fragment or text.endswith(("?", "#")):
         raise InputError(

@@ -108,23 +108,14 @@ def _read_network_mirror(
 
 
 def _check_mirror_url(method: NetworkMirror, line: int, diagnostics: ConfigurationDiagnostics) -> None:
-    """Warn about an invalid host, embedded credentials, or a path that the clients truncate."""
+    """Warn about an invalid host, or a path that the clients truncate."""
     base, redacted_url = redact_config_url(method.base_url), method.redacted_url
-    host = urlsplit(redacted_url).netloc
     if reason := check_mirror_hostname(method.url):
         diagnostics.warning(
             line,
             "Invalid network mirror hostname",
             f"`init` fails when it uses this network mirror: {reason}",
             hint="use a hostname that contains only letters, digits, hyphens and dots",
-        )
-    if urlsplit(method.url).netloc.rpartition("@")[0]:
-        diagnostics.warning(
-            line,
-            "Credentials in URL",
-            f"Lockwarden will not query the network mirror at {host} because its URL contains a username or password",
-            hint="remove the credentials from the URL. If the mirror accepts a token, add a `credentials` block "
-            f"for {host} or set its TF_TOKEN_* variable",
         )
     stripped = method.url.rstrip(" ")
     if stripped != method.url:

@@ -28,6 +28,7 @@ from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, V
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError, looks_like_html
 from lockwarden.core.values.mirror_locations import check_mirror_hostname
+from lockwarden.core.values.secret import Secret
 from lockwarden.core.values.urls import get_url_host, redact_url
 
 MAX_DOCUMENT_SIZE: Final = 8 * 1024 * 1024
@@ -47,12 +48,13 @@ class ArchiveList(Struct, frozen=True, kw_only=True):
 
 
 class MirrorDocuments:
-    """Fetches documents from one mirror, sending its host's token with every request."""
+    """Fetches documents from one mirror. As in `init`, the host's token takes precedence over `login`."""
 
-    def __init__(self, http: HttpClient, base_url: str, probes: ProtocolProber) -> None:
+    def __init__(self, http: HttpClient, base_url: str, probes: ProtocolProber, login: Secret | None = None) -> None:
         self.host = get_url_host(httpx.URL(base_url))
         self._host_error = check_mirror_hostname(base_url)
-        self._http = http
+        self._http = http.with_logins(lambda _: login)
+        self._has_login = login is not None
         self._base = base_url
         self._probes = probes
         self._indexes: SingleFlight[ProviderAddress, MirrorIndex] = SingleFlight()
@@ -131,6 +133,7 @@ class MirrorDocuments:
             stage=stage,
             limit=MAX_DOCUMENT_SIZE,
             credentials_for=self.host,
+            headers=self._http.build_login_headers(self._base),
             max_redirects=MAX_MIRROR_REDIRECTS,
             retries=0,
         )
@@ -162,16 +165,27 @@ class MirrorDocuments:
                 f"{document.status}{quote_server_message(document.server_message)}",
                 stage=stage,
                 code=ProblemCode.CREDENTIALS_REJECTED,
-                hint=f"renew the token for {self.host} in the CLI configuration",
+                hint=self._suggest_renewal(),
             )
+        hint = get_credentials_hint(self.host)
+        if document.headers.get("www-authenticate", "").lower().startswith("basic"):
+            hint = f"add `USER:PASSWORD@` to the `network_mirror` URL in the CLI configuration. For a token, {hint}"
+        if document.status == _FORBIDDEN:
+            hint += ". A storage bucket may also return 403 for a missing file"
         return NoAnswerError(
             f"{self.host} returned {document.status} and requires authentication "
             f"credentials{quote_server_message(document.server_message)}",
             stage=stage,
             code=ProblemCode.CREDENTIALS_REQUIRED,
-            hint=(get_credentials_hint(self.host))
-            + (". A storage bucket may also return 403 for a missing file" if document.status == _FORBIDDEN else ""),
+            hint=hint,
         )
+
+    def _suggest_renewal(self) -> str:
+        if not self._has_login:
+            return f"renew the token for {self.host} in the CLI configuration"
+        if self._http.list_token_recipients(self.host):
+            return f"renew or remove the token for {self.host}. It is sent instead of the password in the mirror's URL"
+        return "correct the username and password in the `network_mirror` URL in the CLI configuration"
 
     def _add_registry_hint(self, error: NotThereError | BadAnswerError, trace: DetectedRegistry) -> SourceError:
         """Extend an error to explain that the mirror URL appears to be a provider registry."""

@@ -18,7 +18,8 @@ from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive, Mi
 from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.values import Client, ClientSettings, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import LOCKWARDEN_ONLY_FAILURES, NotThereError, SourceError, Stage
-from lockwarden.core.values.urls import format_mirror_url, redact_url
+from lockwarden.core.values.secret import Secret
+from lockwarden.core.values.urls import format_mirror_url, get_url_host, parse_http_url, redact_url
 
 _MAX_EXAMPLES: Final = 5
 
@@ -36,12 +37,15 @@ class NetworkMirrorSource:
         id: str = "",  # noqa: A002 - matches SourceRef.id
         trusted: bool = False,
         probes: ProtocolProber | None = None,
+        login: Secret | None = None,
     ) -> None:
         """`id` defaults to the mirror's host. `trusted` is OpenTofu's `trust_all_hashes`.
 
-        Share `probes` between sources so that each host is probed only once.
+        Share `probes` between sources so that each host is probed only once. `login` holds base64-encoded Basic
+        credentials for the mirror.
         """
-        self._documents = MirrorDocuments(http, base_url, probes or ProtocolProber(http))
+        self._documents = MirrorDocuments(http, base_url, probes or ProtocolProber(http), login)
+        self._login = login
         location = format_mirror_url(base_url)
         self.ref = SourceRef(id=id or self._documents.host, kind=SourceKind.NETWORK_MIRROR, location=location)
         self._http = http
@@ -114,8 +118,17 @@ class NetworkMirrorSource:
     async def _fetch(self, document: str, archive: MirrorArchive, on_bytes: Callable[[int], None]) -> MirrorDownload:
         url = resolve_archive_url(document, archive.url)
         work = PackageTask(url=url, promised=frozenset(archive.hashes))
-        evidence = await fetch_package_evidence(self._http, self._store, work, on_bytes=on_bytes)
+        http = self._http
+        if self._login is not None and self._inherits_login(archive.url, url):
+            http = http.with_logins(lambda _: self._login)
+        evidence = await fetch_package_evidence(http, self._store, work, on_bytes=on_bytes)
         return MirrorDownload(location=evidence.location, stored=evidence.package)
+
+    def _inherits_login(self, reference: str, url: str) -> bool:
+        """`init` sends no login to an absolute URL, even on the mirror's host, so that download must fail here too."""
+        is_relative = not parse_http_url(reference).host
+        # A redirect may have led to a document on another host.
+        return is_relative and get_url_host(parse_http_url(url)) == self._documents.host
 
     def _warn_if_registry(self, error: SourceError) -> tuple[Problem, ...]:
         """Warn if the URL appears to be a registry, which a "not found" result alone would hide."""

@@ -338,7 +338,6 @@ class TestSources:
 
 
 UNUSABLE_METHODS = (
-    'network_mirror {\n    url = "https://user:pass@mirror.example.test/providers/"\n  }',
     'oci_mirror {\n    repository_template = "user:pass@a.test/${hostname}/${namespace}/${type}"\n  }',
     'network_mirror {\n    url = "https://a..b.%zz/"\n  }',
     'filesystem_mirror {\n    path = "/nowhere\\u0000"\n  }',

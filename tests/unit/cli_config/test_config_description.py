@@ -146,10 +146,6 @@ def test_all_settings_are_listed_with_lines_and_no_secrets(read_config: ReadConf
     ]
     assert format_section(lines, Section.IGNORED) == ["colour: not recognized by Terraform or OpenTofu [4]"]
     assert format_section(lines, Section.PROBLEMS) == [
-        (
-            "warning: Credentials in URL: Lockwarden will not query the network mirror at m.test because its URL"
-            " contains a username or password [37]"
-        ),
         "error: Invalid provider_installation method block: unknown provider installation method “torrent” [42]",
     ]
     assert SECRET not in str(lines)

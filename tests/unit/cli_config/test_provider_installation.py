@@ -241,10 +241,7 @@ def test_url_with_invalid_whitespace_is_rejected(read_config: ReadConfig, url: s
     assert config.provider_installation.methods == ()
 
 
-def test_password_in_mirror_url_warns_and_is_redacted(read_config: ReadConfig) -> None:
+def test_password_in_mirror_url_is_accepted_and_redacted(read_config: ReadConfig) -> None:
     config = read_config(make_network_mirror("https://user:geheim@a.test/x/"))
-    (warning,) = config.diagnostics
-    assert warning.severity is Severity.WARNING
-    assert "a.test" in warning.hint
-    assert "geheim" not in f"{config.diagnostics} {config.provider_installation}"
-    assert "user" not in f"{warning.message} {warning.hint}".replace("username", "")
+    assert not config.diagnostics
+    assert "geheim" not in str(config.provider_installation)

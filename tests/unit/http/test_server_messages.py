@@ -61,7 +61,7 @@ def test_long_message_is_truncated() -> None:
         ({"Authorization": "Bearer abc"}, {"abc"}),
         ({"authorization": "Basic bWU6cGFzcw=="}, {"bWU6cGFzcw==", "pass"}),
         ({"Authorization": "Basic !"}, {"!"}),
-        ({"Authorization": "Basic bWU6"}, {"bWU6"}),
+        ({"Authorization": "Basic bWU6"}, {"bWU6", "me"}),
         ({"Authorization": "Bearer "}, set()),
         ({"Accept": "abc"}, set()),
     ],
