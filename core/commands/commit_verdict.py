@@ -21,7 +21,7 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.skipped_entries import find_skipped_providers, is_skipped_as_unreachable
+from lockwarden.core.review.skipped_entries import explain_inherited_skip, find_skipped_providers
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 from lockwarden.core.workspace.uncommitted import HookInput, PendingCommit
@@ -160,7 +160,8 @@ class CommitJudge:
                 continue
             evaluate = partial(evaluator.review, entry, audits[entry.address], platforms=review.platforms)
             at_head = evaluate(context=head)
-            passes_at_head = at_head.exit_code is ExitCode.OK or is_skipped_as_unreachable(at_head, head)
+            is_skipped = explain_inherited_skip(at_head, review, head) is not None
+            passes_at_head = at_head.exit_code is ExitCode.OK or is_skipped
             # A problem that remains once the rules are committed comes before the advice to commit them.
             final, final_context = at_head, head
             if not passes_at_head and edited_rules and with_new_rules is not None:

@@ -94,6 +94,7 @@ class PushSides(Struct, frozen=True, kw_only=True):
 
     root: Path
     """The repository that is pushed."""
+    remote: str
     before: str
     others: tuple[str, ...] = ()
     """The published commits that the push has merged."""

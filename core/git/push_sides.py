@@ -17,7 +17,7 @@ def find_push_sides(repository: Repository, *, old_tip: str, tip: str, remote: s
     old_tip, tip = repository.resolve_commit(old_tip).id, repository.resolve_commit(tip).id
 
     if tip == old_tip:
-        return PushSides(root=repository.root, before=old_tip)
+        return PushSides(root=repository.root, remote=remote, before=old_tip)
 
     # 1. No review follows a push to the default branch, so that remote's other branches vouch for nothing.
     published = [old_tip, "--remotes"]
@@ -27,7 +27,7 @@ def find_push_sides(repository: Repository, *, old_tip: str, tip: str, remote: s
     # 2. The push may only move the branch to a commit that a remote has already.
     new_commits = _list_parents(git, tip, published)
     if not new_commits:
-        return PushSides(root=repository.root, before=old_tip, others=(tip,))
+        return PushSides(root=repository.root, remote=remote, before=old_tip, others=(tip,))
     parents = (parent for of_commit in new_commits.values() for parent in of_commit)
     boundaries = [parent for parent in dict.fromkeys(parents) if parent not in new_commits]
 
@@ -40,7 +40,7 @@ def find_push_sides(repository: Repository, *, old_tip: str, tip: str, remote: s
     # 4. A commit that another side contains has only older rules to offer.
     independent = _select_independent(git, [before, *boundaries])
     others = tuple(commit for commit in boundaries if commit in independent and commit != before)
-    return PushSides(root=repository.root, before=before, others=others, replaced=replaced)
+    return PushSides(root=repository.root, remote=remote, before=before, others=others, replaced=replaced)
 
 
 def _is_default_branch(git: Git, remote: str, branch: str) -> bool:

@@ -1,6 +1,7 @@
 """The model of a change: whether each entry is verified, and whose rules decide on it.
 
-`decide_scope` and `weigh_sides` have every rule. Their callers differ only in the sides that they pass:
+`decide_scope` and `weigh_sides` have every rule, except the one in `default_branch_faults.py`. Their callers differ
+only in the sides that they pass:
 
 | Caller                              | Before                       | Other sides                              |
 | ----------------------------------- | ---------------------------- | ---------------------------------------- |

@@ -12,6 +12,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.applied_rules import Rules
 from lockwarden.core.review.changes.comparison import Comparison
+from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.scope import decide_scope
 from lockwarden.core.values import ProblemCode, Severity
 
@@ -30,6 +31,8 @@ class SideRules(Struct, frozen=True, kw_only=True):
     """Those of the tree that is committed or pushed."""
     change: Comparison
     """Says which entries are inherited. `resolve` needs that, although it reports no changes."""
+    default_branch: BaseSide | None = None
+    """The lock file at the merge base with the remote's default branch, if the change has merged a commit."""
 
     def identify(self, entry: LockedProvider) -> Hashable:
         """Return all that an entry's result depends on here."""

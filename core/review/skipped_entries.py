@@ -8,11 +8,13 @@ from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.default_branch_faults import is_fault_of_default_branch
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.scope import Treatment, decide_scope
 from lockwarden.core.review.verdicts.manifests import is_manifest_hash
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.amounts import format_count
 
 
 def find_skipped_providers(
@@ -57,7 +59,16 @@ def _has_lapsed_approval(entry: LockedProvider, context: ReviewContext) -> bool:
     return any(context.find_expired_approval(entry, hash_, frozenset()) for hash_ in entry.hash_set)
 
 
-def is_skipped_as_unreachable(provider: ProviderReview, context: ReviewContext) -> bool:
+def explain_inherited_skip(provider: ProviderReview, review: Review, context: ReviewContext) -> Problem | None:
+    """Return the warning that replaces an audited entry's result under `context`, or None if the result applies."""
+    if _is_skipped_as_unreachable(provider, context):
+        return _report_skip(provider)
+    if is_fault_of_default_branch(provider, review, context):
+        return _report_inherited_fault(provider)
+    return None
+
+
+def _is_skipped_as_unreachable(provider: ProviderReview, context: ReviewContext) -> bool:
     """Return whether an audited entry is skipped after all, because a source did not respond."""
     if decide_scope(provider.entry, context.change).treatment is not Treatment.VERIFY_IF_REACHABLE:
         return False
@@ -74,16 +85,33 @@ def is_skipped_as_unreachable(provider: ProviderReview, context: ReviewContext) 
 
 
 def skip_unreachable_entries(review: Review) -> Review:
-    """Replace the review of each such entry with a warning."""
-    skipped = [provider for provider in review.providers if is_skipped_as_unreachable(provider, review.context)]
-    if not skipped:
+    """Replace the review of each entry that a merge or a push skips with a warning."""
+    warnings = {}
+    for provider in review.providers:
+        if warning := explain_inherited_skip(provider, review, review.context):
+            warnings[provider.address] = warning
+    if not warnings:
         return review
-    addresses = {provider.address for provider in skipped}
     return replace(
         review,
-        providers=tuple(provider for provider in review.providers if provider.address not in addresses),
-        skipped_in_merge=tuple(provider.entry for provider in skipped),
-        context=replace(review.context, problems=(*review.context.problems, *map(_report_skip, skipped))),
+        providers=tuple(provider for provider in review.providers if provider.address not in warnings),
+        skipped_in_merge=tuple(provider.entry for provider in review.providers if provider.address in warnings),
+        context=replace(review.context, problems=(*review.context.problems, *warnings.values())),
+    )
+
+
+def _report_inherited_fault(provider: ProviderReview) -> Problem:
+    causes = [problem.message for problem in provider.problems if problem.severity is Severity.ERROR]
+    if rejected := sum(row.is_blocking for row in provider.rows):
+        causes.append(f"no trusted source confirms {format_count(rejected, 'locked hash', 'locked hashes')}")
+    cause = next(iter(causes), "its hashes could not be verified")
+    return Problem(
+        code=ProblemCode.MERGED_ENTRY_SKIPPED,
+        severity=Severity.WARNING,
+        message=f"{provider.address} {provider.entry.version}, from the default branch, fails the check: {cause}",
+        details=(cause,),
+        hint="repair this entry on the default branch, then merge that branch again",
+        subject=str(provider.address),
     )
 
 

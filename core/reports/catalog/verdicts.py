@@ -160,8 +160,9 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MERGED_ENTRY_SKIPPED: ProblemDescription(
         "merged entry not verified",
         "A merge or a push inherits this entry from another commit, and a registry or mirror did not respond or needs "
-        "a token. The hook skips the entry, so that you can go on.",
-        "If CI has checked the merged branch, nothing. Otherwise check it with the token.",
+        "a token. Or the entry fails, but the remote's default branch already has it. The hook skips the entry.",
+        "Repair a failing entry on the default branch. If CI has not checked the merged branch, check it with the "
+        "token.",
     ),
     ProblemCode.MERGED_RULES_USED: ProblemDescription(
         "merged rules differ",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 from collections.abc import Iterator, Mapping, Sequence
+from functools import cached_property
 from pathlib import Path
 from typing import Final
 
@@ -12,6 +13,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.git.default_branch import find_default_branch_base
 from lockwarden.core.git.merge_sides import find_branch_name
 from lockwarden.core.git.model import Commit, PushSides
 from lockwarden.core.git.repository import Repository
@@ -24,7 +26,7 @@ from lockwarden.core.values.shell_words import quote_word
 HEAD: Final = "HEAD"
 
 
-class Baseline(Struct, frozen=True, kw_only=True):
+class Baseline(Struct, frozen=True, kw_only=True, dict=True):
     """A repository and the commits that `--base` resolves to."""
 
     repository: Repository
@@ -81,6 +83,17 @@ class Baseline(Struct, frozen=True, kw_only=True):
         return replace(
             self, base=name, tip=commit, merge_base=commit, sides=((name, commit),), merged=frozenset(), push=None
         )
+
+    @cached_property
+    def default_branch(self) -> Baseline | None:
+        """What CI would compare a merge or a push with, in a pull request to the default branch. Raises GitError."""
+        remote = "origin"
+        if self.push is not None:
+            remote = self.push.remote
+        commit = find_default_branch_base(self.repository.git, remote, [self.tip.id, *sorted(self.merged)])
+        if commit is None:
+            return None
+        return self.at_commit(self.repository, commit)
 
     def get_role(self, commit_id: str) -> SideRole:
         if commit_id in self.merged:

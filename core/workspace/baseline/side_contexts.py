@@ -6,11 +6,14 @@ from msgspec.structs import replace
 
 from lockwarden.core.policy.model import Policy, Rule, SavedSources
 from lockwarden.core.review.changes.comparison import Comparison
+from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.side_rules import SideRules
 
 
-def combine_sides(before: ReviewContext, merged: Sequence[ReviewContext], change: Comparison) -> ReviewContext:
+def combine_sides(
+    before: ReviewContext, merged: Sequence[ReviewContext], change: Comparison, default_branch: BaseSide | None
+) -> ReviewContext:
     """Return the context of the side whose rules are closest to the working tree's, with the rules of all sides.
 
     That side chooses the sources, so a mirror counts once it is merged, but not if the change adds it itself.
@@ -28,6 +31,7 @@ def combine_sides(before: ReviewContext, merged: Sequence[ReviewContext], change
         sides=tuple(context.rules for context in contexts),
         after=after.without_revoked_approvals(),
         change=change,
+        default_branch=default_branch,
     )
     # A side whose rules are unreadable must not accept everything.
     unreadable = [problem for context in contexts for problem in context.problems if problem.code.is_incomplete]

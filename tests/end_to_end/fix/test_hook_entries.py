@@ -357,6 +357,7 @@ def test_merge_cannot_use_a_pin_that_it_adds_itself(two_roots: Team) -> None:
     two_roots.merge()
     start_branch(two_roots)
     two_roots.git("merge", "--no-commit", MAIN)
+    two_roots.git("update-ref", MAIN, f"{MAIN}~")  # An entry that the default branch has would only warn.
     two_roots.project.write({POLICY: two_roots.render_pins("old", "new, other key")})
     two_roots.git("add", "--all")
     two_roots.run_hook(expected=1)
