@@ -60,6 +60,14 @@ class _Locked:
         return self.is_new and any(self.entry in entries.values() for entries in lock_files)
 
     @property
+    def is_fault_of_default_branch(self) -> bool:
+        if not self.sides.merged or self.sides.default_branch is None:
+            return False
+        if self.entry not in self.sides.default_branch.read_entries(self.root).values():
+            return False
+        return self.has_gone_bad or all(map(self.is_rejected_by, self.sides.with_rules))
+
+    @property
     def lacks_token(self) -> bool:
         return self.entry.address == VAULT and self.team.setup.queries_origin and not self.has_token
 
@@ -168,6 +176,8 @@ class HookJudge:
 
     def _judge_passed_entry(self, locked: _Locked) -> None:
         codes = self._hook.codes
+        if locked.is_fault_of_default_branch and _NOT_VERIFIED in codes:
+            return
         if locked.must_block:
             raise self._error("passes", "with an entry that the rules reject", locked)
         if locked.is_disputed and _RULES_DISAGREE not in codes:
@@ -231,6 +241,8 @@ class HookJudge:
         # A force push starts again from CI's base, so it has not objected to an old entry before.
         if not locked.is_new:
             return bool(self._sides.merged) or self._sides.before != base
+        if locked.is_fault_of_default_branch and _NOT_VERIFIED in self._hook.codes:
+            return True
         if locked.is_disputed:
             return _RULES_DISAGREE in self._hook.codes
         if locked.is_inherited and not locked.is_reachable:

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from simulation.files import Tree
-from simulation.repository import Repository
+from simulation.repository import ORIGIN_MAIN, Repository
 
 
 @dataclass(frozen=True)
@@ -11,6 +11,8 @@ class Sides:
     action: str
     before: Tree
     after: Tree
+    default_branch: Tree | None
+    """The merge base with the default branch of `origin`."""
     merged: tuple[Tree, ...] = ()
     replaced: tuple[Tree, ...] = ()
     """The old tip of a force push."""
@@ -19,7 +21,7 @@ class Sides:
     def of_merge(cls, repository: Repository) -> "Sides":
         """HEAD is the merge commit."""
         before, after, main = map(repository.read_commit, ("HEAD^1", "HEAD", "HEAD^2"))
-        return cls("a merge", before, after, merged=(main,))
+        return cls("a merge", before, after, _read_default_branch(repository), merged=(main,))
 
     @classmethod
     def of_push(cls, repository: Repository) -> "Sides":
@@ -38,7 +40,8 @@ class Sides:
         merge_base = repository.find_merge_base()
         if not repository.contains(before, merge_base):
             merged = (repository.read_commit(merge_base),)
-        return cls("a push", repository.read_commit(before), repository.read_commit("HEAD"), merged, replaced)
+        after, default_branch = repository.read_commit("HEAD"), _read_default_branch(repository)
+        return cls("a push", repository.read_commit(before), after, default_branch, merged, replaced)
 
     @property
     def with_rules(self) -> tuple[Tree, ...]:
@@ -47,6 +50,12 @@ class Sides:
     @property
     def others(self) -> tuple[Tree, ...]:
         return (*self.merged, *self.replaced)
+
+
+def _read_default_branch(repository: Repository) -> Tree | None:
+    if not repository.has_remote:
+        return None
+    return repository.read_commit(repository.git("merge-base", "HEAD", ORIGIN_MAIN))
 
 
 def _count_commits_since(repository: Repository, published: str) -> int:
