@@ -20,6 +20,7 @@ from lockwarden.core.commands.hook_names import resolve_hook_baseline, select_ch
 from lockwarden.core.commands.hook_paths import (
     filter_in_scope,
     select_for_fix,
+    survey_commit,
 )
 from lockwarden.core.commands.hook_range import is_checked_out, read_hook_range
 from lockwarden.core.commands.hooks import build_empty_result, run_check_hook
@@ -103,7 +104,8 @@ class FixHook:
         policy_base = self._options.base
         if self._has_other_sides():
             policy_base = finder.base
-        missing = find_missing_lock_files(self._names, finder, policy_base=policy_base)
+        survey = survey_commit(self._names, finder)
+        missing = find_missing_lock_files(self._names, survey, finder, policy_base=policy_base)
         failing = tuple(root for root in missing if root.exit_code is not ExitCode.OK)
         return replace(build_empty_result(self._options, self._runtime), unlocked_roots=failing)
 

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from lockwarden.core.approvals.model import APPROVALS_FILE
-from lockwarden.core.commands.hook_paths import filter_in_scope, is_draft, iter_tracked, list_edited_files, open_commit
+from lockwarden.core.commands.hook_paths import Survey, filter_in_scope, is_draft, iter_tracked, list_edited_files
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.listing import list_tracked_files
 from lockwarden.core.git.repository import Repository
@@ -22,7 +22,7 @@ from lockwarden.core.workspace.files.approvals_files import read_approvals_file
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
 from lockwarden.core.workspace.files.policy_named_files import create_disk_reader
-from lockwarden.core.workspace.files.tracked_lock_files import TrackedLockFiles, search_tree
+from lockwarden.core.workspace.files.tracked_lock_files import TrackedLockFiles
 from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
 
 _TOP = Path()
@@ -94,13 +94,14 @@ def validate_policy(policy: Path, changed: ChangedPaths) -> list[str]:
     return parts
 
 
-def find_missing_lock_files(names: Sequence[str], finder: ContextFinder, *, policy_base: str) -> tuple[FileResult, ...]:
+def find_missing_lock_files(
+    names: Sequence[str], survey: Survey, finder: ContextFinder, *, policy_base: str
+) -> tuple[FileResult, ...]:
     """Report the affected roots whose policy requires a lock file that the change does not include.
 
     With an empty `policy_base`, the working tree's policy applies.
     """
-    affected = open_commit(names, finder)
-    tree = search_tree(_TOP, finder.open_repository)
+    tree, affected = survey
     roots = check_required_lock_files(tree, list(iter_tracked(tree)), affected, finder.with_base(policy_base))
     reported = {root.path: root for root in roots if _is_news(root)}
     in_scope = filter_in_scope(reported, names)

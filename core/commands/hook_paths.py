@@ -8,6 +8,7 @@ import os
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import filterfalse
 from pathlib import Path
+from typing import NamedTuple
 
 from lockwarden.core.commands.loading import may_change_result
 from lockwarden.core.git.paths import resolve_parent
@@ -19,7 +20,7 @@ from lockwarden.core.workspace.affected_roots import AffectedRoots
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
-from lockwarden.core.workspace.files.tracked_lock_files import TrackedLockFiles, search_tree
+from lockwarden.core.workspace.files.tracked_lock_files import TrackedLockFiles, search_for_commit
 from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
 from lockwarden.core.workspace.removed_lock_files import BaseFiles
 from lockwarden.core.workspace.roots import RepositoryModel, format_path_from, resolve_path
@@ -34,14 +35,29 @@ from lockwarden.core.workspace.unlocked_roots import (
 _TOP = Path()
 
 
-def select_for_check(names: Sequence[str], finder: ContextFinder, *, with_modules: bool) -> tuple[str, ...]:
+class Survey(NamedTuple):
+    """The working tree, as all steps of one hook see it."""
+
+    tree: TrackedLockFiles
+    affected: AffectedRoots
+
+
+def survey_commit(names: Sequence[str], finder: ContextFinder) -> Survey:
+    """Search the working tree once for configurations and once for lock files."""
+    affected = open_commit(names, finder)
+    finder.get_model().list_directories(_TOP)  # Otherwise a limited search would come first, and be repeated.
+    return Survey(search_for_commit(_TOP, finder.open_repository), affected)
+
+
+def select_for_check(
+    names: Sequence[str], survey: Survey, finder: ContextFinder, *, with_modules: bool
+) -> tuple[str, ...]:
     """Return the lock files that the commit edits, deletes or gives other requirements, and what `--modules` reads."""
-    tree = search_tree(_TOP, finder.open_repository)
     # A directory comes from the hook's `args`. So does a mistyped path, which the check then reports.
     other_files = [name for name in names if os.path.isfile(name) and not _is_lock_file(name)]  # noqa: PTH113
     is_other_file = set(other_files).__contains__
     selected = list(filterfalse(is_other_file, names))
-    selected += iter_unnamed_lock_files(tree, names, open_commit(names, finder), finder)
+    selected += iter_unnamed_lock_files(survey.tree, names, survey.affected, finder)
     if with_modules:
         selected += _list_module_arguments(other_files, finder.get_model())
     return _deduplicate(selected)
@@ -63,7 +79,7 @@ def select_for_fix(names: Sequence[str], finder: ContextFinder) -> tuple[str, ..
     """Return the lock files that the commit edits or gives other requirements, and those that its roots lack."""
     finder = finder.for_writing(is_recursion_implied=True)
     affected, boundary = open_commit(names, finder), SearchBoundary([_TOP], finder)
-    found = (path for path in search_tree(_TOP, finder.open_repository).files if isinstance(path, str))
+    found = (path for path in search_for_commit(_TOP, finder.open_repository).files if isinstance(path, str))
     present = [path for path in found if not boundary.excludes(Path(path))]
     selected = [name for name in names if _is_lock_file(name)]
     selected += (path for path in present if _may_need_repair(path, affected, finder))
@@ -81,14 +97,14 @@ def filter_in_scope(paths: Iterable[str], names: Sequence[str]) -> Iterator[str]
     return (path for path in paths if any(map(resolve_path(Path(path).parent).is_relative_to, scopes)))
 
 
-def require_committed(names: Sequence[str], finder: ContextFinder) -> None:
+def require_committed(names: Sequence[str], survey: Survey, finder: ContextFinder) -> None:
     """Raise InputError if an uncommitted edit could change the result for a range of commits.
 
     pre-commit hides only the unstaged edits, so a staged repair would make a broken commit pass.
     """
     at_head = finder.with_base(HEAD)
-    affected, uncommitted = open_commit(names, finder), AffectedRoots(at_head, HEAD)
-    for path in iter_tracked(search_tree(_TOP, finder.open_repository)):
+    affected, uncommitted = survey.affected, AffectedRoots(at_head, HEAD)
+    for path in iter_tracked(survey.tree):
         is_stale = affected.affects_lock_file(Path(path)) and _has_new_requirements(path, uncommitted, at_head)
         if is_stale and not is_draft(Path(path), names, finder):
             raise InputError(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -20,9 +20,11 @@ from lockwarden.core.commands.hook_checks import (
 )
 from lockwarden.core.commands.hook_names import resolve_hook_baseline, select_changed_names
 from lockwarden.core.commands.hook_paths import (
+    Survey,
     filter_in_scope,
     require_committed,
     select_for_check,
+    survey_commit,
 )
 from lockwarden.core.commands.hook_range import is_checked_out, read_hook_range
 from lockwarden.core.commands.loading import Selection
@@ -61,14 +63,15 @@ def run_check_hook(
         return None
     checks_everything = recursive and not names  # The user has set up the hook like this.
     names = select_changed_names(names, finder)
+    survey = cache(partial(survey_commit, names, finder))
     if commits is not None:
-        require_committed(names, finder)
+        require_committed(names, survey(), finder)
     changed = open_changed_paths(names, finder)
     validate_edited_rules(changed, finder)
     if checks_everything:
         result: RunResult | None = check((), options)
     else:
-        result = _check_affected(names, finder, options, runtime, check, with_modules=with_modules)
+        result = _check_affected(names, survey(), finder, options, runtime, check, with_modules=with_modules)
 
     # The rules also govern roots that the commit leaves alone, so they are compared for the hook's whole scope.
     scope = Selection(paths=tuple(filter(is_directory, names)), recursive=True)
@@ -108,6 +111,7 @@ def _find_rule_edits(
 
 def _check_affected(
     names: Sequence[str],
+    survey: Survey,
     finder: ContextFinder,
     options: AuditOptions,
     runtime: Runtime,
@@ -115,8 +119,8 @@ def _check_affected(
     *,
     with_modules: bool,
 ) -> RunResult | None:
-    paths = select_for_check(names, finder, with_modules=with_modules)
-    missing = find_missing_lock_files(names, finder, policy_base=options.base)
+    paths = select_for_check(names, survey, finder, with_modules=with_modules)
+    missing = find_missing_lock_files(names, survey, finder, policy_base=options.base)
     if paths and finder.base and names_only_changes(names, finder):
         result = check(paths, replace(options, changed_only=True))  # CI verifies the same entries.
     elif paths:

@@ -3,7 +3,7 @@
 import contextlib
 import os
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from operator import attrgetter
 from pathlib import Path
 from typing import Final, TypeAlias
@@ -67,11 +67,11 @@ class _PendingDirectory(Struct, frozen=True):
 SearchEntry: TypeAlias = FoundLockFile | InstanceLockFile | LinkedDirectory | NestedWorktree | UnreadableDirectory
 
 
-def walk_lock_files(top: Path) -> Iterator[SearchEntry]:
+def walk_lock_files(top: Path, skipped_names: Collection[str] = ()) -> Iterator[SearchEntry]:
     """Yield the lock files under `top` in path order, regardless of their Git status. Performs blocking I/O.
 
     Directory symlinks are not followed, which avoids duplicates and files outside the tree. A lock file that is itself
-    a symlink is included.
+    a symlink is included. Directories with one of `skipped_names` are entered only in a nested repository.
     """
     pending = [_PendingDirectory(top, None, "")]
     while pending:
@@ -90,6 +90,7 @@ def walk_lock_files(top: Path) -> Iterator[SearchEntry]:
                 yield NestedWorktree(path=current.path)
                 continue
             repository = current.path
+        is_in_nested_repository = repository is not None and repository != top
         subdirectories = []
         for entry in children:
             name = entry.name
@@ -100,6 +101,8 @@ def walk_lock_files(top: Path) -> Iterator[SearchEntry]:
             if entry.is_file(follow_symlinks=False) or name == _VERSION_CONTROL:
                 continue
             if entry.is_dir(follow_symlinks=False):
+                if name in skipped_names and not is_in_nested_repository:
+                    continue
                 cache = current.cache or (name if name in _CACHES else "")
                 subdirectories.append(_PendingDirectory(current.path / name, repository, cache))
             elif not current.cache and entry.is_symlink() and points_to_directory(entry):

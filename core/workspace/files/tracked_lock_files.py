@@ -26,6 +26,8 @@ from lockwarden.core.system.lock_file_search import (
     UnreadableDirectory,
     walk_lock_files,
 )
+from lockwarden.core.system.watching import TOOL_DIRECTORIES
+from lockwarden.core.tfconfig.names import GENERATED_STACK_DIRECTORY
 from lockwarden.core.values.errors import GitError, LockFileError, LockwardenError
 from lockwarden.core.values.hints import Action, Hint
 
@@ -87,6 +89,18 @@ def search_tree(
     return _Search(top, open_repository, named).run()
 
 
+def search_for_commit(top: Path, open_repository: Callable[[Path], Repository]) -> TrackedLockFiles:
+    """Like `search_tree`, but skip directories such as `node_modules`, whose untracked files are in no commit."""
+    return _Search(top, open_repository, named=()).run(skips_tools=True)
+
+
+def _list_untracked_tool_directories(index: RepositoryIndex) -> frozenset[str]:
+    """Return the names under which Git tracks no lock file, symlink or submodule."""
+    tracked = {name for path in index.entries for name in os.fsdecode(path).casefold().split("/")}
+    # The units that a Terragrunt stack generates can have lock files of their own.
+    return TOOL_DIRECTORIES - tracked - {GENERATED_STACK_DIRECTORY}
+
+
 def find_ignore_rules(repository: Repository, paths: Collection[Path]) -> dict[Path, IgnoreRule]:
     """Return the rule for each path that Git ignores. Raises GitError, also if Git takes too long."""
     limits = replace(repository.git.limits, seconds=_IGNORE_TIMEOUT)
@@ -107,10 +121,13 @@ class _Search:
         self._notes: list[SkippedPaths] = []
         self._indexes: dict[Path, RepositoryIndex | None] = {}
 
-    def run(self) -> TrackedLockFiles:
-        entries = list(walk_lock_files(self._top))
-        lock_files = [entry for entry in entries if isinstance(entry, FoundLockFile)]
+    def run(self, *, skips_tools: bool = False) -> TrackedLockFiles:
         index = self._get_index(find_git_root(self._top))
+        skipped_names: Collection[str] = ()
+        if skips_tools and index is not None:
+            skipped_names = _list_untracked_tool_directories(index)
+        entries = list(walk_lock_files(self._top, skipped_names))
+        lock_files = [entry for entry in entries if isinstance(entry, FoundLockFile)]
         selected = self._select(lock_files)
         files: list[str | LockFileError] = []
         for entry in entries:

@@ -6,6 +6,8 @@ import os
 import shlex
 import shutil
 import subprocess
+from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 import yaml
@@ -293,3 +295,32 @@ def test_under_real_pre_commit(repository: Project, tmp_path) -> None:
     run(0, "git", "commit", "--all", "-m", "Lock")
     run(0, *from_ref)
     run(0, "git", "push", "origin", "main")
+
+
+class TestToolDirectories:
+    @each_hook
+    def test_untracked_ones_are_not_listed(self, repository: Project, hook: str, monkeypatch) -> None:
+        commit(repository, {".gitignore": "node_modules\n.terraform\n"})
+        repository.write({"web/node_modules/unlisted/index.js": "", "app/.terraform/modules/unlisted/main.tf": ""})
+        stage(repository, {"README.md": COMMENT})
+        scandir = Mock(wraps=os.scandir)
+        monkeypatch.setattr(os, "scandir", scandir)
+        run_at_commit(repository, hook, 0)
+        listed = {str(call.args[0]).rpartition("/")[2] for call in scandir.call_args_list}
+        assert "web" in listed
+        assert "unlisted" not in listed
+
+    def test_tracked_root_is_checked(self, repository: Project) -> None:
+        root = "node_modules/vendored"
+        commit(repository, {f"{root}/main.tf": require_widget(), f"{root}/{LOCK_FILE}": repository.render("old")})
+        stage(repository, {f"{root}/main.tf": require_widget("1.1.0")})
+        assert list_codes(run_at_commit(repository, CHECK, 1).out) == ["version-not-allowed"]
+
+    def test_lock_file_that_a_submodule_tracks_is_not_reported_as_deleted(self, repository: Project) -> None:
+        submodule = replace(repository, directory=repository.directory / "shared")
+        submodule.write({f"node_modules/vendored/{LOCK_FILE}": repository.render("old")})
+        submodule.commit()
+        repository.commit()
+        stage(repository, {"README.md": COMMENT})
+        assert not run_at_commit(repository, CHECK, 0).out
+        assert not repository.list_downloads()
