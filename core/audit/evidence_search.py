@@ -9,6 +9,7 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.platform_search import OFTEN_LOCKED
 from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.source_specs import SourceSpec
@@ -28,6 +29,7 @@ from lockwarden.core.values import ClientSettings, Hash, Version
 from lockwarden.core.values.errors import SourceError
 
 _MAX_CLAIMED_VERSIONS: Final = 3
+_MAX_SAMPLED_VERSIONS: Final = 5
 _EXPLAIN: Final = PlatformChoice(requested=frozenset(), explain=True)
 
 
@@ -68,16 +70,32 @@ class RecordSearch:
             audit = await self._audit(self._new.audit.version, self._record.hashes, choice)
             self.evidence = replace(self.evidence, further_audits=(*self.evidence.further_audits, audit))
 
-        # 4. Searching another version takes downloads. Try only the likeliest, and only to avoid a refusal.
+        # 4. A mirror cannot say which platform an unknown `h1` belongs to, but the cache may.
+        if not is_at_origin:
+            audit, h1s = self._new.audit, select_h1(self._find_doubted_hashes())
+            platforms = await self._sources.runner.store.find_platforms(h1s, audit.address, audit.version)
+            self.evidence = replace(self.evidence, cached_platforms=self.evidence.cached_platforms | platforms)
+
+        # 5. A shallow clone does not show where an edited entry came from.
         if self._find_doubted_hashes(Answer.UNCHECKED):
-            for version in (await self._list_nearest_versions())[:1]:
-                await self._try_version(version)
+            await self._search_older_versions()
+
+    async def _search_older_versions(self) -> None:
+        """This takes downloads. Search the previous version in full, and others only if a usual platform matches."""
+        older = [version for version in await self._list_nearest_versions() if version < self._new.audit.version]
+        for version in older[:1]:
+            await self._try_version(version)
+        for version in older[1:_MAX_SAMPLED_VERSIONS]:
+            if doubted := self._find_doubted_hashes(Answer.UNCHECKED):
+                sample = await self._audit(version, frozenset(), PlatformChoice(requested=OFTEN_LOCKED))
+                if doubted & ServedRelease(sample).package_hashes:
+                    await self._try_version(version)
 
     def _find_doubted_hashes(self, threshold: Answer = Answer.UNKNOWN) -> frozenset[Hash]:
         """Return the record's leftover hashes, or nothing once the record no longer speaks against a new package."""
         served = ServedRelease(self._new.audit, self.evidence.further_audits)
-        comparison = RecordComparison(self._record, self.evidence, served)
-        if comparison.judge_all(self._new) >= threshold:
+        comparison = RecordComparison(self._record, self._new, self.evidence, served)
+        if comparison.judge_all() >= threshold:
             return comparison.leftovers
         return frozenset()
 

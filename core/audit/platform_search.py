@@ -24,7 +24,7 @@ from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.platforms import by_popularity
 
 _USUAL_MAX_PLATFORMS: Final = 16
-_OFTEN_LOCKED: Final = frozenset(map(Platform.parse, ("linux_amd64", "darwin_arm64", "darwin_amd64")))
+OFTEN_LOCKED: Final = frozenset(map(Platform.parse, ("linux_amd64", "darwin_arm64", "darwin_amd64")))
 """The platforms that teams most often pass to `providers lock`."""
 
 
@@ -115,7 +115,7 @@ class PlatformSearch:
         # A bundle's reader must ask for the packages that its author downloaded, whatever their machine or version.
         if not self.is_replayable:
             mirrored = frozenset[Platform]().union(*map(self.sources.get_platforms, self.sources.preferred_mirrors))
-            groups += [mirrored, *shortcuts, frozenset({self.this_machine}), _OFTEN_LOCKED]
+            groups += [mirrored, *shortcuts, frozenset({self.this_machine}), OFTEN_LOCKED]
 
         def rank(platform: Platform) -> tuple[object, ...]:
             return *(platform not in group for group in groups), by_popularity(platform)

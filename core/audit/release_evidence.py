@@ -25,7 +25,7 @@ from lockwarden.core.review.replacements.model import (
     select_package_hashes,
 )
 from lockwarden.core.review.replacements.rules import compare_records
-from lockwarden.core.review.replacements.served import ServedRelease, select_zh
+from lockwarden.core.review.replacements.served import ServedRelease
 from lockwarden.core.review.review import Review, SelectPackages
 from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import InputError
@@ -52,7 +52,7 @@ class _Release:
 
 class EvidenceCollector:
     def __init__(self, finder: ContextFinder, selected: Iterable[LockFile] = (), *, at_base: bool = False) -> None:
-        """With `at_base`, the lock files are those of the finder's base, and only a replacement is worth a search."""
+        """With `at_base`, the lock files are those of the finder's base."""
         self._finder, self._selected, self._at_base = finder, tuple(selected), at_base
         self._files: dict[Path | None, LockRecords] = {}
         self._releases: dict[Hashable, _Release] = {}
@@ -75,7 +75,7 @@ class EvidenceCollector:
             search = RecordSearch(record, new, release.evidence, sources)
             await search.run(release.claims[record.hashes])
             release.evidence = search.evidence
-        release.answered.add((new.hashes, new.own_records))
+        release.answered.add(new.identity)
         return release.evidence
 
     def _open_release(self, lock_file: LockFile, audit: Audit) -> _Release:
@@ -107,23 +107,25 @@ class EvidenceCollector:
 
     def _list_open_records(self, release: _Release, lock_file: LockFile, new: NewPackages) -> list[LockRecord]:
         """Return the records that speak against a new package, despite their approvals and the Git history."""
-        question = new.hashes, new.own_records
+        question = new.identity
         if question in release.answered:
             return []
         served = ServedRelease(new.audit, release.evidence.further_audits)
         for comparison in compare_records(new, release.evidence, served):
-            # A root that locks both the old and the new `zh` seems to agree, until its history is read.
-            has_unpublished_zh = served.is_at_origin and bool(select_zh(comparison.leftovers))
-            disagrees = has_unpublished_zh or comparison.judge_all(new) is not Answer.NOT_REPLACED
+            # A root that locks both the old and the new package seems to agree, until its history is read.
+            disagrees = (
+                served.has_unpublished(comparison.leftovers) or comparison.judge_all() is not Answer.NOT_REPLACED
+            )
             if disagrees and comparison.record.rules is None:
                 self._add_rules(release, comparison.record, lock_file)
                 self._add_history(release, comparison.record, comparison.leftovers)
 
         threshold = Answer.UNKNOWN
-        if self._at_base:
+        # Behind a mirror, more downloads could only clear the record, and `check` does not report a mere doubt.
+        if self._at_base and not served.is_at_origin:
             threshold = Answer.UNCHECKED
         comparisons = compare_records(new, release.evidence, served)
-        records = [comparison.record for comparison in comparisons if comparison.judge_all(new) >= threshold]
+        records = [comparison.record for comparison in comparisons if comparison.judge_all() >= threshold]
         if not records:
             release.answered.add(question)
         return records

@@ -84,6 +84,10 @@ class AuditRunner:
             self._recorded = RecordedPlan(runtime.recorder)
 
     @property
+    def store(self) -> PackageStore:
+        return self._store
+
+    @property
     def jobs(self) -> int:
         """The number of packages that are downloaded and hashed concurrently."""
         return self._options.jobs

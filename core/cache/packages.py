@@ -30,7 +30,7 @@ from lockwarden.core.cache.package_files import (
 from lockwarden.core.cache.package_metadata import InspectedPackage, PackageMetadataCache
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.system.blocking import run_stoppable
-from lockwarden.core.values import Action, Hash, Hint
+from lockwarden.core.values import Action, Hash, Hint, Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hashes import ZH, zh_of_digest
 
@@ -93,6 +93,10 @@ class PackageStore:
         view = copy(self)
         view._source_key = source_key
         return view
+
+    def scope_to_package(self, source: str, address: ProviderAddress, version: Version, platform: Platform) -> Self:
+        """Like `scope_to_source`, and also record which release and platform the source served a package for."""
+        return self.scope_to_source(f"{source} as {address} {version} for {platform}")
 
     def share_between_sources(self) -> Self:
         """Return a view whose `find` also sees the packages that other sources supplied during this run."""
@@ -194,6 +198,19 @@ class PackageStore:
     async def find_by_h1(self, h1_hashes: frozenset[Hash]) -> dict[Hash, tuple[Hash, ...]]:
         """Map each `h1` to the `zh` of the packages known to have it, including evicted ones."""
         return {} if self._metadata is None else await asyncio.to_thread(self._metadata.find_by_h1, h1_hashes)
+
+    async def find_platforms(
+        self, h1_hashes: frozenset[Hash], address: ProviderAddress, version: Version
+    ) -> set[tuple[Hash, str]]:
+        """Return each `h1` with the platform of this release that a registry or network mirror once served it for."""
+        if self._metadata is None or not h1_hashes:
+            return set()
+        platforms = set()
+        for h1, zh_hashes in (await self.find_by_h1(h1_hashes)).items():
+            for package in filter(None, map(self._metadata.find, zh_hashes)):
+                names = (key.partition(f" as {address} {version} for ")[2] for key in package.givers)
+                platforms |= {(h1, name) for name in names if name}
+        return platforms
 
     async def unpack(
         self, zh: Hash, directory: Path, *, kind: str = "zip", matches_digest: Callable[[int], bool] = lambda _: True

@@ -100,7 +100,7 @@ class LockRecords:
                 if path not in on_disk:
                     on_disk[path] = _read_file(path, file.kind)
             with suppress(UnknownRevisionError):  # There is no commit yet.
-                contents[HEAD] = _read_commit(repository, repository.resolve_commit(HEAD).id, on_disk)
+                contents[HEAD] = _read_head(repository, on_disk)
         except GitError as error:
             self.read_error = error.message
         return contents
@@ -118,6 +118,14 @@ def _read_file(path: str, kind: ObjectKind) -> bytes:
             return read_regular_file(path, follow=False, max_bytes=MAX_BYTES + 1) or b""
         return read_lock_file_bytes(Path(path))
     return b""
+
+
+def _read_head(repository: Repository, on_disk: _Contents) -> _Contents:
+    contents = _read_commit(repository, repository.resolve_commit(HEAD).id, on_disk)
+    # The other side of a merge has already committed its deletions. A conflict is not one of them.
+    if contents and repository.find_merge_sides():
+        return {path: data for path, data in contents.items() if b"<<<<<<<" in on_disk.get(path, b"")}
+    return contents
 
 
 def _read_commit(repository: Repository, commit: str, on_disk: _Contents) -> _Contents:

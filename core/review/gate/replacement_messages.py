@@ -37,6 +37,8 @@ def _build_refusal(judgement: Judgement, provider: ProviderReview) -> Refusal:
         return Refusal(message, "try again when every package is available", RefusalKind.INCOMPLETE)
 
     accept = f"first open {_name(record)} in the TUI, and add and drop the hashes one by one"
+    if not is_at_origin(provider):
+        accept = f"first add its hash to {_name(record)}, in the TUI or with `lock --accept-unmatched-mirror`"
     if record.revision:
         accept = "first commit the removal of the old hashes"
     hint = _suggest_inquiry(provider) + f". To accept the new package, {accept}"
@@ -66,10 +68,10 @@ def warn_about_unknown(
         return
 
     if unknown.record is not None and is_at_origin(provider):
-        reason = f"An h1 in {_name(unknown.record)} may belong to a trusted mirror that was not queried"
-        hint = "check that lock file against its mirror"
+        reason = f"An h1 in {_name(unknown.record)} may belong to a package that could not be compared"
+        hint = "check that lock file against all of its sources"
     elif unknown.record is not None:
-        reason = f"A hash in {_name(unknown.record)} matches nothing on the mirror, which may only lack that platform"
+        reason = f"A hash in {_name(unknown.record)} matches nothing on the mirror, which may lack that platform"
         hint = _suggest_inquiry(provider)
     elif evidence.read_error:
         reason = f"The other lock files could not be read ({evidence.read_error})"

@@ -1,7 +1,8 @@
 """What a repository knows about a release, and the question that a write asks about it."""
 
-from collections.abc import Iterable
+from collections.abc import Hashable, Iterable
 from enum import IntEnum, auto
+from functools import cached_property
 from typing import Self
 
 from msgspec import Struct
@@ -39,6 +40,8 @@ class ReleaseEvidence(Struct, frozen=True, kw_only=True):
     # The other fields are filled only if a record disagrees with a package.
     committed: frozenset[frozenset[Hash]] = frozenset()
     """The release's entries in the Git history that share a hash with such a record."""
+    cached_platforms: frozenset[tuple[Hash, str]] = frozenset()
+    """The platform that an earlier run downloaded such a record's `h1` for."""
     further_audits: tuple[Audit, ...] = ()
     """Audits of the release with the packages that the write itself does not need."""
 
@@ -48,13 +51,23 @@ class ReleaseEvidence(Struct, frozen=True, kw_only=True):
         return cls(records=(), cached=tuple(state.hashes for state in rules.list_earlier_states(entry)))
 
 
-class NewPackages(Struct, frozen=True, kw_only=True):
+class NewPackages(Struct, frozen=True, kw_only=True, dict=True):
     """The packages that a write would let `init` install."""
 
     audit: Audit
     hashes: frozenset[Hash]
     own_records: frozenset[frozenset[Hash]]
     """What the edited lock file has for the release. The gate has stricter rules for those hashes."""
+    rules: ReviewContext
+
+    @cached_property
+    def has_trusted_mirror(self) -> bool:
+        return bool(self.rules.apply_policy_to(self.audit).trusted_mirrors)
+
+    @property
+    def identity(self) -> Hashable:
+        """Equal for the roots that ask the same question about one audit."""
+        return self.hashes, self.own_records, self.rules.policy
 
     @classmethod
     def select(
@@ -67,6 +80,7 @@ class NewPackages(Struct, frozen=True, kw_only=True):
         of_packages = (row.hash for row in old.rows if row.platforms)
         return cls(
             audit=old.audit,
+            rules=rules,
             hashes=find_unmatched_hashes(old, rules).intersection(hashes, of_packages),
             own_records=frozenset(map(select_package_hashes, own)),
         )
@@ -77,9 +91,9 @@ class Answer(IntEnum):
 
     NOT_REPLACED = auto()
     UNKNOWN = auto()
-    """These sources cannot tell, so running the command again would not help."""
+    """These sources cannot tell, and an honest cause is likely."""
     UNCHECKED = auto()
-    """Unknown, because one of the origin registry's packages was not downloaded."""
+    """The package is a replacement, unless the other root's `h1` belongs to one that was not downloaded."""
     REPLACED = auto()
 
 

@@ -28,7 +28,7 @@ def judge_packages(new: NewPackages, evidence: ReleaseEvidence) -> dict[Hash, Ju
 def compare_records(new: NewPackages, evidence: ReleaseEvidence, served: ServedRelease) -> Iterator["RecordComparison"]:
     for record in evidence.records:
         if record.hashes not in new.own_records:
-            yield RecordComparison(record, evidence, served)
+            yield RecordComparison(record, new, evidence, served)
 
 
 def _judge_without_other_roots(
@@ -60,18 +60,22 @@ def _find_withdrawn_hashes(package: Package, evidence: ReleaseEvidence, served: 
 class RecordComparison:
     """Another root's hashes beside the packages that are served now."""
 
-    def __init__(self, record: LockRecord, evidence: ReleaseEvidence, served: ServedRelease) -> None:
+    def __init__(self, record: LockRecord, new: NewPackages, evidence: ReleaseEvidence, served: ServedRelease) -> None:
         self.record = record
+        self._new = new
         self._evidence = evidence
         self._served = served
 
-    def judge_all(self, new: NewPackages) -> Answer:
-        return max(self.judge(self._served.find_package(hash_)) for hash_ in new.hashes)
+    def judge_all(self) -> Answer:
+        return max(self.judge(self._served.find_package(hash_)) for hash_ in self._new.hashes)
 
     def judge(self, package: Package) -> Answer:
         if self._served.is_at_origin:
             return self._judge_at_origin(package)
-        return self._judge_behind_mirror(package)
+        answer = self._judge_behind_mirror(package)
+        if answer is Answer.REPLACED and self._may_be_trusted_build:
+            return Answer.UNKNOWN
+        return answer
 
     def _judge_at_origin(self, package: Package) -> Answer:
         # 1. The root locks a hash that an earlier run saw at the origin. No approval makes that an own build.
@@ -85,9 +89,15 @@ class RecordComparison:
                 return Answer.REPLACED
 
         # 3. An `h1` names no platform, so a leftover one contradicts each package that the root does not lock.
-        if package.hashes & self.record.hashes or not select_h1(self.leftovers):
+        #    As in rule 2, the history shows the gap if the new hashes were added later.
+        states = [self.record.hashes]
+        if self._served.has_every_h1:
+            states += self._evidence.committed
+        if not any(select_h1(hashes & self.leftovers) and hashes.isdisjoint(package.hashes) for hashes in states):
             return Answer.NOT_REPLACED
-        if self._has_unqueried_mirror:
+
+        # 4. The `h1` may be that of a package that could not be compared, including this one.
+        if self._has_unqueried_mirror or not select_h1(package.hashes):
             return Answer.UNKNOWN
         if not self._served.has_every_h1:
             return Answer.UNCHECKED
@@ -114,7 +124,11 @@ class RecordComparison:
             if hashes & self.leftovers and self._lacks_archive(hashes, package):
                 return Answer.REPLACED
 
-        # 5. The leftover hashes may belong to platforms that the mirror does not have.
+        # 5. An earlier run downloaded the root's package for this very platform.
+        if any((hash_, str(package.platform)) in self._evidence.cached_platforms for hash_ in self.leftovers):
+            return Answer.REPLACED
+
+        # 6. The leftover hashes may belong to platforms that the mirror does not have.
         return Answer.UNKNOWN
 
     def _lacks_archive(self, hashes: frozenset[Hash], package: Package) -> bool:
@@ -162,6 +176,15 @@ class RecordComparison:
         if self.record.hashes & self._served.checksums:
             mirrored = select_h1(mirrored)
         yield mirrored
+
+    @cached_property
+    def _may_be_trusted_build(self) -> bool:
+        """A trusted mirror may serve its own builds. Only a root that trusts it too, and has lost an `h1`, objects."""
+        rules = self.record.rules
+        if rules is None or not self._new.has_trusted_mirror:
+            return False
+        trusts_it_too = bool(rules.apply_policy_to(self._served.audit).trusted_mirrors)
+        return not (trusts_it_too and select_h1(self.leftovers))
 
     @cached_property
     def _has_unqueried_mirror(self) -> bool:

@@ -71,6 +71,13 @@ class ServedRelease:
         hashed = {package.platform for package in self.packages if select_h1(package.hashes)}
         return (origin.platforms or frozenset()) - origin.absent <= hashed
 
+    def has_unpublished(self, hashes: frozenset[Hash]) -> bool:
+        """Return whether the origin registry certainly lacks one of the hashes."""
+        unmatched = hashes - self.hashes
+        if not self.is_at_origin or not unmatched:
+            return False
+        return bool(select_zh(unmatched)) or self.has_every_h1
+
     def list_source_hashes(self, source_ids: Iterable[str]) -> frozenset[Hash]:
         ids = set(source_ids)
         packages = (package for (source, _), package in self._downloads.items() if source.id in ids)

@@ -60,7 +60,7 @@ class MirrorRelease:
     archives: Sequence[MirrorArchive]
     trust_all: bool
     """Whether OpenTofu accepts a match with any platform's hash and then trusts all listed hashes."""
-    fetch: Callable[[MirrorArchive, Callable[[int], None]], Awaitable[MirrorDownload]]
+    fetch: Callable[[MirrorArchive, Platform, Callable[[int], None]], Awaitable[MirrorDownload]]
     """Downloads an archive, reporting the running byte count. Raises SourceError."""
     report: EventCallback
     problems: tuple[Problem, ...] = ()
@@ -97,7 +97,7 @@ class MirrorRelease:
 
     async def _download(self, archive: MirrorArchive, platform: Platform) -> _PackageResult:
         try:
-            fetched = await self.fetch(archive, partial(self._reports.report_progress, platform))
+            fetched = await self.fetch(archive, platform, partial(self._reports.report_progress, platform))
         except SourceError as error:
             return self._build_failed_result(platform, error)
         return self._evaluate(archive, platform, fetched)

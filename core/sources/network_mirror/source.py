@@ -90,7 +90,7 @@ class NetworkMirrorSource:
             document=Document(name=f"{version}.json", url=redact_url(document.url), sha256=document.sha256),
             archives=listing.archives,
             trust_all=self._trust_all,
-            fetch=partial(self._fetch, document.url),
+            fetch=partial(self._fetch, address, version, document.url),
             report=report,
             problems=problems,
         )
@@ -115,13 +115,22 @@ class NetworkMirrorSource:
             platforms=frozenset(archive.platform for archive in listing.archives if archive.platform is not None)
         )
 
-    async def _fetch(self, document: str, archive: MirrorArchive, on_bytes: Callable[[int], None]) -> MirrorDownload:
+    async def _fetch(
+        self,
+        address: ProviderAddress,
+        version: Version,
+        document: str,
+        archive: MirrorArchive,
+        platform: Platform,
+        on_bytes: Callable[[int], None],
+    ) -> MirrorDownload:
         url = resolve_archive_url(document, archive.url)
         work = PackageTask(url=url, promised=frozenset(archive.hashes))
         http = self._http
         if self._login is not None and self._inherits_login(archive.url, url):
             http = http.with_logins(lambda _: self._login)
-        evidence = await fetch_package_evidence(http, self._store, work, on_bytes=on_bytes)
+        store = self._store.scope_to_package(f"mirror {self._documents.host}", address, version, platform)
+        evidence = await fetch_package_evidence(http, store, work, on_bytes=on_bytes)
         return MirrorDownload(location=evidence.location, stored=evidence.package)
 
     def _inherits_login(self, reference: str, url: str) -> bool:

@@ -233,7 +233,7 @@ class RegistryClient:
         """
         url = response.resolve_url(response.metadata.download_url, stage=Stage.PACKAGE)
         registry = f"registry {get_url_host(parse_http_url(response.url))}"
-        store = self._store.scope_to_source(f"{registry} as {address} {response.version} for {response.platform}")
+        store = self._store.scope_to_package(registry, address, response.version, response.platform)
         claim = response.metadata.packages.get_claim(response.platform)
         size = claim.size if claim is not None and claim.size > 0 else None
         work = PackageTask(url=url, zh=zh_of_digest(bytes.fromhex(response.digest)), size=size)

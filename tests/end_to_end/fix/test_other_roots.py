@@ -12,6 +12,7 @@ from end_to_end.fix_project import PLANTED_H1, Project, drop_zh, list_codes, lis
 from end_to_end.incidents import POLICY, pin
 from end_to_end.tui_state import audit_in_tui_state
 from fakes.driver import Driver, drive
+from fakes.git_commands import git
 
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import GitError
@@ -82,6 +83,31 @@ def test_edited_registry_explains_only_what_opentofu_builds_itself(project: Proj
     assert lock(roots).code == code
 
 
+def test_selected_root_shows_an_h1_whose_replacement_was_locked_later(project: Project) -> None:
+    roots = prepare(project, "replaced", "h1", is_selected=True)
+    project.write({DEV: project.render(REPLACED, project.releases["new"].packages[LINUX].h1)})
+    project.commit()
+    upgrade(roots)
+    assert not roots.accepts_linux
+
+
+def test_edit_across_several_versions_is_found_without_a_history(project: Project) -> None:
+    roots = prepare(project, "agrees")
+    project.write({DEV: drop_zh(project.render("old", platforms=[DARWIN, WINDOWS])).replace("1.0.0", "2.0.0")})
+    project.publish("old", "new", "newest")
+    assert roots.run("upgrade", "widget", "--no-cache").code == 0
+
+
+def test_merge_does_not_revive_hashes_that_the_other_side_has_removed(project: Project) -> None:
+    roots = prepare(project, "replaced")
+    git(project.directory, "switch", "--create", "other")
+    project.write({DEV: project.render("old")})
+    project.commit()
+    git(project.directory, "switch", "-")
+    git(project.directory, "merge", "--no-ff", "--no-commit", "other")
+    assert COMMANDS["resolve"](roots).code == 0
+
+
 def test_leftover_h1_does_not_hide_a_replacement(project: Project) -> None:
     roots = prepare(project, "replaced", "h1")
     project.write({DEV: drop_zh(project.render("new", project.releases["old"].packages[LINUX].h1, platforms=[LINUX]))})
@@ -114,15 +140,19 @@ def test_explained_h1_does_not_warn(project: Project, case: str) -> None:
 
 
 @pytest.mark.parametrize(("mirrored", "code"), [(REPLACED, 1), ("new, without windows", 0)])
-@pytest.mark.parametrize("witness", ["history", "cache"])
-def test_earlier_checksums_decide_behind_a_mirror(project: Project, witness: str, mirrored: str, code: int) -> None:
+@pytest.mark.parametrize("witness", ["history", "origin", "mirror"])
+def test_history_or_an_earlier_run_decides_behind_a_mirror(
+    project: Project, witness: str, mirrored: str, code: int
+) -> None:
     roots = prepare(project, "agrees", "h1", "mirror")
     platforms = [DARWIN, LINUX if code else WINDOWS]
     project.write({DEV: project.render("new", platforms=platforms)})
     if witness == "history":
         project.commit()
-    else:
+    elif witness == "origin":
         project.check("dev")
+    else:
+        roots.run("check", "--platform=auto", paths=("dev",))
     project.write({DEV: drop_zh(project.read_lock("dev"))})
     project.publish(mirrored=["old", mirrored])
     assert roots.run("upgrade", "widget", "--fresh").code == code

@@ -7,7 +7,7 @@ from unit.review.test_mirror_comparison import change_package, load_context, rec
 
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.review.applied_rules import Rules
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.replacements.model import Answer, LockRecord, NewPackages, ReleaseEvidence
 from lockwarden.core.review.replacements.rules import judge_packages
 from lockwarden.core.values import Version
@@ -20,11 +20,19 @@ ORIGIN = (origin(WIDGET, downloaded=[LINUX, MAC]),)
 MIRROR = (mirror(WIDGET, LINUX), mirror(WIDGET, MAC))
 REPACKED = tuple(change_package(result, zh=zh(f"repacked {number}")) for number, result in enumerate(MIRROR))
 ORIGINAL = mirror(WIDGET, LINUX, build="rebuilt")
+TRUSTING = load_context(f'mirror "{ORIGINAL.source.location}" {{\n providers = ["acme/*"]\n trusted = true\n}}\n')
 
 
-def judge(results, locked, *, added=LINUX_H1, rules=None, cached=(), own=(), **evidence) -> Answer:
+def judge(
+    results, locked, *, added=LINUX_H1, rules=None, cached=(), own=(), own_rules=EMPTY_CONTEXT, **evidence
+) -> Answer:
     record = LockRecord(hashes=frozenset(locked), paths=("dev",), rules=rules)
-    new = NewPackages(audit=audit(WIDGET, *results), hashes=frozenset({added}), own_records=frozenset({frozenset(own)}))
+    new = NewPackages(
+        audit=audit(WIDGET, *results),
+        hashes=frozenset({added}),
+        rules=own_rules,
+        own_records=frozenset({frozenset(own)}),
+    )
     return judge_packages(new, ReleaseEvidence(records=(record,), cached=(frozenset(cached),), **evidence))[
         added
     ].answer
@@ -80,8 +88,7 @@ def test_approval_explains_a_hash_unless_the_origin_published_it(version: str, e
     ("locked", "expected"), [({OLD_H1, OLD_ZH}, Answer.NOT_REPLACED), ({OLD_ZH, MAC_ZH}, Answer.REPLACED)]
 )
 def test_trusted_mirror_explains_its_build_but_not_the_publishers_checksum(locked, expected: Answer) -> None:
-    rules = load_context(f'mirror "{ORIGINAL.source.location}" {{\n providers = ["acme/*"]\n trusted = true\n}}\n')
-    assert judge((*ORIGIN, ORIGINAL), locked, rules=rules) is expected
+    assert judge((*ORIGIN, ORIGINAL), locked, rules=TRUSTING) is expected
 
 
 @pytest.mark.parametrize(
@@ -95,6 +102,34 @@ def test_trusted_mirror_explains_its_build_but_not_the_publishers_checksum(locke
 )
 def test_own_hash_is_compared_only_with_the_cache(results, cached, expected: Answer) -> None:
     assert judge(results, {OLD_H1}, own={OLD_H1}, cached=cached) is expected
+
+
+@pytest.mark.parametrize(
+    ("locked", "trusts_it_too", "expected"),
+    [
+        ({OLD_ZH, OLD_H1}, True, Answer.REPLACED),
+        ({OLD_ZH, OLD_H1}, False, Answer.UNKNOWN),
+        ({OLD_ZH}, True, Answer.UNKNOWN),
+    ],
+)
+def test_trusted_mirror_may_serve_its_own_build(locked, trusts_it_too: bool, expected: Answer) -> None:
+    rules = TRUSTING if trusts_it_too else EMPTY_CONTEXT
+    assert judge(MIRROR, locked, rules=rules, own_rules=TRUSTING) is expected
+
+
+@pytest.mark.parametrize(("downloaded", "expected"), [([LINUX, MAC], Answer.REPLACED), ([LINUX], Answer.NOT_REPLACED)])
+def test_history_counts_against_an_h1_only_if_no_package_has_it(downloaded, expected: Answer) -> None:
+    results = [origin(WIDGET, downloaded=downloaded)]
+    assert judge(results, {OLD_H1, LINUX_ZH}, committed=frozenset({frozenset({OLD_H1})})) is expected
+
+
+def test_h1_may_be_that_of_the_package_that_could_not_be_downloaded() -> None:
+    assert judge([origin(WIDGET, downloaded=[MAC], failed=[LINUX])], {OLD_H1}, added=LINUX_ZH) is Answer.UNKNOWN
+
+
+@pytest.mark.parametrize(("platform", "expected"), [(LINUX, Answer.REPLACED), ("windows_amd64", Answer.UNKNOWN)])
+def test_cache_names_the_platform_of_an_h1(platform: str, expected: Answer) -> None:
+    assert judge(MIRROR, {OLD_H1}, cached_platforms=frozenset({(OLD_H1, platform)})) is expected
 
 
 def test_second_response_cannot_explain_the_first() -> None:
