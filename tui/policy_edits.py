@@ -79,8 +79,9 @@ def propose_pin(
     edits = edit_policies(store, reviews, pin_one)
     heading = f"Pins key {format_fingerprint(key.fingerprint)}"
     effects = list(_describe_failures(failures, reviews))
-    fingerprints = frozenset(other.key.fingerprint for others in other_keys.values() for other in others)
-    keys = [f"  {format_fingerprint(fingerprint)}" for fingerprint in sorted(fingerprints)]
+    offered = [other for others in other_keys.values() for other in others]
+    fingerprints = frozenset(other.key.fingerprint for other in offered)
+    keys = list(map(_describe_key, offered))
     if not keys:
         return Proposal(edits, (heading, *effects, *notes))
 
@@ -93,8 +94,13 @@ def propose_pin(
         *notes,
     )
     extended = Proposal(all_edits, all_notes, pins=fingerprints)
-    offer = "If you still trust their signer, press o to pin it too:"
+    offer = "If you still trust the earlier signer, press o to pin it too:"
     return Proposal(edits, (heading, *effects, offer, *keys, *notes), with_other_keys=extended)
+
+
+def _describe_key(other: KeyInUse) -> str:
+    roots = summarize_roots(dict.fromkeys(other.paths), _MAX_NAMES)
+    return f"  {format_fingerprint(other.key.fingerprint)}, used in {roots}"
 
 
 def _add_pin(policy: Policy, key: KeySeen, patterns: Sequence[ProviderPattern]) -> Policy:

@@ -13,6 +13,8 @@ from lockwarden.core.values.signing_keys import KeySeen
 class KeyInUse(NamedTuple):
     key: KeySeen
     providers: tuple[ProviderAddress, ...]
+    paths: tuple[str, ...]
+    """The lock files that need the key."""
 
 
 def list_keys_in_use(failures: Sequence[AffectedEntry], reviews: Sequence[Review]) -> list[KeyInUse]:
@@ -24,8 +26,13 @@ def list_keys_in_use(failures: Sequence[AffectedEntry], reviews: Sequence[Review
         # The key of an entry that fails already may be denied, revoked or the attacker's.
         if current.has_failed or current.audit is None:
             continue
+        # A release that the change brings may have a new key too, which needs its own review.
+        earlier = (side.get_previous_entry(current.address) for side in by_path[path].context.sides)
+        if any(entry is None or entry.version != current.entry.version for entry in earlier):
+            continue
         signers = list_signer_fingerprints(current.audit)
         for key in (use.key for use in collect_key_uses([current.audit]) if use.key.fingerprint in signers):
-            known = found.get(key.fingerprint, KeyInUse(key, ()))
-            found[key.fingerprint] = KeyInUse(key, tuple(dict.fromkeys((*known.providers, current.address))))
+            known = found.get(key.fingerprint, KeyInUse(key, (), ()))
+            providers = tuple(dict.fromkeys((*known.providers, current.address)))
+            found[key.fingerprint] = KeyInUse(key, providers, (*known.paths, path))
     return list(found.values())
