@@ -17,7 +17,7 @@ from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
 from lockwarden.core.reports.model.release_groups import format_root, summarize_roots
 from lockwarden.core.review.review import Review
-from lockwarden.core.values import Severity
+from lockwarden.core.values import ProviderAddress, Severity, Version
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.baseline.baselines import HEAD
@@ -183,19 +183,23 @@ class ConflictController:
         for number, path in enumerate(by_target.values(), start=1):
             self._app.show_message(f"checking the other roots: {number:,} of {len(by_target):,}")
             try:
-                files[path] = await self._resolve_other(path, state.choices)
+                files[path] = await self._resolve_other(path, state)
             except LockwardenError as error:
                 warnings.append(f"▲ Skips {format_root(str(path))}: {error.message}")
         return files, warnings
 
-    async def _resolve_other(self, path: Path, choices: MergeChoices) -> ResolvedFile:
+    async def _resolve_other(self, path: Path, state: ConflictState) -> ResolvedFile:
         """Each root has its own constraints and policy, so each one passes the gate. Raises LockwardenError."""
         if path not in self._audited:
             conflict = await asyncio.to_thread(self._files.find, path)
             if conflict is None:
                 raise LockwardenError("it no longer has a conflict")
             self._audited[path] = conflict, await self._audit_sides(conflict)
-        resolved = await asyncio.to_thread(self._files.resolve, *self._audited[path], choices)
+        resolved = await asyncio.to_thread(self._files.resolve, *self._audited[path], state.choices)
+        # The user has chosen between the versions on screen. Elsewhere, the same side could be a downgrade.
+        has_chosen = state.choices.default is not None or bool(state.choices.by_provider)
+        if has_chosen and not _list_versions(resolved.resolution.providers) <= _list_versions(state.providers):
+            raise LockwardenError("it has other versions in conflict, which need their own choice")
         if resolved.after is None:
             problems = (
                 item for provider in resolved.resolution.unresolved for item in resolved.list_problems(provider)
@@ -235,6 +239,10 @@ class ConflictController:
             return
         count = format_count(len(written), "lock file")
         self._app.show_message(f"{count} written. Run `git add` to mark the conflict as resolved")
+
+
+def _list_versions(providers: Sequence[ResolvedProvider]) -> set[tuple[ProviderAddress, str, Version]]:
+    return {(provider.address, item.side, item.entry.version) for provider in providers for item in provider.candidates}
 
 
 def _diff_files(files: Mapping[Path, ResolvedFile]) -> tuple[DiffLine, ...]:

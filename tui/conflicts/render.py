@@ -87,7 +87,7 @@ def render_conflict_summary(state: ConflictState, width: int) -> Content:
         rows += render_message(TONES[Tone.FOR], text, width)
         if state.others:
             roots = summarize_roots(map(str, state.others), 3)
-            rows += wrap_hanging(Content("  "), render_plain(f"Your choices also apply to {roots}"), width)
+            rows += wrap_hanging(Content("  "), render_plain(f"The preview also covers {roots}"), width)
     return join_lines(*rows)
 
 

@@ -37,12 +37,14 @@ def test_pin_names_the_root_that_it_breaks_and_offers_its_key(project: Project, 
 def test_conflict_row_resolves_each_root_under_its_own_rules(project: Project) -> None:
     repository = open_repository(project, "old", "new", "newest")
     repository.add_root("storage")
+    repository.add_root("zones")
     project.write({f"storage/{POLICY}": deny_version("2.0.0")})
     project.commit()
-    for branch, release in (("theirs", "newest"), ("ours", "new")):
+    for branch, release, opposite in (("theirs", "newest", "new"), ("ours", "new", "newest")):
         repository.git("checkout", "-b", branch, "main")
         for root in ("billing", "network", "storage"):
             repository.lock(root, release)
+        repository.lock("zones", opposite)
         project.commit()
     with suppress(CalledProcessError, AssertionError):
         repository.git("merge", "theirs")
@@ -51,13 +53,14 @@ def test_conflict_row_resolves_each_root_under_its_own_rules(project: Project) -
         await d.press("m")
         await d.settle()
         await d.press("t", "w")
-        await d.until_shown("Skips storage")
+        await d.until_shown("Skips storage", "Skips zones")
         await confirm(d)
         assert len(d.app.files.history) == 1
 
     repository.open(scenario)
     assert project.read_lock("billing") == project.read_lock("network") == project.render("newest")
     assert "<<<<<<<" in project.read_lock("storage")
+    assert "<<<<<<<" in project.read_lock("zones")
 
 
 @pytest.mark.integration
