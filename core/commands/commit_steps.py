@@ -58,14 +58,20 @@ def find_unstaged_work(
     deleted = {path for path in directories if not os.path.lexists(path)}
     tracked = {path for path in pending - untracked if path.parent not in deleted}
     tracked.update(path.parent for path in pending if path.parent in deleted)
-    others = (path for path in differing if path not in pending and path not in rules and unstaged.needs_adding(path))
-    remaining_roots = directories - deleted
+    prefixes = tuple(f"{path}{os.sep}" for path in directories - deleted)
+
+    def is_in_root(path: str) -> bool:
+        return path.startswith(prefixes) and _CACHES.isdisjoint(Path(path).parts)
+
+    # 4. Name the roots' other edits. A template or a script may belong to the change.
+    edited = map(Path, {*filter(is_in_root, unstaged.found), *unstaged.find_edited(is_in_root)})
+    others = (path for path in edited if path not in pending and path not in rules and unstaged.needs_adding(path))
     return UnstagedWork(
         rules=format_paths(rules),
         unstaged_rules=format_paths(filter(unstaged.needs_adding, rules)),
         tracked=format_paths(tracked),
         untracked=format_paths(untracked),
-        left_out=format_paths(path for path in others if not remaining_roots.isdisjoint(path.parents)),
+        left_out=format_paths(others),
         has_staged=bool(index.changed),
         is_merging=bool(repository.find_merge_sides()),
     )

@@ -16,6 +16,8 @@ from lockwarden.tui.state.finish import Finish
 from lockwarden.tui.state.overview import Overview
 
 _MAX_COMMAND_LINES: Final = 4
+_MAX_SHOWN_FILES: Final = 2
+_MAX_PRINTED_FILES: Final = 20
 _CONTINUATION: Final = " \\"
 
 
@@ -32,7 +34,7 @@ def render_finish(overview: Overview, width: int) -> Iterator[Content]:
     if len(lines) > _MAX_COMMAND_LINES or max(map(measure_width, lines)) > width:
         lines = ["  The Git commands are too long for this space. Quit to print them."]
     yield from (render_plain(line, "$foreground") for line in lines)
-    yield from (render_plain(note, QUIET) for note in _note_left_out(finish))
+    yield from (render_plain(note, QUIET) for note in _note_left_out(finish, _MAX_SHOWN_FILES))
 
 
 def list_printed_steps(overview: Overview) -> tuple[str, ...]:
@@ -41,7 +43,7 @@ def list_printed_steps(overview: Overview) -> tuple[str, ...]:
     if finish is None:
         return ()
     lines = (f"  {' '.join(words)}" for words in finish.commands)
-    return *_note_left_out(finish), _introduce(overview), *lines
+    return *_note_left_out(finish, _MAX_PRINTED_FILES), _introduce(overview), *lines
 
 
 def _introduce(overview: Overview) -> str:
@@ -51,9 +53,9 @@ def _introduce(overview: Overview) -> str:
     return "To finish, run:"
 
 
-def _note_left_out(finish: Finish) -> Iterator[str]:
+def _note_left_out(finish: Finish, limit: int) -> Iterator[str]:
     if finish.left_out:
-        yield f"Not added: {summarize_names(finish.left_out, 2)}"
+        yield f"Not added: {summarize_names(finish.left_out, limit)}"
 
 
 def _wrap_command(words: Sequence[str], width: int) -> Iterator[str]:
