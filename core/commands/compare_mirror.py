@@ -37,6 +37,14 @@ from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.provider_patterns import ProviderPattern
 
 
+class _MirrorStore(RetainingStore):
+    """Caches every archive for the comparison of its files, even if the mirror lists no `zh` for it."""
+
+    async def _make_room(self, newest: Path) -> None:
+        """A whole mirror can be larger than the cache. An evicted archive is downloaded again if it is needed."""
+        await PackageStore._make_room(self, newest)
+
+
 class MirrorComparer:
     """Queries a mirror and the origin registries, regardless of the configured sources."""
 
@@ -81,9 +89,11 @@ class MirrorComparer:
         """Hash a release's packages at the origin only if an archive on the mirror does not match its checksum."""
         runtime = self._runtime.select_client(settings.client)
         # A cached result would not show what the mirror serves now. The origin's checksums identify its packages.
+        directory, key, limits = build_store_settings(self._options, runtime)
         async with (
+            _MirrorStore(directory, key=key, limits=limits, now=lambda: runtime.now().timestamp(), fresh=True) as store,
             open_audit_runner(self._options, runtime, report) as origin_runner,
-            open_audit_runner(replace(self._options, fresh=True), runtime, report) as mirror_runner,
+            open_audit_runner(self._options, replace(runtime, package_store=store), report) as mirror_runner,
         ):
             query_origin = partial(origin_runner.audit, specs=[ORIGINS], settings=settings)
             origins = await query_origin(plans, platforms=PlatformChoice(requested=frozenset()))

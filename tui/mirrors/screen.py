@@ -248,7 +248,7 @@ class MirrorScreen(BaseScreen):
             platforms = PlatformChoice(requested=subject.platforms)
             reviews = await self._access.audit(self._reviews, mirror, platforms, self._record_event, subject.address)
             packages = await asyncio.to_thread(compare_mirror_for_roots, reviews)
-            self._show_packages(list(filter(self.compared.is_selected, packages)), is_complete=False)
+            self._show_packages(list(filter(self.compared.is_subject, packages)), is_complete=False)
             await self._compare_files(mirror, self.compared.packages)
             self._comparison = ComparisonProgress(release_count)
 
@@ -327,7 +327,7 @@ class MirrorScreen(BaseScreen):
     # Keys
 
     def explain_disabled(self, action: str) -> str:
-        if action not in {"approve", "select", "select_repackaged", "diff", "save_source"}:
+        if action not in {"approve", "select_package", "select_repackaged", "diff", "save_source"}:
             return ""
         package = self._highlighted
         if self._comparison is not None:
@@ -340,7 +340,7 @@ class MirrorScreen(BaseScreen):
         match action:
             case "approve" if not self.compared.selection:
                 return "select at least one package (press ⟨select package⟩)"
-            case "select" if not package.can_be_approved:
+            case "select_package" if not package.can_be_approved:
                 return f"{package.status} packages cannot be approved"
             case "select_repackaged" if not self.compared.unselected:
                 return "no other package needs a decision"
@@ -358,9 +358,9 @@ class MirrorScreen(BaseScreen):
 
     @on(OptionList.OptionSelected)
     async def _select_highlighted(self) -> None:
-        await self.perform("select")
+        await self.perform("select_package")
 
-    def action_select(self) -> None:
+    def action_select_package(self) -> None:
         if (package := self._highlighted) is not None:
             self._update(self.compared.toggle(package))
 

@@ -36,9 +36,12 @@ class MirrorReview(Struct, frozen=True, kw_only=True):
 
     def _limit_roots(self, package: MirrorPackage) -> MirrorPackage | None:
         """Solving one root's problem must not add the hash to roots that do not need it."""
-        if not self.is_subject(package):
-            return package
-        uses = [(review, own) for review, own in package.uses if review.lock_file.path in self.subject_roots]
+        uses = list(package.uses)
+        if self.is_subject(package):
+            uses = [(review, own) for review, own in uses if review.lock_file.path in self.subject_roots]
+        elif self.subject is not None and package.status is MirrorStatus.MIRROR_ONLY:
+            # An extra platform is a problem only where it is locked. A mismatch breaks every user of the mirror.
+            uses = [(review, own) for review, own in uses if own.locked] or uses
         if not uses:
             return None
         return replace(merge_uses(uses), doubt=package.doubt)

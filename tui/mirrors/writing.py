@@ -16,7 +16,7 @@ from lockwarden.core.review.gate.by_hand import permit_by_hand
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.review import Review
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 from lockwarden.tui.file_edits import (
@@ -29,7 +29,7 @@ from lockwarden.tui.file_edits import (
     name_edits,
 )
 from lockwarden.tui.mirrors.preview import MirrorApproval, MirrorPreviewScreen
-from lockwarden.tui.mirrors.render import render_packages
+from lockwarden.tui.mirrors.render import format_platforms, format_release, render_packages
 from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
 from lockwarden.tui.screens.base_screen import BaseScreen
@@ -213,8 +213,12 @@ def _list_consequences(reviews: Sequence[Review], compared: MirrorReview, *, sav
     recorded = sum(map(_needs_record, selected))
     if save_source:
         yield "· Saves the mirror in the policy, so that `check` compares it with the origin"
-    if left := sum(_would_fail(package) and not compared.is_selected(package) for package in packages):
-        yield f"▲ Leaves {format_count(left, 'mismatched package')} unapproved, so `check` and `init` may fail"
+    if left := [package for package in packages if _would_fail(package) and not compared.is_selected(package)]:
+        names = summarize_names((f"{format_release(package)} ({format_platforms(package)})" for package in left), 2)
+        yield (
+            f"▲ Leaves {format_count(len(left), 'mismatched package')} unapproved: {names}. "
+            "`check` and your commit may fail until the mirror serves the origin's"
+        )
     if not compared.is_complete:
         yield "▲ The mirror's other packages had not been compared when you made this selection"
     gaps = [
@@ -233,4 +237,4 @@ def _list_consequences(reviews: Sequence[Review], compared: MirrorReview, *, sav
     if recorded and (needs_signature or any(review.context.rules.editable_approvals.serial for review in reviews)):
         yield "▲ Sign the approvals afterwards with the `approve-sign` command"
     if recorded or (save_source and any(review.context.has_base for review in reviews)):
-        yield "▲ CI uses the base branch's policy and approvals, so merge these edits first"
+        yield "▲ CI uses the base's policy and approvals. Merge them before the lock files"

@@ -289,7 +289,7 @@ def add_early_facts(
 
     def fill(line: HashLine) -> HashLine:
         if line.result is not HashResult.PENDING:
-            return line
+            return replace(line, registry_lists_scheme=line.row.hash.scheme in listed_schemes)
         found = early.get(line.row.hash, line.row)
         row = line.row
         if found.observations:

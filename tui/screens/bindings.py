@@ -138,7 +138,9 @@ SIGNING_KEY_BINDINGS: Final = [
 ]
 MIRROR_BINDINGS: Final = [
     _bind_mirror("a", "approve", "Approve", "Preview and write the approval of the selected packages"),
-    _bind_mirror("space", "select", "Select", "Select or deselect this package"),
+    Binding(
+        "space", "select_package", "Select", id="mirror.select", tooltip="Select or deselect this package", group=MIRROR
+    ),
     _bind_mirror("d", "diff", "Diff", "Compare this package's files with the origin registry's copy"),
     # Stored keymaps name this action by its ID, which is why it mentions only repackaged packages.
     _bind_mirror("A", "select_repackaged", "All", "Select all that need a decision, except possible replacements"),

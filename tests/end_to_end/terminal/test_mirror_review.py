@@ -75,7 +75,10 @@ def test_all_takes_a_partial_mirror_but_no_possible_replacement(project: Project
     repository.lock("network", "old", PLANTED_H1)
 
     async def scenario(d: Driver) -> None:
+        gate = hold_other_packages(d)
         await d.press("C")
+        await d.until_shown("REPLACEMENT")
+        gate.set()
         await d.settle()
         assert d.screen.compared.subject.address.type == "widget"
         await d.press("A")
@@ -137,11 +140,29 @@ def test_root_that_does_not_use_the_mirror_gains_no_hash(project: Project) -> No
 
 
 @pytest.mark.integration
+def test_extra_platforms_stay_in_the_roots_that_lock_them(project: Project) -> None:
+    repository = open_repository(project, "linux only", mirrored=["new"])
+    repository.lock("billing", "linux only", platforms=[LINUX])
+    repository.add_root("storage")
+    for root, platform in (("network", DARWIN), ("storage", WINDOWS)):
+        repository.lock(root, "linux only", project.releases["new"].packages[platform].h1, platforms=[LINUX])
+    project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.press("C")
+        await approve(d, "A")
+
+    repository.open(scenario, source=WITH_MIRROR)
+    assert len(read_approved(project)) == 4
+    assert not repository.git("diff", "--name-only")
+
+
+@pytest.mark.integration
 def test_added_mirror_ends_with_commands_that_name_the_files(project: Project) -> None:
     repository = mirror_own_builds(project)
-    project.write({"network/terraform.tfvars": "size = 1\n"})
+    project.write({"network/terraform.tfvars": "size = 1\n", "network/user.tftpl": "old"})
     project.commit()
-    project.write({"network/terraform.tfvars": "size = 2\n"})
+    project.write({"network/terraform.tfvars": "size = 2\n", "network/user.tftpl": "new"})
 
     async def scenario(d: Driver) -> None:
         await d.press("s", "i")
@@ -152,6 +173,6 @@ def test_added_mirror_ends_with_commands_that_name_the_files(project: Project) -
         await approve(d, "A")
         finish = d.view.overview.finish
         assert finish.commands[1] == ["git add -u", f"billing/{LOCK_FILE}", f"network/{LOCK_FILE}", "&&", "git commit"]
-        assert finish.left_out == ("network/terraform.tfvars",)
+        assert finish.left_out == ("network/terraform.tfvars", "network/user.tftpl")
 
     repository.open(scenario)

@@ -217,3 +217,17 @@ def test_build_that_replaces_an_approved_one_is_in_doubt() -> None:
     assert list_doubted(review_own_builds(approved, build="again", context=context)) == {LINUX}
     undecided, settled = compare_mirror_for_roots([review_own_builds(approved, context=context)])
     assert (undecided.needs_decision, undecided.doubt, settled.needs_decision) == (True, "", False)
+
+
+def test_approval_of_a_second_build_ends_the_doubt() -> None:
+    first = WIDGET.h1(LINUX, build="rebuilt")
+    context = build_context(approvals=read_approvals(record_rebuilt_package(), path="approvals"), today=NOW.date())
+    review = review_own_builds(first, build="again", context=context)
+    data = record_mismatches(review, compare_mirror(review)[:1], reason="again", by="Ann", at=NOW, until=None)
+    later = build_context(approvals=read_approvals(data, path="approvals"), today=NOW.date())
+    assert not list_doubted(review_own_builds(first, build="again", context=later))
+
+
+def test_identical_package_can_be_approved_but_needs_no_decision() -> None:
+    identical, missing = compare_mirror(build_review(CHECKSUMS, FAITHFUL))
+    assert (identical.can_be_approved, identical.needs_decision, missing.can_be_approved) == (True, False, False)
