@@ -8,12 +8,14 @@ from msgspec.structs import replace
 from lockwarden.core.fix.candidates import DeniedVersions
 from lockwarden.core.fix.constraint_files import ConstraintSite
 from lockwarden.core.fix.jobs import FixJob
+from lockwarden.core.fix.missing_versions import build_ceiling_error
 from lockwarden.core.fix.model import FixRefusedError, Upgrade
 from lockwarden.core.fix.previous_entries import find_starting_version
 from lockwarden.core.fix.versions import Selection, collect_terms, select_version
 from lockwarden.core.review.constraint_conflicts import EditFacts
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
+from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.constraint_edits import (
     combine_texts,
     edit_constraint,
@@ -56,15 +58,36 @@ class Move:
         """Whether `--level` has nothing to measure the step from."""
         return self._upgrade.level is not Level.MAJOR and find_starting_version(self.address, self.job.target) is None
 
+    def doubts_default(self, site: ConstraintSite) -> bool:
+        """Return whether a variable's default leads to the constraint, although a newer version is locked."""
+        locked, text = find_starting_version(self.address, self.job.target), site.literal.value
+        if locked is None or self._upgrade.version is not None:
+            return False
+        uses_default = any(item.default_variables for item, own in self.editable.items() if own == site)
+        return uses_default and not text_allows(text, locked) and not is_below(text, locked)
+
     async def select(self) -> None:
         job, allows = self.job, None
         if self.editable:
             allows = partial(self._allows, may_lower=await self._may_lower())
         try:
             selection = await select_version(self.address, job.target, job.releases, self._upgrade, allows)
+            await self._refuse_downgrade_below_ceiling(selection.version)
             job.selections[self.address] = selection
         except FixRefusedError as error:
             job.selections[self.address] = error
+
+    async def _refuse_downgrade_below_ceiling(self, selected: Version) -> None:
+        """If a ban leaves only a downgrade or a release beyond the ceiling, a person must choose between them."""
+        locked = find_starting_version(self.address, self.job.target)
+        if not self._upgrade.keeps_ceilings or locked is None or selected >= locked:
+            return
+        if not self.combine_constraints({}).allows(locked):
+            return  # The team has lowered a constraint, and so wants the downgrade.
+        available = await self.job.releases.list_versions(self.address)
+        candidates = list_candidates(available, locked, level=self._upgrade.level)
+        if any(exceeds_ceiling(self._terms, version) for version in candidates):
+            raise build_ceiling_error(self.address, locked, selected, self._upgrade.level)
 
     async def _may_lower(self) -> bool:
         """Lowering a constraint could undo a bump that is not locked yet. It takes a named version or a ban."""

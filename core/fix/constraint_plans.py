@@ -111,6 +111,9 @@ class ConstraintPlan:
                 self._rule_out(site, _blame("partly read", partly_read, readers))
             elif unlocked := [move for move in readers if move.lacks_starting_version]:
                 self._rule_out(site, _blame("without a locked version", unlocked, readers))
+            # The pipeline probably selects another module with `-var`, whose constraints were not read.
+            elif overridden := [move for move in readers if move.doubts_default(site)]:
+                self._rule_out(site, _blame("ahead of a variable's default", overridden, readers))
 
     def _rule_out_shared_with_other_roots(self) -> None:
         roots = {

@@ -29,14 +29,16 @@ def check_installed_modules(
 
     for copy in target.requirements.floating_copies:
         reason = "module downloads are off"
+        hint = f"unless you have just installed the module, {update}, then try again"
         if failure := downloads.failures.get(copy.call):
             reason = failure.reason
+            hint = failure.hint or hint
         yield Problem(
             code=ProblemCode.MODULE_COPY_UNCHECKED,
             severity=Severity.WARNING,
             message=f"the installed copy of {copy.call} was used, although a fresh `init` may install a newer one "
             f"({reason})",
-            hint=f"unless you have just installed the module, {update}, then try again",
+            hint=hint,
             path=target.format_path(copy.path),
             line=copy.line,
         )
@@ -44,5 +46,5 @@ def check_installed_modules(
 
 def _collect_requirements(required: ConfigurationRequirements, copy: FloatingCopy) -> set[object]:
     """Return what the module and its children require. The locations differ between a copy and a download."""
-    in_module = (item for item in required.requirements if item.module_key.startswith(f"{copy.key}."))
+    in_module = (item for item in required.requirements if copy.contains(item))
     return {(item.addresses, item.constraints) for item in in_module}

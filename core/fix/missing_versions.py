@@ -273,6 +273,15 @@ def build_downgrade_error(address: ProviderAddress, locked: Version, older: Vers
     )
 
 
+def build_ceiling_error(address: ProviderAddress, locked: Version, older: Version, level: Level) -> FixRefusedError:
+    upgrade = LockVersion(address, edits_constraints=True, level=level).offer()
+    downgrade = LockVersion(address, older, edits_constraints=True).offer()
+    return FixRefusedError(
+        f"version {locked} is denied, and a `<` bound leaves only a downgrade to {older}",
+        hint="to lift the bound, " + upgrade + ". If you accept the downgrade, " + downgrade,
+    )
+
+
 def build_default_error(
     address: ProviderAddress, locked: Version, older: Version, variables: Sequence[str]
 ) -> FixRefusedError:

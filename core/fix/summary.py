@@ -120,10 +120,13 @@ def describe_next_steps(files: Iterable[FixedFile], *, has_named_sources: bool =
     roots_by_command: defaultdict[str, list[str]] = defaultdict(list)
     for file in files:
         for root in file.outdated_roots:
-            roots_by_command[root.command].append(root.path)
-    for command, roots in roots_by_command.items():
+            commands = f"`{root.command} init`"
+            if root.has_outdated_module:
+                commands = f"`{root.command} get -update` and {commands}"
+            roots_by_command[commands].append(root.path)
+    for commands, roots in roots_by_command.items():
         place = "" if roots == ["."] else f" in {summarize_names(roots, _MAX_EXAMPLES)}"
-        yield f"Run `{command} init`{place} to install the newly locked providers."
+        yield f"Run {commands}{place} to install the newly locked providers."
     # `--source` bypasses the CLI configuration, whose mirror may lack the new releases.
     if roots_by_command and has_named_sources:
         yield "If you install from a mirror, add the new releases to it first, as `fill-mirror` does."

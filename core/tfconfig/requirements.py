@@ -135,6 +135,10 @@ class FloatingCopy(Struct, frozen=True, kw_only=True):
     path: str
     line: int
 
+    def contains(self, requirement: ProviderRequirement) -> bool:
+        """Return whether the requirement is in this module or in one that it calls."""
+        return requirement.module_key.startswith(f"{self.key}.")
+
     def __str__(self) -> str:
         return str(self.call)
 

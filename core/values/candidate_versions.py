@@ -38,8 +38,8 @@ def list_candidates(
 def _continues(locked: Version, prerelease: Version) -> bool:
     if (locked.major, locked.minor, locked.patch) != (prerelease.major, prerelease.minor, prerelease.patch):
         return False
-    # The clients sort `rc9` after `rc10`, although it is older. Both orders must agree.
-    return prerelease >= locked and _pad_numbers(prerelease.prerelease) >= _pad_numbers(locked.prerelease)
+    # The clients sort `rc9` after `rc10`, although it is older. So the numbers are compared by value.
+    return bool(locked.prerelease) and _pad_numbers(prerelease.prerelease) >= _pad_numbers(locked.prerelease)
 
 
 def _pad_numbers(text: str) -> str:

@@ -45,7 +45,9 @@ def _select_providers(holds: Sequence[Hold], edits: Edits) -> list[str]:
     names = sorted({f"{hold.address.namespace}/{hold.address.type}" for hold in holds})
     if not edits.upgrades_all or any(hold.has_ceiling for hold in holds):
         return names
-    if len(names) == 1 and edits.level is Level.MAJOR:
+    # `--all` would move the unrelated pins of a root that is added only because it shares this one.
+    adds_roots = any(hold.other_roots for hold in holds)
+    if len(names) == 1 and (edits.level is Level.MAJOR or adds_roots):
         return names
     return ["--all", *(word for name in edits.exclusions.names for word in ("--exclude", quote_word(name)))]
 

@@ -77,6 +77,10 @@ def check_configuration(
             reported.add(address)
         else:
             continue
+        # `fix` follows the module that a fresh `init` installs, so it may find nothing to repair.
+        if any(copy.contains(cause) for copy in required.floating_copies):
+            update = f"the installed module may be outdated, so run `{client.command} get -update`"
+            hint = f"{update}. If the error remains, " + hint
         # `fix` cannot help with constraints that contradict each other.
         hint = explain_conflict(locate_constraints(requirements, format_path)) or hint
         facts = (message, hint)  # A hint can name the files of one root.

@@ -101,7 +101,11 @@ def test_module_lock_file_holds_the_pin_until_it_is_selected(roots: PinnedRoots)
     assert roots.project.read_lock(MODULE) == roots.project.render("newest", constraints="2.0.0")
 
 
-@pytest.mark.parametrize(("constraint", "release"), [("<= 1.0.0", "old"), ("1.0.0", "new")], ids=["allowed", "stale"])
+@pytest.mark.parametrize(
+    ("constraint", "release"),
+    [("<= 1.0.0", "old"), ("1.0.0", "new"), ("1.0.0", "old gadget")],
+    ids=["allowed", "stale", "no entry"],
+)
 def test_module_lock_file_that_the_edit_cannot_break_stays(roots: PinnedRoots, constraint: str, release: str) -> None:
     lock_module(roots, release)
     roots.merge({SHARED: require_widget(constraint)})

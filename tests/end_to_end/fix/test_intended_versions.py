@@ -28,6 +28,12 @@ def roots(project: Project) -> PinnedRoots:
     return PinnedRoots.publish(project)
 
 
+def publish_later_minor(project: Project, key_maker) -> None:
+    key, versions = make_key(key_maker, "publisher"), {"old": "1.0.0", "new": "1.1.0", "later": "1.2.0"}
+    project.releases = {name: make_release(key_maker, key, ADDRESS, version) for name, version in versions.items()}
+    project.publish("old", "new", "later")
+
+
 def test_routine_upgrade_keeps_a_ceiling(roots: PinnedRoots) -> None:
     roots.add("held", "< 1.1.0")
     roots.add("pinned")
@@ -49,6 +55,30 @@ def test_ceiling_of_one_root_holds_a_shared_pin(roots: PinnedRoots) -> None:
     roots.merge()
     assert KEPT_CEILING in list_obstacles(roots.upgrade(*ROUTINE, EDIT))
     assert not roots.list_changed()
+
+
+def test_only_a_person_chooses_a_downgrade_below_a_ceiling(roots: PinnedRoots, key_maker) -> None:
+    publish_later_minor(roots.project, key_maker)
+    roots.add("held", "< 1.2.0", release="new")
+    roots.add("lowered", "< 1.1.0", release="new")
+    roots.merge({POLICY: deny_versions("1.1.0")})
+    output = roots.run("upgrade", *ROUTINE, EDIT, expected=1).out
+    assert roots.list_versions("held", "lowered") == ["1.1.0", "1.0.0"]
+    roots.run(*next(command for command in list_commands(output) if "--level" in command))
+    assert roots.list_versions("held") == ["1.2.0"]
+
+    # Without a newer release, the ceiling is not the reason for the downgrade.
+    roots.git("checkout", ".")
+    roots.project.publish("old", "new")
+    roots.upgrade(*ROUTINE, EDIT)
+    assert roots.list_versions("held") == ["1.0.0"]
+
+
+def test_offer_that_adds_a_root_names_the_shared_provider(roots: PinnedRoots) -> None:
+    roots.share("dev", "prod")
+    roots.merge()
+    (command,) = list_commands(roots.run("upgrade", *ROUTINE, "dev").out)
+    assert command[1] == "acme/widget"
 
 
 def test_excluded_provider_stays(roots: PinnedRoots) -> None:
@@ -105,6 +135,7 @@ def test_module_that_a_default_selects_lowers_no_version(roots: PinnedRoots) -> 
     output = roots.run("fix", expected=1).out
     assert "fix-refused" in list_codes(output)
     assert "var.edition" in output
+    assert "var.edition" in roots.run("upgrade", *ROUTINE, EDIT, expected=1).out
     assert not roots.list_changed()
     (command,) = list_commands(output)
     roots.run(*command)
@@ -135,10 +166,7 @@ def test_conflict_with_a_pin_offers_the_smallest_edit(roots: PinnedRoots, needed
 
 
 def test_conflict_between_two_pins_keeps_the_newer_pin(roots: PinnedRoots, key_maker) -> None:
-    project = roots.project
-    later = make_release(key_maker, make_key(key_maker, "publisher"), ADDRESS, "1.2.0")
-    project.releases = project.releases | {"later": later}
-    project.publish("old", "new", "later")
+    publish_later_minor(roots.project, key_maker)
     roots.add("dev", "1.0.0", CALL)
     roots.merge({SHARED: require_widget("1.1.0")})
     (command,) = list_commands(roots.run("fix", expected=1).out)
@@ -156,3 +184,12 @@ def test_conflict_with_a_generated_pin_offers_no_edit(roots: PinnedRoots) -> Non
 def test_conflict_without_a_lock_file_offers_no_upgrade(roots: PinnedRoots) -> None:
     roots.merge({SHARED: require_widget(">= 1.1"), "dev/main.tf": require_widget("1.0.0") + CALL})
     assert EDIT not in roots.run("fix", "dev", expected=1).out
+
+
+def test_refusal_offers_the_way_past_a_level_or_a_ban(roots: PinnedRoots) -> None:
+    roots.add("ahead", ">= 2.0")
+    roots.add("denied", "1.1.0", release="new")
+    roots.merge({POLICY: deny_versions("1.1.0")})
+    assert "acme/widget=2.0.0" in list_commands(roots.run("upgrade", *ROUTINE, "ahead", expected=1).out)[0]
+    commands = list_commands(roots.run("upgrade", "widget", "denied", expected=1).out)
+    assert any(EDIT in command for command in commands)

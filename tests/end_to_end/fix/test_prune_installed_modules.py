@@ -4,7 +4,7 @@ import json
 
 import pytest
 from builders.versioned_releases import render_configuration, render_header
-from end_to_end.fix_project import Project, list_codes, require_widget
+from end_to_end.fix_project import Project, list_codes, list_hints, require_widget
 from end_to_end.remote_modules import GIT_MODULE, REGISTRY_MODULE, build_module_site, render_call
 
 VERSIONS = {
@@ -89,3 +89,12 @@ def test_newer_module_with_the_same_requirements_needs_no_update(project: Projec
     install_first_version(project, REGISTRY_MODULE, "< 1.2")
     project.lock_file.write_text(project.render("old"))
     assert list_codes(project.run("upgrade", "widget").out) == []
+
+
+def test_hints_lead_to_the_update_of_an_installed_module(project: Project, module_site) -> None:
+    project.publish("old", "new", "old gadget", sites=[module_site])
+    install_first_version(project, REGISTRY_MODULE, "~> 1.0")
+    project.write({".terraform/modules/net/main.tf": require_widget("1.1.0"), ".terraform/providers/.keep": ""})
+    project.lock_file.write_text(project.render("old"))
+    assert "get -update" in project.run("fix").out.splitlines()[-1]
+    assert any("get -update" in hint and "lockwarden fix" in hint for hint in list_hints(project.check(expected=1).out))
