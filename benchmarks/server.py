@@ -21,7 +21,9 @@ from benchmarks.releases import HOST, NAMESPACE, OPENTOFU_HOST, read_releases
 
 _SERVICE: Final = "/v1/providers/"
 _BLOCK_SIZE: Final = 1024 * 1024
-_PACKET_SIZE: Final = 16 * 1024
+_MIN_PACKET_SIZE: Final = 16 * 1024
+_PACKET_SECONDS: Final = 0.006
+"""With shorter packets, a fast link would be idle whenever a server thread wakes up late."""
 
 
 class Link:
@@ -36,8 +38,9 @@ class Link:
         if self.bytes_per_second is None:
             connection.sendall(data)
             return
-        for start in range(0, len(data), _PACKET_SIZE):
-            packet = data[start : start + _PACKET_SIZE]
+        packet_size = max(_MIN_PACKET_SIZE, int(self.bytes_per_second * _PACKET_SECONDS))
+        for start in range(0, len(data), packet_size):
+            packet = data[start : start + packet_size]
             with self._lock:
                 arrives_at = self._free_at = max(self._free_at, time.monotonic()) + len(packet) / self.bytes_per_second
             time.sleep(max(arrives_at - time.monotonic(), 0))
