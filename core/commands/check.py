@@ -26,7 +26,7 @@ from lockwarden.core.commands.loading import (
 from lockwarden.core.commands.watched_audit import CheckObserver, WatchedAudit
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.skipped_entries import skip_unreachable_entries
+from lockwarden.core.review.skipped_entries import skip_inherited_entries
 from lockwarden.core.workspace.lock_files import LoadedFiles, LoadedLockFile
 
 if TYPE_CHECKING:
@@ -210,4 +210,4 @@ def _apply_context(state: LoadedState, file: FileResult, loaded: LoadedLockFile)
     if file.review is None:
         return file
     context = loaded.context.with_audits_from(file.review.context)
-    return replace(file, review=skip_unreachable_entries(file.review.with_configuration(context)))
+    return replace(file, review=skip_inherited_entries(file.review.with_configuration(context)))

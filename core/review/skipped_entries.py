@@ -84,7 +84,7 @@ def _is_skipped_as_unreachable(provider: ProviderReview, context: ReviewContext)
     return Outcome.NO_ANSWER in outcomes or Outcome.NOT_ASKED in outcomes
 
 
-def skip_unreachable_entries(review: Review) -> Review:
+def skip_inherited_entries(review: Review) -> Review:
     """Replace the review of each entry that a merge or a push skips with a warning."""
     warnings = {}
     for provider in review.providers:
