@@ -92,7 +92,7 @@ class RecordSearch:
                     await self._try_version(version)
 
     def _find_doubted_hashes(self, threshold: Answer = Answer.UNKNOWN) -> frozenset[Hash]:
-        """Return the record's leftover hashes, or nothing once the record no longer speaks against a new package."""
+        """Return the record's leftover hashes, or nothing once the record no longer contradicts a new package."""
         served = ServedRelease(self._new.audit, self.evidence.further_audits)
         comparison = RecordComparison(self._record, self._new, self.evidence, served)
         if comparison.judge_all() >= threshold:

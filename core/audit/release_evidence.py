@@ -106,7 +106,7 @@ class EvidenceCollector:
         return self._files[root]
 
     def _list_open_records(self, release: _Release, lock_file: LockFile, new: NewPackages) -> list[LockRecord]:
-        """Return the records that speak against a new package, despite their approvals and the Git history."""
+        """Return the records that may contradict a new package, despite their approvals and the Git history."""
         question = new.identity
         if question in release.answered:
             return []

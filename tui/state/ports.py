@@ -359,7 +359,7 @@ class Appearance(Struct, frozen=True, kw_only=True):
 
 
 class RepositoryAccess(Protocol):
-    """What the other lock files and the Git history show. The methods may raise LockwardenError."""
+    """Reads the other lock files and the Git history. The methods may raise LockwardenError."""
 
     def read_evidence(
         self, reviews: Sequence[Review], select: SelectPackages, opened: Sequence[LockFile]

@@ -33,7 +33,7 @@ class Refusal(Struct, frozen=True):
     hint: str = ""
     kind: RefusalKind = RefusalKind.REVIEW
     original_hashes: frozenset[Hash] = frozenset()
-    """What another lock file has for a release that was replaced."""
+    """Another lock file's hashes for a release that was replaced."""
 
 
 class Ruling(Struct, frozen=True, kw_only=True):

@@ -1,4 +1,4 @@
-"""What a repository knows about a release, and the question that a write asks about it."""
+"""The evidence about a release, the packages that a write adds, and the judgement of each package."""
 
 from collections.abc import Hashable, Iterable
 from enum import IntEnum, auto
@@ -57,7 +57,7 @@ class NewPackages(Struct, frozen=True, kw_only=True, dict=True):
     audit: Audit
     hashes: frozenset[Hash]
     own_records: frozenset[frozenset[Hash]]
-    """What the edited lock file has for the release. The gate has stricter rules for those hashes."""
+    """The edited lock file's own hashes for the release. The gate has stricter rules for them."""
     rules: ReviewContext
 
     @cached_property

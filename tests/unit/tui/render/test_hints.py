@@ -86,6 +86,9 @@ CLI_ONLY_TERMS: Final = {
     "core/conflicts/resolution.py": "--take",
     "core/fix/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
     "core/fix/model.py": "--level, --edit-constraints",  # interpolated into a `Hint`
+    "core/fix/summary.py": "--exclude",  # only `upgrade` has this option
+    "core/fix/upgrades.py": "--exclude",
+    "core/review/gate/replacement_messages.py": "--accept-unmatched-mirror",  # the hint names the TUI too
     "core/review/planner.py": "--upgrade",  # replaces a command inside a `Hint`
     "core/review/gate/platforms.py": "--drop-platform",  # interpolated into a `Hint`
     "core/review/own_builds.py": "--source, --accept-unmatched-mirror",  # interpolated into a `Hint`
