@@ -88,7 +88,7 @@ _PACKAGES: Final = (
         type=int,
         metavar="SECONDS",
         help="Time limit for verifying one provider version, not counting time spent waiting for other "
-        "downloads. Hashes not verified by then remain unchecked. Default: 600.",
+        "downloads. Hashes not verified by then remain unchecked. Default: 600 per package.",
     ),
 )
 

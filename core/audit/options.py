@@ -30,6 +30,8 @@ ALL_PLATFORMS: Final = "all"
 MAX_JOBS: Final = 64
 """Limit on concurrent downloads. More would only add server load."""
 DEFAULT_TIMEOUT: Final = AuditLimits().seconds
+_DEFAULT_LIMITS: Final = AuditLimits(package_seconds=DEFAULT_TIMEOUT)
+"""The default counts per package, because one entry can need gigabytes of downloads."""
 MAX_TIMEOUT_SECONDS: Final = 24 * 3600
 
 
@@ -57,8 +59,8 @@ class AuditOptions(Struct, frozen=True, kw_only=True):
     fresh: bool = False
     """Whether to download and hash packages again even if they are cached."""
     jobs: int = DEFAULT_JOBS
-    timeout: float = DEFAULT_TIMEOUT
-    """Time limit per release, in seconds. Hashes not verified in time remain unchecked."""
+    limits: AuditLimits = _DEFAULT_LIMITS
+    """Set by `--timeout`. Hashes not verified in time remain unchecked."""
     insecure_hosts: frozenset[str] = frozenset()
     """Hosts for which plain HTTP is allowed."""
     token_hosts: frozenset[str] = frozenset()
@@ -164,7 +166,7 @@ def parse_audit_options(raw_options: RawOptions, *, directory: Path, current: Pl
         use_cache=not raw_options.no_cache,
         fresh=raw_options.fresh,
         jobs=_parse_jobs(raw_options.jobs),
-        timeout=_parse_timeout(raw_options.timeout),
+        limits=_parse_timeout(raw_options.timeout),
         insecure_hosts=hosts,
         token_hosts=parse_token_hosts(raw_options.token_host),
         attestations=_load_attestations(raw_options.attestations, directory),
@@ -244,15 +246,15 @@ def _parse_jobs(jobs: int | None) -> int:
     return jobs
 
 
-def _parse_timeout(seconds: int | None) -> float:
+def _parse_timeout(seconds: int | None) -> AuditLimits:
     if seconds is None:
-        return DEFAULT_TIMEOUT
+        return _DEFAULT_LIMITS
     if not 1 <= seconds <= MAX_TIMEOUT_SECONDS:
         raise InputError(
             f"--timeout: expected 1 to {MAX_TIMEOUT_SECONDS} seconds, got {seconds}",
-            hint=f"omit `--timeout` to use the default of {DEFAULT_TIMEOUT:g} seconds",
+            hint=f"omit `--timeout` to use the default of {DEFAULT_TIMEOUT:g} seconds per package",
         )
-    return float(seconds)
+    return AuditLimits(seconds=float(seconds))
 
 
 def _list_repeated_options(raw: RawOptions) -> RepeatedOptions:

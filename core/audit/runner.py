@@ -37,7 +37,6 @@ from lockwarden.core.cli_config.method_selection import list_local_versions
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.evidence.source_answers import Audit, RegistryDate, SourceKind, SourceRef
 from lockwarden.core.sources.interface import VersionedSource
-from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import NoAnswerError, NotThereError, Stage
 
@@ -147,7 +146,7 @@ class AuditRunner:
             sources=tuple(self._create_source(ref, specs_by_id[ref.id], settings) for ref in refs),
             platforms=platforms,
             jobs=self._options.jobs,
-            limits=AuditLimits(seconds=self._options.timeout),
+            limits=self._options.limits,
             bundles=self._options.attestations,
             preferred_mirrors=frozenset(
                 ref.id for ref in refs if not ref.is_origin and (prefers_mirrors or specs_by_id[ref.id].added)

@@ -192,7 +192,7 @@ class _ReleaseAudit:
         loop = asyncio.get_running_loop()
         started_at = loop.time()
         try:
-            async with self._queue.timeouts.limit(self._seconds_left):
+            async with self._queue.timeouts.limit(self._seconds_left, self._plan.limits.package_seconds):
                 await steps()
         except TimeoutError:
             # This is the release timeout. A source's own TimeoutError would arrive in an ExceptionGroup.
@@ -457,10 +457,10 @@ class _ReleaseAudit:
         problems = release.problems
         interruption = CANCELLATION
         if self._timed_out:
-            seconds = self._plan.limits.seconds
+            limits = self._plan.limits
             unopened = [ref.id for ref in self._opened.refs if ref.id not in self._opened.releases]
-            problems = (*problems, report_timeout(f"{release.address} {release.version}", seconds, unopened))
-            interruption = Interruption.for_timeout(seconds)
+            problems = (*problems, report_timeout(f"{release.address} {release.version}", limits, unopened))
+            interruption = Interruption.for_timeout(limits)
 
         results = (self._build_source_result(ref, interruption) for ref in self._opened.refs)
         return Audit(

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem, SourceRef, SourceResult
+from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.platforms import by_popularity
@@ -21,10 +22,10 @@ class Interruption(Struct, frozen=True, kw_only=True):
     hint: str
 
     @classmethod
-    def for_timeout(cls, seconds: float) -> Self:
+    def for_timeout(cls, limits: AuditLimits) -> Self:
         return cls(
             code=ProblemCode.AUDIT_OUT_OF_TIME,
-            detail=f"not checked because the audit timed out after {format_seconds(seconds)}",
+            detail=f"not checked because the audit timed out after {_describe_time_limit(limits)}",
             hint=Hint("increase `--timeout`", Action.RAISE_TIMEOUT),
         )
 
@@ -48,13 +49,20 @@ CANCELLATION: Final = Interruption(
 )
 
 
-def report_timeout(release: str, seconds: float, unresponsive_sources: Sequence[str]) -> Problem:
+def report_timeout(release: str, limits: AuditLimits, unresponsive_sources: Sequence[str]) -> Problem:
     unresponsive = f" (no response from {', '.join(unresponsive_sources)})" if unresponsive_sources else ""
+    time_limit = _describe_time_limit(limits)
     return Problem(
         code=ProblemCode.AUDIT_OUT_OF_TIME,
         severity=Severity.WARNING,
-        message=f"the audit of {release} timed out after {format_seconds(seconds)} and is incomplete{unresponsive}",
+        message=f"the audit of {release} timed out after {time_limit} and is incomplete{unresponsive}",
         hint=Hint(
             "increase `--timeout`, or find out why the registry or mirror is slow", Action.RAISE_TIMEOUT_OR_INVESTIGATE
         ),
     )
+
+
+def _describe_time_limit(limits: AuditLimits) -> str:
+    if limits.package_seconds:
+        return f"{format_seconds(limits.package_seconds)} per package"
+    return format_seconds(limits.seconds)

@@ -25,6 +25,8 @@ class AuditLimits(Struct, frozen=True, kw_only=True):
 
     seconds: float = 600.0
     """From the first request to the last response, excluding time lost to other releases' downloads."""
+    package_seconds: float = 0.0
+    """If set, `seconds` is extended so that each package has this time."""
     gpg_seconds: float = 60.0
     """Total gpg run time. One run takes tens of milliseconds."""
     document_bytes: int = 32 * _MIB

@@ -3,6 +3,8 @@
 While a release fetches packages, its clock runs at its share of all active downloads: a quarter speed with 2 of 8, and
 not at all while it is only queued. That approximates the time it would take alone. The shares add up to one, so a
 stalled audit still ends.
+
+A limit can also count per package. Each download then adds its own time, and gives back what it has not used.
 """
 
 from __future__ import annotations
@@ -14,6 +16,9 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import Final
 
+_MAX_EXTRA_PACKAGES: Final = 15
+"""A server can list hundreds of slow packages. Their total extension is at most this many times one package's time."""
+
 
 class ReleaseTimeouts:
     def __init__(self) -> None:
@@ -21,10 +26,17 @@ class ReleaseTimeouts:
         self._is_update_pending = False
 
     @asynccontextmanager
-    async def limit(self, seconds: float) -> AsyncIterator[None]:
-        """Run one release's audit in this block. Raises TimeoutError when it has used up `seconds`."""
+    async def limit(self, seconds: float, package_seconds: float = 0.0) -> AsyncIterator[None]:
+        """Run one release's audit in this block. Raises TimeoutError when it has used up its time.
+
+        That time is `seconds`, extended so that each package has `package_seconds`.
+        """
         async with asyncio.timeout(seconds) as timeout:
-            clock = _Clock(self, timeout, remaining=seconds, updated_at=asyncio.get_running_loop().time())
+            now = asyncio.get_running_loop().time()
+            reserve = _MAX_EXTRA_PACKAGES * package_seconds
+            clock = _Clock(
+                self, timeout, remaining=seconds, updated_at=now, package_seconds=package_seconds, reserve=reserve
+            )
             self._clocks.add(clock)
             token = _CLOCK.set(clock)
             try:
@@ -52,6 +64,9 @@ class _Clock:
     timeout: asyncio.Timeout
     remaining: float
     updated_at: float
+    package_seconds: float
+    reserve: float
+    """The time that further downloads can still add."""
     speed: float = 1.0
     downloads: int = 0
     queued: int = 0
@@ -71,15 +86,40 @@ class _Clock:
     def _add(self, downloads: int, queued: int) -> None:
         self.downloads += downloads
         self.queued += queued
+        if downloads and self.package_seconds:
+            self._adjust_to_downloads(has_new_download=downloads > 0)
         self.owner.request_update()
 
+    def _adjust_to_downloads(self, *, has_new_download: bool) -> None:
+        self._advance()
+        extension = 0.0
+        if has_new_download:
+            extension = min(self.package_seconds, self.reserve)
+        # A fast or cached package must not leave its time to a trickling one.
+        allowance = self.package_seconds * max(self.downloads, 1)
+        extension = min(extension, allowance - self.remaining)
+        self.remaining += extension
+        self.reserve -= extension
+        self._reschedule()
+
     def set_speed(self, speed: float) -> None:
-        if speed == self.speed or self.timeout.expired():
-            return
+        if speed != self.speed:
+            self._advance()
+            self.speed = speed
+            self._reschedule()
+
+    def _advance(self) -> None:
         now = asyncio.get_running_loop().time()
         self.remaining -= (now - self.updated_at) * self.speed
-        self.updated_at, self.speed = now, speed
-        self.timeout.reschedule(now + self.remaining / speed if speed else None)
+        self.updated_at = now
+
+    def _reschedule(self) -> None:
+        if self.timeout.expired():
+            return
+        deadline = None
+        if self.speed:
+            deadline = self.updated_at + self.remaining / self.speed
+        self.timeout.reschedule(deadline)
 
 
 _CLOCK: Final[ContextVar[_Clock]] = ContextVar("release_clock")

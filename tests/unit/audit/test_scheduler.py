@@ -257,6 +257,14 @@ def test_stalled_source_times_out() -> None:
     assert all(part in problem.message for part in (f"{ADDRESS} {VERSION}", "0.05 seconds", ORIGIN.id))
 
 
+def test_stalled_package_is_cut_off_by_its_own_limit() -> None:
+    source = ScriptedSource(ORIGIN, FOUR, stall=asyncio.Event())
+    limits = AuditLimits(seconds=3600, package_seconds=0.05)
+    plan = AuditPlan(releases=(plan_release(h1("linux")),), sources=(source,), platforms=AUTO, limits=limits)
+    (audit,) = asyncio.run(asyncio.wait_for(run_audit(plan, lambda event: None), 60))
+    assert [problem.code for problem in audit.problems] == ["audit-out-of-time"]
+
+
 def test_package_timeout_leaves_hash_unchecked() -> None:
     audit = run_with_timeout(ScriptedSource(ORIGIN, FOUR, stall=asyncio.Event()), locked=(h1("linux"),))
     assert [(package.platform, package.outcome) for package in audit.source_answers[0].packages] == [

@@ -31,7 +31,7 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
         return self.clock.now
 
 
-def simulate(releases: Sequence[Sequence[int]], jobs: int, per_host: int) -> list[bool]:
+def simulate(releases: Sequence[Sequence[int]], jobs: int, per_host: int, package_seconds: int = 0) -> list[bool]:
     """Return which releases finish. Each package is given as the seconds it needs with the link to itself."""
     timeouts, link = ReleaseTimeouts(), asyncio.Lock()
     job_slots, host_slots = asyncio.Semaphore(jobs), asyncio.Semaphore(per_host)
@@ -44,7 +44,7 @@ def simulate(releases: Sequence[Sequence[int]], jobs: int, per_host: int) -> lis
 
     async def audit(packages: Sequence[int]) -> bool:
         try:
-            async with timeouts.limit(TIMEOUT), asyncio.TaskGroup() as group:
+            async with timeouts.limit(TIMEOUT, package_seconds), asyncio.TaskGroup() as group:
                 for seconds in packages:
                     group.create_task(download(seconds))
         except TimeoutError:
@@ -62,3 +62,25 @@ def simulate(releases: Sequence[Sequence[int]], jobs: int, per_host: int) -> lis
 def test_only_a_release_that_is_too_slow_alone_times_out(jobs: int, per_host: int) -> None:
     releases = [[35, 35], [10**6], *[[25, 25]] * 8, [50]]
     assert simulate(releases, jobs, per_host) == [False, False, *[True] * 9]
+
+
+@pytest.mark.parametrize(("jobs", "per_host"), [(1, 6), (8, 6), (64, 64)])
+def test_limit_per_package(jobs: int, per_host: int) -> None:
+    slow_link, trickling, cached_and_trickling, endless = [55] * 14, [10**6] * 3, [0] * 13 + [70], [55] * 18
+    releases = [slow_link, trickling, cached_and_trickling, endless]
+    assert simulate(releases, jobs, per_host, package_seconds=TIMEOUT) == [True, False, False, False]
+
+
+def test_packages_that_are_requested_one_after_another_each_get_their_time() -> None:
+    finished = []
+
+    async def audit() -> None:
+        async with ReleaseTimeouts().limit(TIMEOUT, package_seconds=TIMEOUT):
+            for seconds in (*[0] * 30, 59, 58, 1, 61):
+                async with track_download(asyncio.Lock()):
+                    await asyncio.sleep(seconds)
+                finished.append(seconds)
+
+    with asyncio.Runner(loop_factory=SimulatedLoop) as runner, pytest.raises(TimeoutError):
+        runner.run(audit())
+    assert finished[-3:] == [59, 58, 1]

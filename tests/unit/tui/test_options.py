@@ -8,6 +8,7 @@ import pytest
 
 from lockwarden.core.audit.options import AuditOptions, build_raw_options, parse_audit_options, parse_platform_choice
 from lockwarden.core.audit.release_plans import DEFAULT_JOBS, PlatformChoice
+from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values.errors import InputError, InvalidPlatformError
 from lockwarden.core.values.platforms import Platform
 
@@ -108,9 +109,9 @@ def test_cache_offline_and_jobs_options(tmp_path: Path) -> None:
 def test_timeout_out_of_range_is_rejected(tmp_path: Path, seconds: int) -> None:
     with pytest.raises(InputError, match="1 to 86400") as caught:
         options(tmp_path, timeout=seconds)
-    assert caught.value.hint == "omit `--timeout` to use the default of 600 seconds"
+    assert caught.value.hint == "omit `--timeout` to use the default of 600 seconds per package"
 
 
 def test_timeout_defaults_to_ten_minutes(tmp_path: Path) -> None:
-    assert options(tmp_path).timeout == 600.0
-    assert options(tmp_path, timeout=90).timeout == 90.0
+    assert options(tmp_path).limits == AuditLimits(seconds=600, package_seconds=600)
+    assert options(tmp_path, timeout=90).limits == AuditLimits(seconds=90, package_seconds=0)
