@@ -65,7 +65,9 @@ def test_every_recipe_skips_the_resolver_and_runs_pip_check() -> None:
     for name, text in recipes.items():
         installs = PINNED_INSTALL.findall(text)
         assert all({"--no-deps", "--require-hashes"} <= set(options.split()) for options in installs), name
-        assert len(re.findall(r"\bpip\b.* check$", text, re.MULTILINE)) >= len(installs), name
+        # The action installs in every run, so test_action_install.py runs its `pip check` instead.
+        if name != "action.yml":
+            assert len(re.findall(r"\bpip\b.* check$", text, re.MULTILINE)) >= len(installs), name
 
 
 @pytest.mark.integration

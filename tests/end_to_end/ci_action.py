@@ -16,6 +16,8 @@ from servers.warm import CLIENT, ensure_fork_server
 
 ROOT = Path(__file__).parents[2]
 ACTION = (ROOT / "action.yml").read_text(encoding="utf-8")
+RUN_WHEELS = ROOT / "build/run-wheels"
+OFFLINE_PIP = {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": RUN_WHEELS.as_uri(), "PIP_DISABLE_PIP_VERSION_CHECK": "1"}
 _BASH = shutil.which("bash") or "/bin/bash"
 _EXPRESSION = re.compile(r"\$\{\{ (.*?) \}\}")
 _INPUTS = {f"inputs.{name}": declared["default"] for name, declared in yaml.safe_load(ACTION)["inputs"].items()}

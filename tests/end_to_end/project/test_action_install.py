@@ -1,0 +1,32 @@
+"""Run the action's install step with the real pinned dependencies."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from end_to_end.ci_action import CHECK_STEP, INSTALL_STEP, OFFLINE_PIP, ROOT, RUN_WHEELS, Runner
+from end_to_end.fix_project import Project
+
+pytestmark = [pytest.mark.integration, pytest.mark.skipif(not RUN_WHEELS.exists(), reason="needs `make recipe-tools`")]
+
+
+def list_members(package: Path) -> set[str]:
+    return {path.name for path in package.iterdir()} - {"__pycache__"}
+
+
+def test_installation_is_complete_and_passes_pip_check(project: Project, tmp_path: Path) -> None:
+    temporary = tmp_path / "runner temp"
+    temporary.mkdir()
+    environment = {**project.lockwarden.environment, **OFFLINE_PIP}
+    runner = Runner(action=ROOT, checkout=project.directory, temporary=temporary, environment=environment)
+
+    for step in (INSTALL_STEP, CHECK_STEP):
+        result = runner.run(step)
+        assert result.returncode == 0, result.stdout + result.stderr
+
+    (package,) = temporary.glob("lockwarden/lib/python*/site-packages/lockwarden")
+    assert list_members(package) == list_members(ROOT / "src/lockwarden")
+    command = [sys.executable, "-I", "-m", "pip", "--python", temporary / "lockwarden", "check"]
+    result = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=300)
+    assert result.returncode == 0, result.stdout + result.stderr
