@@ -21,7 +21,7 @@ COVERAGE_TESTS := tests/unit tests/end_to_end/fix tests/end_to_end/check/test_li
 NOT_FOR_COVERAGE := $(addprefix tests/unit/,archives cache cli http oci project signatures sources tui) \
 	$(addprefix tests/unit/reports/,json markdown modules text/test_builder.py)
 
-.PHONY: help demo test test-integration test-thorough simulate bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
+.PHONY: help demo test test-integration recipe-tools test-renovate test-thorough simulate bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
@@ -63,6 +63,43 @@ test-integration: INTEGRATION = 1
 test-integration: build/.optional-tools ## run only the slow runs of the whole program and the slow variations
 	$(NEED_TEST_PROGRAMS)
 	$(RUN_WORKERS) -m integration
+
+recipe-tools: $(VENV)/.zizmor-installed build/gitlab-ci-local/.installed build/run-wheels/.downloaded ## install the tools with which test-integration runs the CI recipes (needs npm)
+	sh scripts/need.sh rsync=rsync
+
+$(VENV)/.zizmor-installed: requirements/recipes.txt $(VENV)/.installed
+	$(BIN)/python -I -m pip install --quiet --disable-pip-version-check --no-deps --require-hashes --only-binary :all: --requirement $<
+	$(BIN)/python -I -m pip check
+	touch $@
+
+NPM_OPTIONS := --ignore-scripts --no-audit --no-fund --no-update-notifier
+
+build/gitlab-ci-local/.installed: $(addprefix requirements/gitlab-ci-local/,package.json package-lock.json)
+	sh scripts/need.sh npm=npm
+	mkdir -p $(@D)
+	cp $^ $(@D)
+	cd $(@D) && npm ci $(NPM_OPTIONS)
+	touch $@
+
+# The tests have no network, so the recipes install their dependencies from these wheels.
+build/run-wheels/.downloaded: requirements/run.txt $(VENV)/.installed
+	$(BIN)/python -I -m pip download --quiet --disable-pip-version-check --no-deps --require-hashes --only-binary :all: --requirement $< --dest $(@D)
+	touch $@
+
+RENOVATE_VERSION ?= 44.121.2
+RENOVATE_TOOLS := $(CURDIR)/build/renovate
+
+build/renovate/conda/.installed:
+	micromamba create --yes --quiet --prefix "$(RENOVATE_TOOLS)/conda" --override-channels --channel conda-forge gitea=1.25 nodejs=24
+	touch $@
+
+build/renovate/.installed-$(RENOVATE_VERSION): build/renovate/conda/.installed
+	rm -f build/renovate/.installed-*
+	PATH="$(RENOVATE_TOOLS)/conda/bin:$$PATH" npm install $(NPM_OPTIONS) --omit=optional --prefix "$(RENOVATE_TOOLS)" renovate@$(RENOVATE_VERSION)
+	touch $@
+
+test-renovate: $(VENV)/.installed build/renovate/.installed-$(RENOVATE_VERSION) ## before a release, run the bot recipe with real Renovate and Gitea (needs micromamba)
+	LOCKWARDEN_TEST_RENOVATE="$(RENOVATE_TOOLS)" $(BIN)/$(PYTEST) tests/end_to_end/project/test_renovate.py
 
 test-thorough: build/.optional-tools ## run all test variations and 100 times as many generated inputs (takes hours)
 	$(NEED_TEST_PROGRAMS)
@@ -126,9 +163,10 @@ problem-codes: $(VENV)/.installed ## regenerate docs/problem-codes.md and docs/p
 
 PIN := uv pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-header pyproject.toml
 
-requirements: ## update requirements/dev.txt and run.txt from pyproject.toml, and check for macOS wheels (needs uv)
+requirements: ## update requirements/dev.txt, run.txt and recipes.txt from pyproject.toml, and check for macOS wheels (needs uv)
 	$(PIN) --all-extras --group dev --output-file requirements/dev.txt
 	$(PIN) --group install --constraint requirements/dev.txt --output-file requirements/run.txt
+	$(filter-out pyproject.toml,$(PIN)) --group recipes --output-file requirements/recipes.txt
 	for arch in x86_64 aarch64; do \
 		uv pip install --quiet --dry-run --target build/macos --python-platform $$arch-apple-darwin \
 			--no-deps --require-hashes --only-binary :all: --requirement requirements/dev.txt || exit 1; \

@@ -1,9 +1,11 @@
-"""The action and the documented CI jobs are valid under the GitHub and GitLab schemas."""
+"""The action and the documented CI jobs are valid, and pass zizmor's security audit."""
 
 from __future__ import annotations
 
 import json
 import re
+import subprocess
+import sys
 import textwrap
 from dataclasses import replace
 from importlib import metadata
@@ -15,6 +17,7 @@ import yaml
 from end_to_end.ci_action import ACTION, CHECK_STEP, INSTALL_STEP, ROOT, Runner, Step
 from jsonschema.validators import validator_for
 
+ZIZMOR = Path(sys.executable).with_name("zizmor")
 YAML_BLOCK = re.compile(r"^ *```ya?ml\n(.*?)^ *```", re.DOTALL | re.MULTILINE)
 EXAMPLES = [
     textwrap.dedent(block).replace("<commit>", "a" * 40)
@@ -59,16 +62,6 @@ def test_github_examples_are_valid_and_use_existing_inputs() -> None:
             assert inputs.keys() <= yaml.safe_load(ACTION)["inputs"].keys()
 
 
-def test_gitlab_examples_are_valid() -> None:
-    assert GITLAB_EXAMPLES
-    for example in GITLAB_EXAMPLES:
-        assert find_schema_errors("gitlab-ci", yaml.safe_load(example)) == []
-
-
-def test_gitlab_schema_rejects_a_command_with_an_unquoted_colon() -> None:
-    assert find_schema_errors("gitlab-ci", yaml.safe_load("job:\n  script:\n    - pip install --only-binary :all: x"))
-
-
 def test_pull_request_target_example_checks_out_forks_read_only() -> None:
     workflows = [
         workflow for workflow in map(load_workflow, GITHUB_EXAMPLES) if "pull_request_target" in workflow["on"]
@@ -97,6 +90,7 @@ def test_action_starts_python_with_its_library_directory(step: Step, inherited: 
         python.parent.mkdir(parents=True)
         python.write_text(f'#!/bin/sh\necho "$LD_LIBRARY_PATH" >>"{log}"\n')
         python.chmod(0o755)
+    (tmp_path / "lockwarden/lib/python3.13/site-packages").mkdir(parents=True)
     environment = {"PATH": "/usr/bin:/bin", "LD_LIBRARY_PATH": ":".join(inherited)}
     runner = Runner(action=ROOT, checkout=tmp_path, temporary=tmp_path, environment=environment)
     assert step.environment["INTERPRETER"] == "${{ steps.python.outputs.python-path }}"
@@ -109,11 +103,33 @@ def test_action_starts_python_with_its_library_directory(step: Step, inherited: 
 
 def test_gitlab_examples_chain_no_commands() -> None:
     """`set -e` ignores a failure before `&&`, so the job would go on with an old installation."""
-    assert [example for example in GITLAB_EXAMPLES if "&&" in example] == []
+    jobs = [job for example in GITLAB_EXAMPLES for job in yaml.safe_load(example).values() if "script" in job]
+    assert jobs
+    assert [line for job in jobs for line in (*job["before_script"], *job["script"]) if "&&" in line] == []
 
 
-def test_read_only_workflows_do_not_keep_the_token_in_the_checkout() -> None:
-    for workflow in map(load_workflow, GITHUB_EXAMPLES):
-        if workflow.get("permissions", {}).get("contents") == "read":
-            for inputs in find_inputs(workflow, "actions/checkout@"):
-                assert inputs.get("persist-credentials") is False
+@pytest.mark.integration
+@pytest.mark.skipif(not ZIZMOR.exists(), reason="needs `make recipe-tools`")
+def test_zizmor_accepts_the_action_and_every_workflow(tmp_path: Path) -> None:
+    workflows = [example for example in GITHUB_EXAMPLES if "jobs:" in example]
+    assert workflows
+    for number, workflow in enumerate(workflows):
+        (tmp_path / f"example-{number}.yml").write_text(workflow)
+    files = [ROOT / "action.yml", *ROOT.glob(".github/workflows/*"), *tmp_path.glob("*.yml")]
+
+    result = subprocess.run(
+        [ZIZMOR, "--offline", "--no-config", "--strict-collection", *files],
+        env={"HOME": str(tmp_path)},
+        capture_output=True,
+        text=True,
+        timeout=120,
+    )
+
+    assert result.returncode == 0, result.stdout + result.stderr
+
+
+def test_jenkins_stage_skips_branch_builds_and_accepts_an_empty_report() -> None:
+    """Only a pull request has `CHANGE_TARGET`, and a change that affects no root has no test cases."""
+    (stage,) = re.findall(r"```groovy\n(.*?)```", (ROOT / "docs/ci.md").read_text(encoding="utf-8"), re.DOTALL)
+    assert "when { changeRequest() }" in stage
+    assert "allowEmptyResults: true" in stage

@@ -1,6 +1,5 @@
 """Run the documented CI, bot and pre-commit recipes, as written, on one ordinary repository."""
 
-import json
 import re
 import shlex
 from collections.abc import Iterator
@@ -33,8 +32,8 @@ def walk(node: object) -> Iterator[dict]:
 
 
 def list_check_commands() -> list[str]:
-    """Return the arguments of each `lockwarden check` in a code block."""
-    text = "\n".join(list_blocks("console|sh|yaml|groovy")).replace("\\\n", " ")
+    """Return the arguments of each `lockwarden check` in a code block. test_gitlab_job.py runs the GitLab job."""
+    text = "\n".join(list_blocks("console|sh|groovy")).replace("\\\n", " ")
     commands = re.findall(r"lockwarden (check [^\n']*)", text)
     return [re.sub(r"\s+", " ", command.replace("$CHANGE_TARGET", "main")) for command in commands]
 
@@ -76,8 +75,7 @@ def repository(project: Project, module_site) -> Project:
         }
     )
     project.commit()
-    for branch in ("main", "target"):
-        git(project.directory, "update-ref", f"refs/remotes/origin/{branch}", "HEAD")
+    git(project.directory, "update-ref", "refs/remotes/origin/main", "HEAD")
     return project
 
 
@@ -105,7 +103,7 @@ def stage(project: Project) -> None:
 
 
 def test_every_recipe_was_found() -> None:
-    assert (len(COMMANDS), len(ACTION_ARGUMENTS)) == (5, 2)
+    assert (len(COMMANDS), len(ACTION_ARGUMENTS)) == (4, 2)
     assert [hook["id"] for hook in DOCUMENTED_HOOKS] == ["lockwarden"]
 
 
@@ -140,22 +138,14 @@ def test_documented_hook(repository: Project) -> None:
         run_hook(repository, DOCUMENTED_HOOKS[0], expected)
 
 
-def test_bot_recipes_repair_a_bump(repository: Project) -> None:
-    (renovate,) = (json.loads(block) for block in list_blocks("json"))
-    commands = [
-        *renovate["postUpgradeTasks"]["commands"],
-        *re.findall(r"^lockwarden fix --recursive.*", DOCS, re.MULTILINE),
-    ]
-    assert len(commands) == 2
-    git(repository.directory, "update-ref", "refs/remotes/origin/main", "HEAD")
-    for command in commands:
-        git(repository.directory, "checkout", ".")
-        repository.write(
-            {"live/root.hcl": render_include("1.1.0"), f"mac/{LOCK_FILE}": repository.render("old", PLANTED_ZH)}
-        )
-        repository.lockwarden.run(*shlex.split(command)[1:], folder=repository.directory, expected=0)
-        assert repository.read_lock("live/app") == repository.render("new", constraints="1.1.0")
-        assert PLANTED_ZH not in repository.read_lock("mac")
+def test_repair_of_a_bot_branch(repository: Project) -> None:
+    (command,) = re.findall(r"^lockwarden (fix --recursive.*)", DOCS, re.MULTILINE)
+    repository.write(
+        {"live/root.hcl": render_include("1.1.0"), f"mac/{LOCK_FILE}": repository.render("old", PLANTED_ZH)}
+    )
+    repository.lockwarden.run(*shlex.split(command), folder=repository.directory, expected=0)
+    assert repository.read_lock("live/app") == repository.render("new", constraints="1.1.0")
+    assert PLANTED_ZH not in repository.read_lock("mac")
 
 
 @pytest.mark.parametrize("hook", ["lockwarden", "lockwarden-modules"])

@@ -1,0 +1,91 @@
+"""Run the manual's GitLab job with gitlab-ci-local's shell executor, including its installation."""
+
+import re
+import shutil
+import subprocess
+
+import pytest
+from end_to_end.ci_action import OFFLINE_PIP, ROOT
+from end_to_end.fix_project import LOCK_FILE, PLANTED_H1, Project
+from fakes.git_commands import git, prepare_repository
+
+PROGRAM = ROOT / "build/gitlab-ci-local/node_modules/.bin/gitlab-ci-local"
+
+pytestmark = [pytest.mark.integration, pytest.mark.skipif(not PROGRAM.exists(), reason="needs `make recipe-tools`")]
+
+(RECIPE,) = re.findall(r"## GitLab\n.*?```yaml\n(.*?)```", (ROOT / "docs/ci.md").read_text(encoding="utf-8"), re.DOTALL)
+MERGE_REQUEST = (
+    "--variable=CI_PIPELINE_SOURCE=merge_request_event",
+    "--variable=CI_MERGE_REQUEST_TARGET_BRANCH_NAME=trunk",
+)
+EXISTING_PIPELINE = f"""
+stages: [prepare, validate]
+default:
+  cache:
+    paths: [{LOCK_FILE}]
+init:
+  stage: prepare
+  script: git show origin/trunk:{LOCK_FILE} >{LOCK_FILE}
+  artifacts:
+    paths: [{LOCK_FILE}]
+"""
+"""Like `terraform init`, its job rewrites the lock file. It passes the result on in both ways."""
+
+
+@pytest.fixture(scope="module")
+def recipe(tmp_path_factory: pytest.TempPathFactory) -> str:
+    """The recipe, with its placeholders pointing to a commit of the code under test."""
+    source = tmp_path_factory.mktemp("source") / "lockwarden"
+    for name in ("cli", "core", "demo", "docs", "requirements", "src", "tui"):
+        shutil.copytree(ROOT / name, source / name, symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
+    for name in ("LICENSE", "README.md", "pyproject.toml"):
+        shutil.copy(ROOT / name, source)
+    prepare_repository(source)
+    git(source, "add", ".")
+    git(source, "commit", "--message=Release")
+    commit = git(source, "rev-parse", "HEAD").strip()
+    return re.sub(r"\bCOMMIT\b", commit, RECIPE).replace("https://example.com/lockwarden", str(source))
+
+
+def open_merge_request(project: Project, pipeline: str, lock_text: str) -> None:
+    # With an image, gitlab-ci-local sets CI_PROJECT_DIR to a path in the container, even for the shell executor.
+    project.write({".gitlab-ci.yml": re.sub(r"  image: .*\n", "", pipeline)})
+    project.commit()
+    git(project.directory, "branch", "trunk")
+    git(project.directory, "remote", "add", "origin", str(project.directory))
+    git(project.directory, "fetch", "origin")
+    project.lock_file.write_text(lock_text)
+    project.commit()
+
+
+def run_pipeline(project: Project, *arguments: str, expected: int = 0) -> str:
+    result = subprocess.run(
+        [PROGRAM, "--force-shell-executor", "--shell-isolation", "--no-artifacts-to-source", *arguments],
+        cwd=project.directory,
+        env={**project.lockwarden.environment, **OFFLINE_PIP, "PIP_COMPILE": "false"},
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=600,
+    )
+    assert result.returncode == expected, result.stdout + result.stderr
+    return result.stdout
+
+
+def test_upgrade_passes(project: Project, recipe: str) -> None:
+    open_merge_request(project, recipe, project.render("new"))
+    assert re.search(r"acme/widget +1.0.0 \S+ 1.1.0", run_pipeline(project, *MERGE_REQUEST))
+
+
+def test_earlier_job_in_custom_stages_cannot_hide_a_bad_hash(project: Project, recipe: str) -> None:
+    pipeline = EXISTING_PIPELINE + recipe.replace("stage: test", "stage: validate")
+    open_merge_request(project, pipeline, project.render("new", PLANTED_H1))
+    # The jobs run at the same time, so only an earlier pipeline is sure to have filled the cache.
+    run_pipeline(project, "init", *MERGE_REQUEST)
+    assert PLANTED_H1 in run_pipeline(project, *MERGE_REQUEST, expected=1)
+
+
+def test_branch_pipeline_runs_only_the_other_jobs(project: Project, recipe: str) -> None:
+    open_merge_request(project, recipe + "lint:\n  script: echo\n", project.render("new"))
+    log = run_pipeline(project, "--variable=CI_PIPELINE_SOURCE=push")
+    assert re.findall(r"PASS +(.*\S)", log) == ["lint"]
