@@ -9,7 +9,13 @@ from lockwarden.cli.commands.check import render_report
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.hook_base import find_hook_base
 from lockwarden.cli.shared.options import EDIT_REPORTS
-from lockwarden.cli.shared.output import print_skipped_paths, print_styled, write_stderr, write_stdout
+from lockwarden.cli.shared.output import (
+    is_stderr_captured_separately,
+    print_skipped_paths,
+    print_styled,
+    write_stderr,
+    write_stdout,
+)
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.report_files import ReportFile, parse_report_option
@@ -25,6 +31,7 @@ from lockwarden.core.git.model import PushSides
 from lockwarden.core.reports.model.edits import Edits
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.edit_diffs import format_diffs
+from lockwarden.core.reports.text.failure_reasons import render_failure_reasons
 from lockwarden.core.reports.text.report import join_escaped, render_hook_report, render_text_report
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
 from lockwarden.core.values.amounts import format_count
@@ -159,5 +166,8 @@ def _write_reports(run: RunResult, edits: Edits, output: Output, files: Sequence
         print_styled(render_text_report(on_stdout, every_hash=output.verbose, quiet=output.quiet))
     else:
         write_stdout(render_report(run, output.output_format, verbose=output.verbose, quiet=output.quiet))
+    # Renovate's failure comment quotes only stderr. pre-commit shows both streams.
+    if run.exit_code is not ExitCode.OK and not is_hook and is_stderr_captured_separately():
+        write_stderr(render_failure_reasons(on_stdout))
     for file in files:
         file.write(render_report(run, file.output_format, verbose=output.verbose))

@@ -167,6 +167,16 @@ def get_stderr_glyphs() -> GlyphSet:
     return select_glyph_set(_get_glyph_choice(), get_environ(), inspect_stream(sys.stderr))
 
 
+def is_stderr_captured_separately() -> bool:
+    """Return whether a program may show stderr without stdout."""
+    if sys.stderr is None or sys.stderr.isatty():
+        return False
+    try:
+        return not os.path.sameopenfile(sys.stdout.fileno(), sys.stderr.fileno())
+    except (AttributeError, OSError, ValueError):  # A stream is missing, is closed or has no file descriptor.
+        return True
+
+
 def is_interactive() -> bool:
     """Return whether stdin and stdout are both terminals."""
     streams = (sys.stdin, sys.stdout)

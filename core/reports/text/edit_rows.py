@@ -31,7 +31,6 @@ _MAX_NAMES: Final = 3
 _MAX_HOLDS: Final = 3
 _MAX_ROUTINE_ROWS: Final = 8
 """Further releases that only gained hashes are counted. A new version always has its own row."""
-_MAX_LINKS: Final = 3
 
 
 class EditRows:
@@ -144,9 +143,8 @@ class EditRows:
             yield f"Available beyond `--level`: {', '.join(sorted(names))}"
 
     def _find_link(self, release: ReleaseEdit) -> str:
-        has_few_rows = self._verbose or len(self._releases) <= _MAX_LINKS
         audit = release.providers[0][1].audit
-        if audit is None or not release.old_versions or not has_few_rows:
+        if audit is None or not release.old_versions:
             return ""
         return find_release_notes(audit)
 

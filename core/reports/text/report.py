@@ -30,6 +30,7 @@ if TYPE_CHECKING:
 MAX_SIZE: Final = 40_000_000
 """The approximate size limit in bytes."""
 _MAX_COLUMN_WIDTH: Final = 60
+_MAX_LINKS: Final = 3
 
 
 def render_text_report(
@@ -65,6 +66,12 @@ def render_hook_report(result: RunResult, *, quiet: bool = False, omit_load_prob
 
 
 def _shorten(report: Report, result: RunResult) -> Report:
+    # In text, each link takes a line of its own.
+    has_many_releases = result.edits is not None and len(result.edits.group_by_release()) > _MAX_LINKS
+    if has_many_releases and report.edits is not None:
+        items = tuple(replace(item, link="") for item in report.edits.items)
+        report = replace(report, edits=replace(report.edits, items=items))
+
     codes = {diagnostic.code for diagnostic in report.diagnostics}
     if codes.isdisjoint({ProblemCode.MERGED_RULES_USED, ProblemCode.ROOTS_WILL_FAIL}):
         return report
