@@ -57,6 +57,12 @@ def is_outage(code: ProblemCode | None, status: int | None) -> bool:
     return code in _NO_RESPONSE_CODES or code in _NO_ACCESS_CODES or status in _OUTAGE_STATUSES
 
 
+def is_module_outage(code: ProblemCode | None, status: int | None) -> bool:
+    """Access is often granted per module, and a refusal lasts. It holds back only the roots that call the module."""
+    is_refused_by_host = status in (401, 403) and code is not ProblemCode.PROXY_REFUSED
+    return is_outage(code, status) and not is_refused_by_host
+
+
 class Cause(Struct, frozen=True, kw_only=True):
     """The identity of a failure. Reports group failures with equal causes, so no field may contain prose."""
 

@@ -165,8 +165,19 @@ class _Selector:
         could_stay = self.may_allow(self.previous.version) and not self._is_denied(self.previous)
         if version < self.previous.version and could_stay:
             raise build_downgrade_error(self._address, self.previous.version, version)
+        if version != self.previous.version and could_stay:
+            self._require_modules(version)
         self._require_recorded_bounds(self.previous, version)
         return version
+
+    def _require_modules(self, version: Version) -> None:
+        """The check of this root cannot pass, so an optional upgrade would block the other roots' pull request."""
+        is_module_missing = self._target.requires_modules and self._target.has_failed_download
+        if self._upgrade is not None and is_module_missing:
+            raise FixIncompleteError(
+                f"a module that could not be downloaded may forbid version {version}",
+                hint="restore access to the module, then try again",
+            )
 
     def _list_allowed(self, versions: Iterable[Version], level: Level = Level.MAJOR) -> list[Version]:
         candidates = list_candidates(versions, self._start, level=level, terms=self._readable.terms)

@@ -68,7 +68,7 @@ class CallFailure(Struct, frozen=True, kw_only=True):
     """The HTTP status, if there was a response."""
     is_host_down: bool = False
     is_outage: bool = False
-    """Whether the host did not respond or refused access."""
+    """Whether the host was unavailable. A refusal to serve the module is not an outage."""
 
 
 class MountedFiles:

@@ -6,7 +6,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import is_outage
+from lockwarden.core.evidence.causes import is_module_outage
 from lockwarden.core.git.errors import extract_git_message
 from lockwarden.core.git.process import GitOutput
 from lockwarden.core.modules.model.resolution import Unresolved
@@ -27,19 +27,30 @@ _HOST_FAILURES: Final = (
 )
 """Messages of Git and SSH that concern a host, not one repository. Git has no exit codes for these."""
 _INTERRUPTIONS: Final = (
+    "broken pipe",
+    "closed by remote host",
     "connection closed",
     "connection reset",
+    "curl_result = ",
     "early eof",
-    "empty reply",
-    "gnutls",
-    "operation too slow",
+    "hung up",
+    "not responding",
     "rpc failed; curl",
-    "ssl_connect",
-    "ssl_read",
     "timed out",
-    "transfer closed",
+    "unable to access 'http",
+    "unable to get pack",
+    "unexpected disconnect",
 )
-"""Messages about a connection that broke or stalled. The next one may work."""
+"""Messages about a connection that broke or stalled. Git puts its own words before curl's, which vary too much."""
+_LASTING_FAILURES: Final = (
+    "' not found",
+    "not our ref",
+    "permission denied (",
+    'protocol "',
+    "redirects followed",
+    "repository not found",
+)
+"""The host has responded, although Git may add a message about the connection."""
 _SSH_FAILURE: Final = re.compile(r"ssh: |kex_exchange|Host key verification failed|\S+: Permission denied \(")
 _HTTP_STATUS: Final = re.compile(r"returned error: (\d{3})")
 _LOGIN_FAILURES: Final = ("could not read username", "could not read password", "authentication failed")
@@ -76,7 +87,8 @@ def describe_git_failure(
 
     `scoping_hint` is set if a login that names no host was withheld.
     """
-    stderr = result.stderr.lower()
+    # A repository's name, such as `terraform-aws-certificate`, must not match a message.
+    stderr = re.sub(r"://[^'\s]*", "://", result.stderr.lower())
     status = find_http_status(result)
     if any(marker in stderr for marker in _LOGIN_FAILURES):
         status, hint = 401, _LOGIN_HINT
@@ -85,14 +97,21 @@ def describe_git_failure(
     if ignored:
         hint = f"Lockwarden ignored {', '.join(sorted(ignored))}. Use files and programs outside the working tree"
     is_unreachable = any(marker in stderr for marker in _HOST_FAILURES)
-    is_interrupted = any(marker in stderr for marker in _INTERRUPTIONS)
     return Unresolved(
         reason=f"git could not {operation}: {_extract_message(result, environ)}",
         hint=hint,
         unreachable=is_unreachable,
-        is_outage=is_unreachable or is_interrupted or is_outage(None, status),
+        is_outage=_is_outage(stderr, status),
         status=status,
     )
+
+
+def _is_outage(stderr: str, status: int | None) -> bool:
+    if status is not None:
+        return is_module_outage(None, status)
+    if any(marker in stderr for marker in _LASTING_FAILURES):
+        return False
+    return any(marker in stderr for marker in (*_HOST_FAILURES, *_INTERRUPTIONS))
 
 
 def describe_git_error(error: GitError | ToolError, timeout_hint: str) -> Unresolved:

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.causes import is_outage
+from lockwarden.core.evidence.causes import is_module_outage
 from lockwarden.core.modules.model.oci_sources import OciModuleSource
 from lockwarden.core.modules.model.resolution import (
     ArchiveUrl,
@@ -74,7 +74,7 @@ async def _attempt(operation: Callable[[], Awaitable[_Result]], host: str) -> _R
             unreachable=error.code in _HOST_FAILURES and error.host == host,  # Not the target of a redirect.
             host=error.host or host,
             status=error.status,
-            is_outage=is_outage(error.code, error.status),
+            is_outage=is_module_outage(error.code, error.status),
         )
     return replace(result, host=host) if isinstance(result, Unresolved) else result
 

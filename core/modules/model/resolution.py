@@ -92,7 +92,7 @@ class Unresolved(Struct, frozen=True, kw_only=True):
     status: int | None = None
     """The HTTP status of the failed request, if known."""
     is_outage: bool = False
-    """Whether the host did not respond or refused access."""
+    """Whether the host was unavailable. A refusal to serve the module is not an outage."""
 
 
 def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:

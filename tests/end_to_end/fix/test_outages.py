@@ -31,7 +31,7 @@ def test_registry(project: Project, pattern: str, status: int) -> None:
 def test_module(project: Project, status: int) -> None:
     project.require("", render_call(f"https://{MODULE_HOST}/net.zip"))
     fail_requests(project, project.publish("old", "new"), MODULE_HOST, status)
-    assert reports_outage(project, expected=3) is (status != 404)
+    assert reports_outage(project, expected=3) is (status in (429, 503))
 
 
 @pytest.mark.parametrize("status", STATUSES)
@@ -60,7 +60,18 @@ def test_available_registry(project: Project, release: str, code: int) -> None:
         ("Could not resolve host: git.example.test", True),
         ("Recv failure: Connection reset by peer", True),
         ("The requested URL returned error: 502", True),
-        ("Authentication failed for 'https://git.example.test/net/'", True),
+        ("unable to access 'https://git.example.test/': Proxy CONNECT aborted", True),
+        ("unable to access 'https://git.example.test/': Empty reply from server", True),
+        ("unable to access 'https://git.example.test/': HTTP/2 stream 1 was not closed cleanly", True),
+        ("unable to access 'https://git.example.test/': CONNECT tunnel failed, response 403", True),
+        ("unable to access 'https://git.example.test/': Maximum (20) redirects followed", False),
+        ("unable to access 'https://git.example.test/': The requested URL returned error: 403", False),
+        ("the remote end hung up unexpectedly", True),
+        ("Connection to git.example.test closed by remote host.", True),
+        ("RPC failed; HTTP 403 curl 22 The requested URL returned error: 403\nthe remote end hung up", False),
+        ("git upload-pack: not our ref 1234\nthe remote end hung up unexpectedly", False),
+        ("git@git.example.test: Permission denied (publickey).", False),
+        ("Authentication failed for 'https://git.example.test/net/'", False),
         ("repository 'https://git.example.test/net/' not found", False),
         ("couldn't find remote ref v9", False),
     ],
@@ -68,6 +79,35 @@ def test_available_registry(project: Project, release: str, code: int) -> None:
 def test_git_module(message: str, is_outage: bool) -> None:
     output = GitOutput(exit_code=128, stdout=b"", stderr=f"fatal: {message}")
     assert describe_git_failure(output, "fetch", "", environ={}, ignored=(), scoping_hint="").is_outage is is_outage
+
+
+@pytest.mark.parametrize(
+    ("constraint", "arguments", "version"),
+    [
+        ("", ("--all", "--fetch-modules"), "1.0.0"),
+        ("", ("--all",), "1.1.0"),
+        ("", ("acme/widget=1.1.0", "--fetch-modules"), "1.1.0"),
+        (">= 1.1", ("--all", "--fetch-modules"), "1.1.0"),
+    ],
+)
+def test_required_module_holds_only_an_optional_upgrade(
+    project: Project, constraint: str, arguments, version: str
+) -> None:
+    project.require(constraint, render_call(f"https://{MODULE_HOST}/net.zip"))
+    fail_requests(project, project.publish("old", "new"), MODULE_HOST, 403)
+    project.run("upgrade", *arguments, expected=None)
+    assert f'= "{version}"' in project.lock_file.read_text()
+
+
+def test_repository_name_does_not_make_its_host_unreachable() -> None:
+    message = "fatal: unable to access 'https://git.example.test/certificate/': The requested URL returned error: 403"
+    output = GitOutput(exit_code=128, stdout=b"", stderr=message)
+    assert not describe_git_failure(output, "fetch", "", environ={}, ignored=(), scoping_hint="").unreachable
+
+
+def test_proxy_that_refuses_a_module_host(project: Project) -> None:
+    project.require("", render_call("https://blocked.invalid/net.zip"))
+    assert reports_outage(project, expected=3) is True
 
 
 def test_clean_upgrade_does_not_hide_an_unavailable_old_release(project: Project) -> None:

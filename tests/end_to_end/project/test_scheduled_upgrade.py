@@ -149,6 +149,20 @@ def test_refusal_does_not_hide_an_outage(project: Project, job: UpgradeJob, key_
         assert job.read_pull_request() == proposed, f"{pattern}\n{log}"
 
 
+def test_forbidden_module_holds_only_its_roots(project: Project, job: UpgradeJob) -> None:
+    fail_requests(project, publish(project, "new", "new gadget"), MODULE_HOST, status=403)
+    job.run(expected=3)
+    assert read_versions(job) == ["1.1.0", "1.1.0", "1.0.0"]
+    assert "403" in job.body.read_text()
+    check_pull_request(job)
+
+    # The held root may still have an upgrade, so the job must not close the pull request.
+    proposed = job.read_pull_request()
+    fail_requests(project, publish(project, "new gadget"), MODULE_HOST, status=403)
+    job.run(expected=3)
+    assert job.read_pull_request() == proposed
+
+
 def test_failures_leave_the_pull_request_unchanged(project: Project, job: UpgradeJob) -> None:
     publish(project, "new")
     job.run()
