@@ -59,7 +59,7 @@ def is_outage(code: ProblemCode | None, status: int | None) -> bool:
 
 def is_module_outage(code: ProblemCode | None, status: int | None) -> bool:
     """Access is often granted per module, and a refusal lasts. It holds back only the roots that call the module."""
-    is_refused_by_host = status in (401, 403) and code is not ProblemCode.PROXY_REFUSED
+    is_refused_by_host = status in (401, 403)
     return is_outage(code, status) and not is_refused_by_host
 
 
