@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, ProviderInstallation
-from lockwarden.core.git.untrusted_paths import UntrustedPaths
+from lockwarden.core.git.untrusted_paths import UntrustedPaths, remove_untrusted_programs
 from lockwarden.core.http.transport.client_certificates import CLIENT_CERT_VARIABLE, CLIENT_KEY_VARIABLE
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.errors import InputError
@@ -37,7 +37,6 @@ _TLS_VARIABLES: Final = (
     CLIENT_KEY_VARIABLE,
 )
 """Variables that select trusted CAs and the client certificate."""
-_GIT_HOMES: Final = ("HOME", "XDG_CONFIG_HOME")
 
 
 def sanitize_environment(environ: Mapping[str, str], directory: str, untrusted: UntrustedPaths) -> dict[str, str]:
@@ -49,20 +48,7 @@ def sanitize_environment(environ: Mapping[str, str], directory: str, untrusted: 
         for text in _split_paths(environ.get(name, ""), name):
             if untrusted.locate(text or ".", directory) is not None:
                 raise _build_variable_error(name, text)
-    sanitized = dict(environ)
-    if "PATH" in sanitized:
-        sanitized["PATH"] = os.pathsep.join(
-            entry for entry in sanitized["PATH"].split(os.pathsep) if untrusted.locate(entry or ".", directory) is None
-        )
-    global_config = sanitized.get("GIT_CONFIG_GLOBAL")
-    config_variables = _GIT_HOMES if global_config is None else ("GIT_CONFIG_GLOBAL",)
-    if any(
-        sanitized.get(name) and untrusted.locate(sanitized[name], directory) is not None for name in config_variables
-    ):
-        sanitized["GIT_CONFIG_GLOBAL"] = os.devnull
-    if (system := sanitized.get("GIT_CONFIG_SYSTEM")) and untrusted.locate(system, directory) is not None:
-        sanitized["GIT_CONFIG_NOSYSTEM"] = "1"
-    return sanitized
+    return remove_untrusted_programs(environ, directory, untrusted)
 
 
 def check_user_site(site_dir: str, directory: str, untrusted: UntrustedPaths) -> None:

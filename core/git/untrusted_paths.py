@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path, PurePath
 from typing import Final
 
@@ -61,6 +61,25 @@ class UntrustedPaths(Struct, frozen=True):
 
 NO_UNTRUSTED_PATHS: Final = UntrustedPaths()
 """Used when no change is under review."""
+_GIT_HOMES: Final = ("HOME", "XDG_CONFIG_HOME")
+
+
+def remove_untrusted_programs(environ: Mapping[str, str], directory: str, untrusted: UntrustedPaths) -> dict[str, str]:
+    """Return the environment without untrusted PATH entries and Git configuration."""
+    sanitized = dict(environ)
+    if "PATH" in sanitized:
+        sanitized["PATH"] = os.pathsep.join(
+            entry for entry in sanitized["PATH"].split(os.pathsep) if untrusted.locate(entry or ".", directory) is None
+        )
+    global_config = sanitized.get("GIT_CONFIG_GLOBAL")
+    config_variables = _GIT_HOMES if global_config is None else ("GIT_CONFIG_GLOBAL",)
+    if any(
+        sanitized.get(name) and untrusted.locate(sanitized[name], directory) is not None for name in config_variables
+    ):
+        sanitized["GIT_CONFIG_GLOBAL"] = os.devnull
+    if (system := sanitized.get("GIT_CONFIG_SYSTEM")) and untrusted.locate(system, directory) is not None:
+        sanitized["GIT_CONFIG_NOSYSTEM"] = "1"
+    return sanitized
 
 
 def _iter_nested_working_trees(top: Path) -> Iterator[Path]:

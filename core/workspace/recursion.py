@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from lockwarden.core.git.paths import find_git_root
+from lockwarden.core.git.untrusted_paths import UntrustedPaths, remove_untrusted_programs
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.environment import get_environ
 from lockwarden.core.system.lock_file_search import FoundLockFile, walk_lock_files
@@ -69,7 +70,7 @@ def may_be_unrecognised_root(top: Path) -> bool:
     """Return whether a directory's own `.tf` files need providers, but have no sign of being run."""
     if not _has_terraform_files(str(top)):
         return False
-    required = RepositoryModel(get_environ(), None).inspect(resolve_path(top))
+    required = RepositoryModel(_build_environment(top), None).inspect(resolve_path(top))
     return bool(required.requirements) and not required.has_state and not required.configures_providers
 
 
@@ -78,7 +79,7 @@ def is_repository_top(directory: Path) -> bool:
 
 
 def count_roots_below(top: Path) -> int:
-    return len(list_roots_below(top, RepositoryModel(get_environ(), None), partial(_select_ignored, top)))
+    return len(list_roots_below(top, RepositoryModel(_build_environment(top), None), partial(_select_ignored, top)))
 
 
 def _is_named_root(path: str) -> bool:
@@ -119,7 +120,12 @@ def _tracks_lock_file(top: Path) -> bool:
 def _open_repository(top: Path) -> "Repository":
     from lockwarden.core.git.repository import open_repository  # Only needed at the top of a repository.
 
-    return open_repository(resolve_path(top), get_environ())
+    return open_repository(resolve_path(top), _build_environment(top))
+
+
+def _build_environment(top: Path) -> dict[str, str]:
+    """This module runs Git before the guards of `--base` apply, so it never trusts the working tree."""
+    return remove_untrusted_programs(get_environ(), str(Path.cwd()), UntrustedPaths.from_paths([str(top)]))
 
 
 def _stands_for_subdirectories(path: str, without_lock_file: WithoutLockFile) -> bool:
