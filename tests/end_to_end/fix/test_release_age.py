@@ -35,7 +35,9 @@ def exempt(version: str) -> str:
 
 
 def format_date(age: float | str | None) -> str | None:
-    return (NOW - timedelta(days=age)).strftime("%Y-%m-%dT%H:%M:%SZ") if isinstance(age, int | float) else age
+    if isinstance(age, int | float):
+        return (datetime.now(UTC) - timedelta(days=age)).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return age
 
 
 def serve_dates(project: Project, response: Response) -> None:
@@ -90,7 +92,7 @@ class TestCheck:
         project.releases["old"] = backdated
         project.lock_file.write_text(project.render("old"))
         write_policy(project)
-        publish(project, old=1)
+        publish(project, old=f"{NOW - timedelta(days=1):%Y-%m-%dT%H:%M:%SZ}")
         output = project.check(expected=1).out
         assert list_codes(output) == ["release-too-new"]
         assert f"{NOW + timedelta(days=6):%Y-%m-%d}" in output
