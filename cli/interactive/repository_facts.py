@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from functools import partial
 
 from msgspec.structs import replace
@@ -16,6 +17,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.review import Review, SelectPackages
 from lockwarden.core.tfconfig.downloads import DownloadedModules
+from lockwarden.core.values.errors import UnknownRevisionError
 
 
 class RepositoryOnDisk:
@@ -61,7 +63,8 @@ class RepositoryOnDisk:
         if any(review.adds_hashes for review in reviews):
             from lockwarden.core.commands.added_replacements import warn_about_replacements
 
-            files = await warn_about_replacements(files, finder.with_base(base or "HEAD"), options, self._runtime)
+            with suppress(UnknownRevisionError):  # There is no commit yet.
+                files = await warn_about_replacements(files, finder.with_base(base or "HEAD"), options, self._runtime)
         return [file.review for file in files if file.review is not None]
 
     def _choose(self, sources: tuple[SourceSpec, ...]) -> AuditOptions:

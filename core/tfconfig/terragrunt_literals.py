@@ -11,7 +11,7 @@ from lockwarden.core.tfconfig.lexer import ConfigScanner
 from lockwarden.core.tfconfig.syntax import Block, Body, UnreadableProblem
 
 _PLACEHOLDER: Final = "lockwarden_interpolation"
-_PLACEHOLDER_LINE: Final = re.compile(rf"^(?:[ \t]*+{_PLACEHOLDER})++[ \t\r]*+$", re.MULTILINE)
+_PLACEHOLDER_LINE: Final = re.compile(rf"^(?>[ \t]*+{_PLACEHOLDER})++[ \t\r]*+$", re.MULTILINE)
 """Such a line inserts whole arguments or blocks, and a name alone would be a syntax error."""
 
 

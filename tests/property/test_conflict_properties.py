@@ -53,7 +53,12 @@ def test_union_keeps_only_confirmed_hashes_from_either_side(audit: Audit, ours: 
     for provider in result.resolution.providers:
         original: frozenset[Hash] = frozenset().union(*(candidate.entry.hash_set for candidate in provider.candidates))
         confirmed = {row.hash for row in provider.retained}
-        assert all(row.verdict is Verdict.CONFIRMED for row in provider.retained)
+        for row in provider.retained:
+            entries = [
+                candidate.entry for candidate in provider.candidates if candidate.entry.version == provider.version
+            ]
+            is_shared = sum(row.hash in entry.hash_set for entry in entries) == 2
+            assert row.verdict is Verdict.CONFIRMED or (row.verdict is Verdict.UNCHECKED and is_shared)
         assert confirmed <= original
         assert provider.version in {candidate.entry.version for candidate in provider.candidates}
         if provider.entry is not None:

@@ -237,7 +237,7 @@ _STORIES = (
         "a promotion does not lock a republished package",
         promise=8,
         setup=SetUp(),
-        steps=[Step("bump by upgrade", in_one_root=True), Step("promotion", is_replaced=True, is_bot=True)],
+        steps=[Step("bump by init -upgrade and lock"), Step("promotion", is_replaced=True, is_bot=True)],
     ),
     Story(
         "lock does not add a mirror's swapped package",

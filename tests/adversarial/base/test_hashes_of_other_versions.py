@@ -103,9 +103,9 @@ def test_old_hashes_are_detected_from_cache(scene: Scene, parties: Parties) -> N
         assert f"4 of 4 hashes belong to 1.0.0, as seen on {HOST.partition(':')[0]}" in detail
         reasons = [row["reasons"][0] for row in result.provider("widget")["hashes"] if row["locked"]]
         assert all(reason.startswith("this hash belongs to version 1.0.0, as ") for reason in reasons)
-    # With --no-cache or --fresh, earlier runs are ignored.
-    for flags, code in (("--offline --no-cache", 3), ("--offline --fresh", 3), (" ".join((*BOTH, "--fresh")), 1)):
-        assert "hashes-of-another-version" not in scene.check(*flags.split(), expected=code).codes("widget")
+    # --no-cache ignores earlier runs, but --fresh does not.
+    assert "hashes-of-another-version" not in scene.check("--offline", "--no-cache", expected=3).codes("widget")
+    assert "hashes-of-another-version" in scene.check(*BOTH, "--fresh", expected=1).codes("widget")
     # Correct hashes are not reported, and neither are old hashes once the cache is cleared.
     scene.lock(entry(new))
     assert scene.check("--offline", expected=3).codes("widget") == set()

@@ -61,7 +61,7 @@ TASKS: Final = (
     task("[2 Diff]", "unsaved", back=("esc",)),
     task("wrote ", w="Writing "),
     task("reverted the write", z="Reverts the last write", back=("z",)),
-    task("wrote .lockwarden/approvals.hcl", R="Record an approval", enter2="Adds one approval"),
+    task("wrote .lockwarden/approvals.hcl", R="Record an approval", enter="Adds one approval"),
     task(
         "wrote ",
         s="Sources",
