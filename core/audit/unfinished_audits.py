@@ -26,7 +26,7 @@ class Interruption(Struct, frozen=True, kw_only=True):
         return cls(
             code=ProblemCode.AUDIT_OUT_OF_TIME,
             detail=f"not checked because the audit timed out after {_describe_time_limit(limits)}",
-            hint=Hint("increase `--timeout`", Action.RAISE_TIMEOUT),
+            hint=Hint(_suggest_more_time(limits), Action.RAISE_TIMEOUT),
         )
 
     def skip_source(self, source: SourceRef) -> SourceResult:
@@ -57,7 +57,8 @@ def report_timeout(release: str, limits: AuditLimits, unresponsive_sources: Sequ
         severity=Severity.WARNING,
         message=f"the audit of {release} timed out after {time_limit} and is incomplete{unresponsive}",
         hint=Hint(
-            "increase `--timeout`, or find out why the registry or mirror is slow", Action.RAISE_TIMEOUT_OR_INVESTIGATE
+            f"{_suggest_more_time(limits)}, or find out why the registry or mirror is slow",
+            Action.RAISE_TIMEOUT_OR_INVESTIGATE,
         ),
     )
 
@@ -66,3 +67,9 @@ def _describe_time_limit(limits: AuditLimits) -> str:
     if limits.package_seconds:
         return f"{format_seconds(limits.package_seconds)} per package"
     return format_seconds(limits.seconds)
+
+
+def _suggest_more_time(limits: AuditLimits) -> str:
+    if limits.package_seconds:
+        return "set `--timeout` to the time that all of the release's packages need together"
+    return "increase `--timeout`"
