@@ -48,11 +48,13 @@ def is_fault_of_default_branch(provider: ProviderReview, review: Review, context
 
 
 def _has_planted_hash(provider: ProviderReview, context: ReviewContext) -> bool:
-    """Return whether a hash is rejected although its release is intact, and no approval of it has expired."""
+    """Return whether a hash is rejected, and no withdrawal, replacement or expired approval can explain that."""
     rejected = [row.hash for row in provider.rows if row.is_blocking]
-    has_confirmed_package = any(row.verdict is Verdict.CONFIRMED and row.platforms for row in provider.rows)
-    has_new_checksum = any(row.verdict is Verdict.NEW and row.hash.scheme == ZH for row in provider.rows)
-    is_replaced = has_new_checksum and any(hash_.scheme == ZH for hash_ in rejected)
-    if is_replaced or not has_confirmed_package:
+    confirmed = {platform for row in provider.rows if row.verdict is Verdict.CONFIRMED for platform in row.platforms}
+    unlocked = {platform for row in provider.rows if row.verdict is Verdict.NEW for platform in row.platforms}
+    has_trusted_package = bool(confirmed | unlocked)
+    # A replacement leaves an old checksum behind, and a package that matches no locked hash.
+    may_be_replaced = bool(unlocked - confirmed) and any(hash_.scheme == ZH for hash_ in rejected)
+    if may_be_replaced or not has_trusted_package:
         return False
     return not all(context.find_expired_approval(provider.entry, hash_, frozenset()) for hash_ in rejected)

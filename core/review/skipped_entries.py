@@ -103,14 +103,15 @@ def skip_inherited_entries(review: Review) -> Review:
 def _report_inherited_fault(provider: ProviderReview) -> Problem:
     causes = [problem.message for problem in provider.problems if problem.severity is Severity.ERROR]
     if rejected := sum(row.is_blocking for row in provider.rows):
-        causes.append(f"no trusted source confirms {format_count(rejected, 'locked hash', 'locked hashes')}")
+        hashes = format_count(rejected, "locked hash", "locked hashes")
+        causes.append(f"no trusted source confirms {hashes}, but `init` will accept a matching package")
     cause = next(iter(causes), "its hashes could not be verified")
     return Problem(
         code=ProblemCode.MERGED_ENTRY_SKIPPED,
         severity=Severity.WARNING,
         message=f"{provider.address} {provider.entry.version}, from the default branch, fails the check: {cause}",
         details=(cause,),
-        hint="repair this entry on the default branch, then merge that branch again",
+        hint="run `lockwarden check` in this root for the details. Repair the entry on the default branch",
         subject=str(provider.address),
     )
 

@@ -1,7 +1,7 @@
 """A release goes bad after the default branch has locked it. Other branches must still be able to merge and push."""
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
+from builders.versioned_releases import LOCK_FILE, PLATFORMS
 from end_to_end.fix.hook_histories import History
 from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, Project, drop_zh
 
@@ -73,13 +73,16 @@ def test_entry_that_does_not_come_from_main_blocks(project: Project, steps: tupl
     assert "merged-entry-skipped" not in codes
 
 
-@pytest.mark.parametrize("planted", [PLANTED_ZH, PLANTED_H1])
-def test_planted_hash_blocks(project: Project, planted: str) -> None:
+@pytest.mark.parametrize("case", ["extra zh", "only a foreign h1", "every h1 and a foreign zh"])
+def test_planted_hash_blocks(project: Project, case: str) -> None:
     history = History(project, "none")
-    text = project.render("new", planted)
-    if planted == PLANTED_H1:
-        text = drop_zh(text)  # Checksums that were never locked are no sign of a replaced release.
-    project.write({f"prod/{LOCK_FILE}": text})
+    every_h1 = drop_zh(project.render("new", PLANTED_H1, platforms=PLATFORMS))
+    texts = {
+        "extra zh": project.render("new", PLANTED_ZH),
+        "only a foreign h1": drop_zh(project.render("new", PLANTED_H1, platforms=())),
+        "every h1 and a foreign zh": every_h1.replace(PLANTED_H1, PLANTED_ZH),
+    }
+    project.write({f"prod/{LOCK_FILE}": texts[case]})
     history.play("commit the note", "git push origin main", *PUSHED_WORK, MERGE)
     assert history.run_hook(PUSH).code == 1
 
