@@ -58,9 +58,8 @@ def is_outage(code: ProblemCode | None, status: int | None) -> bool:
 
 
 def is_module_outage(code: ProblemCode | None, status: int | None) -> bool:
-    """Access is often granted per module, and a refusal lasts. It holds back only the roots that call the module."""
-    is_refused_by_host = status in (401, 403)
-    return is_outage(code, status) and not is_refused_by_host
+    """HTTP 403 is often a lasting refusal of one module. HTTP 401, as for an expired token, concerns the whole host."""
+    return is_outage(code, status) and status != 403
 
 
 class Cause(Struct, frozen=True, kw_only=True):

@@ -171,7 +171,7 @@ class _Selector:
         return version
 
     def _require_modules(self, version: Version) -> None:
-        """The check of this root cannot pass, so an optional upgrade would block the other roots' pull request."""
+        """The user asked for the modules' constraints, so an optional upgrade must not rely on the recorded ones."""
         is_module_missing = self._target.requires_modules and self._target.has_failed_download
         if self._upgrade is not None and is_module_missing:
             raise FixIncompleteError(

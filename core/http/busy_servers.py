@@ -43,6 +43,7 @@ async def build_server_retry(
         if is_rate_limited(status, reply.response.headers)
         else "the server is overloaded or failing. Try again later",
     ).with_response(status=status, host=get_url_host(reply.url), server_message=server_message)
+    error.is_rate_limit = is_rate_limited(status, reply.response.headers)
     return Retry(error=error, after=None if delay is None else min(delay, MAX_RETRY_DELAY))
 
 

@@ -50,6 +50,7 @@ class RetryBudget:
             f"{error.message} ({self.attempts} attempts)", stage=error.stage, hint=error.hint, code=error.code
         )
         final.__cause__ = error.__cause__
+        final.is_rate_limit = error.is_rate_limit
         return final.with_response(status=error.status, host=error.host, server_message=error.server_message)
 
 

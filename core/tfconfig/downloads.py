@@ -68,7 +68,7 @@ class CallFailure(Struct, frozen=True, kw_only=True):
     """The HTTP status, if there was a response."""
     is_host_down: bool = False
     is_outage: bool = False
-    """Whether the host was unavailable. A refusal to serve the module is not an outage."""
+    """Whether the host was unavailable or rejected the login. HTTP 403 is an outage only as a rate limit."""
 
 
 class MountedFiles:

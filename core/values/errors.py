@@ -179,6 +179,7 @@ class SourceError(LockwardenError):
         """The problem code to report, or None if this error is never reported as a problem."""
         self.host = ""
         self.status: int | None = None
+        self.is_rate_limit = False
         self.server_message = ""
         """The server's own error text, which `message` quotes."""
 

@@ -45,7 +45,6 @@ _INTERRUPTIONS: Final = (
 _LASTING_FAILURES: Final = (
     "' not found",
     "not our ref",
-    "permission denied (",
     'protocol "',
     "redirects followed",
     "repository not found",

@@ -74,7 +74,7 @@ async def _attempt(operation: Callable[[], Awaitable[_Result]], host: str) -> _R
             unreachable=error.code in _HOST_FAILURES and error.host == host,  # Not the target of a redirect.
             host=error.host or host,
             status=error.status,
-            is_outage=is_module_outage(error.code, error.status),
+            is_outage=error.is_rate_limit or is_module_outage(error.code, error.status),
         )
     return replace(result, host=host) if isinstance(result, Unresolved) else result
 

@@ -21,6 +21,7 @@ from lockwarden.core.http.access_hints import (
 from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
+from lockwarden.core.http.retries import is_rate_limited
 from lockwarden.core.http.server_messages import drop_generic_not_found, quote_server_message
 from lockwarden.core.modules.model.indirection import (
     TERRAFORM_GET_HEADER,
@@ -190,6 +191,7 @@ def _check_status(document: HttpDocument, host: Hostname, statuses: set[int]) ->
         hint += f". To set a new token, {get_credentials_hint(host)}"
     error_type = NoAnswerError if is_denied or document.status >= 500 else BadAnswerError
     error = error_type(message, stage=Stage.METADATA, code=ProblemCode.HTTP_STATUS, hint=hint)
+    error.is_rate_limit = is_rate_limited(document.status, document.headers)
     raise error.with_response(status=document.status, host=host.ascii)
 
 

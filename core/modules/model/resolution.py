@@ -92,7 +92,7 @@ class Unresolved(Struct, frozen=True, kw_only=True):
     status: int | None = None
     """The HTTP status of the failed request, if known."""
     is_outage: bool = False
-    """Whether the host was unavailable. A refusal to serve the module is not an outage."""
+    """Whether the host was unavailable or rejected the login. HTTP 403 is an outage only as a rate limit."""
 
 
 def build_git_request(source: RemoteSource) -> GitRepository | Unresolved:

@@ -134,10 +134,10 @@ class EditsJson(Struct, frozen=True, kw_only=True):
     only_named_providers: bool
     """Whether other providers, and the lock files that have only those, were left out without being checked."""
     outage: bool = False
-    """Whether an unavailable host, or a provider source that refused access, may have changed the result.
+    """Whether a registry, mirror or module host that did not respond, or refused access, may have changed the result.
 
     Examples are a timeout and HTTP 401, 403, 429 or 5xx. HTTP 404 and an unreadable configuration are not outages.
-    Nor is a refusal to serve a module, which concerns only the roots that call it.
+    Nor is a module's HTTP 403, unless it is a rate limit.
     """
 
     @classmethod

@@ -11,6 +11,7 @@ from end_to_end.remote_modules import MODULE_HOST, render_call
 
 from lockwarden.core.git.process import GitOutput
 from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure
+from lockwarden.demo.world import Response
 
 STATUSES = [pytest.param(status, marks=pytest.mark.integration) for status in (401, 404, 429, 503)]
 
@@ -31,7 +32,7 @@ def test_registry(project: Project, pattern: str, status: int) -> None:
 def test_module(project: Project, status: int) -> None:
     project.require("", render_call(f"https://{MODULE_HOST}/net.zip"))
     fail_requests(project, project.publish("old", "new"), MODULE_HOST, status)
-    assert reports_outage(project, expected=3) is (status in (429, 503))
+    assert reports_outage(project, expected=3) is (status in (401, 429, 503))
 
 
 @pytest.mark.parametrize("status", STATUSES)
@@ -70,8 +71,8 @@ def test_available_registry(project: Project, release: str, code: int) -> None:
         ("Connection to git.example.test closed by remote host.", True),
         ("RPC failed; HTTP 403 curl 22 The requested URL returned error: 403\nthe remote end hung up", False),
         ("git upload-pack: not our ref 1234\nthe remote end hung up unexpectedly", False),
-        ("git@git.example.test: Permission denied (publickey).", False),
-        ("Authentication failed for 'https://git.example.test/net/'", False),
+        ("git@git.example.test: Permission denied (publickey).", True),
+        ("Authentication failed for 'https://git.example.test/net/'", True),
         ("repository 'https://git.example.test/net/' not found", False),
         ("couldn't find remote ref v9", False),
     ],
@@ -103,6 +104,14 @@ def test_repository_name_does_not_make_its_host_unreachable() -> None:
     message = "fatal: unable to access 'https://git.example.test/certificate/': The requested URL returned error: 403"
     output = GitOutput(exit_code=128, stdout=b"", stderr=message)
     assert not describe_git_failure(output, "fetch", "", environ={}, ignored=(), scoping_hint="").unreachable
+
+
+@pytest.mark.parametrize("source", [f"https://{MODULE_HOST}/net.zip", f"{MODULE_HOST}/acme/net/cloud"])
+def test_rate_limit_of_a_module_host(project: Project, source: str) -> None:
+    project.require("", render_call(source))
+    limited = Response(status=403, headers=(("Retry-After", "0"),))
+    project.publish("old", "new", sites=[(MODULE_HOST, {"/net.zip": limited, "/.well-known/terraform.json": limited})])
+    assert reports_outage(project, expected=3) is True
 
 
 def test_proxy_that_refuses_a_module_host(project: Project) -> None:

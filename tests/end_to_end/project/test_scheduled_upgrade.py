@@ -58,6 +58,8 @@ def publish(project: Project, *names: str) -> World:
 def fail_requests(project: Project, world: World, pattern: str, status: int = 503) -> None:
     def respond(host: str, path: str, headers) -> Response:
         if re.search(pattern, host + path):
+            if status == 403:
+                return Response(status=status)  # `Retry-After` would make it a rate limit.
             return Response(status=status, headers=(("Retry-After", "0"),))
         return world.respond(host, path)
 
