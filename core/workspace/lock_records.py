@@ -95,7 +95,7 @@ class LockRecords:
             return contents
         try:
             if self._base is not None:
-                return {self._base.base: _read_commit(repository, self._base.tip.id, {})}
+                return _read_base(self._base)
             for path, file in _locate(list_tracked_files(repository.git, is_lock_file), repository):
                 if path not in on_disk:
                     on_disk[path] = _read_file(path, file.kind)
@@ -118,6 +118,12 @@ def _read_file(path: str, kind: ObjectKind) -> bytes:
             return read_regular_file(path, follow=False, max_bytes=MAX_BYTES + 1) or b""
         return read_lock_file_bytes(Path(path))
     return b""
+
+
+def _read_base(base: Baseline) -> dict[str, _Contents]:
+    """A merge or a push also has the commits that it merges. Their lock files are newer, so they come first."""
+    merged = [(name, commit) for name, commit in base.sides if commit.id in base.merged]
+    return {name: _read_commit(base.repository, commit.id, {}) for name, commit in (*merged, (base.base, base.tip))}
 
 
 def _read_head(repository: Repository, on_disk: _Contents) -> _Contents:

@@ -14,6 +14,7 @@ from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.remedies import REPLACEMENT_HINT
 
 _MAX_NAMED_FILES: Final = 3
+_ASK_ADMINISTRATOR: Final = "ask the mirror's administrator where the package came from"
 
 
 def build_refusals(judgements: Mapping[Hash, Judgement], provider: ProviderReview) -> dict[Hash, Refusal]:
@@ -55,8 +56,7 @@ def _describe_replacement(record: LockRecord, provider: ProviderReview) -> str:
 def _suggest_inquiry(provider: ProviderReview) -> str:
     if is_at_origin(provider):
         return "lock another version, or ask the publisher why the release has changed"
-    ask = "ask the mirror's administrator where the package came from"
-    return join_alternatives(*suggest_origin("compare the package with", provider), ask)
+    return join_alternatives(*suggest_origin("compare the package with", provider), _ASK_ADMINISTRATOR)
 
 
 def warn_about_unknown(
@@ -72,7 +72,9 @@ def warn_about_unknown(
         hint = "check that lock file against all of its sources"
     elif unknown.record is not None:
         reason = f"A hash in {_name(unknown.record)} matches nothing on the mirror, which may lack that platform"
-        hint = _suggest_inquiry(provider)
+        # The edited lock file alone would pass, if the mirror has copied a replacement from the origin registry.
+        checks = suggest_origin("a `check` of both roots, to compare them with", provider)
+        hint = join_alternatives(*checks, _ASK_ADMINISTRATOR)
     elif evidence.read_error:
         reason = f"The other lock files could not be read ({evidence.read_error})"
         hint = "check the other roots that lock this version"

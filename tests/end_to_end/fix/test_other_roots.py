@@ -108,6 +108,19 @@ def test_merge_does_not_revive_hashes_that_the_other_side_has_removed(project: P
     assert COMMANDS["resolve"](roots).code == 0
 
 
+def test_check_of_a_merge_reads_the_merged_lock_files(project: Project) -> None:
+    roots = prepare(project, "replaced")
+    project.write({DEV: project.render("old")})
+    project.commit()
+    git(project.directory, "switch", "--create", "other")
+    project.write({DEV: project.render("new")})
+    project.commit()
+    git(project.directory, "switch", "-")
+    git(project.directory, "merge", "--no-ff", "--no-commit", "other")
+    project.write({PROD: project.render(REPLACED)})
+    assert ADDED in list_codes(roots.run("check", "--base=HEAD").out)
+
+
 def test_leftover_h1_does_not_hide_a_replacement(project: Project) -> None:
     roots = prepare(project, "replaced", "h1")
     project.write({DEV: drop_zh(project.render("new", project.releases["old"].packages[LINUX].h1, platforms=[LINUX]))})
