@@ -38,6 +38,10 @@ def test_merge_and_push_only_warn(project: Project, published: str) -> None:
         pytest.param(("git remote set-head origin --delete", *PUSHED_WORK, MERGE), id="remote without HEAD"),
         pytest.param(("git switch work", "commit the note", MERGE), id="first push"),
         pytest.param(
+            ("git switch other", "commit the note", "git push origin other", *PUSHED_WORK, MERGE, "git merge other"),
+            id="with an unrelated branch",
+        ),
+        pytest.param(
             ("git switch -C other", "commit the note", "git push origin other", *PUSHED_WORK, "git merge other"),
             id="through a colleague's branch",
         ),
