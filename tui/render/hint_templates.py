@@ -67,9 +67,9 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.PRUNE: "quit, and run `lockwarden fix --prune` to remove its entry",
     Action.QUERY_MODULES: "the module's source has not been queried yet; press ⟨query modules⟩ to query it",
     Action.QUERY_ONLINE: "restart without `--offline` to query the source",
-    Action.RAISE_TIMEOUT: "press ⟨rerun⟩ to retry, or restart with a longer `--timeout`",
+    Action.RAISE_TIMEOUT: "press ⟨rerun⟩ to retry, or restart with `--timeout SECONDS`",
     Action.RAISE_TIMEOUT_OR_INVESTIGATE: (
-        "the remaining hashes are unchecked; press ⟨rerun⟩ to retry, restart with a longer `--timeout`, "
+        "the remaining hashes are unchecked; press ⟨rerun⟩ to retry, restart with `--timeout SECONDS`, "
         "or find out why the source is slow"
     ),
     Action.REDUCE_JOBS: "the server is rate limiting requests; try again later, or restart with a lower `--jobs`",
