@@ -89,6 +89,8 @@ CLI_ONLY_TERMS: Final = {
     "core/fix/summary.py": "--exclude",  # only `upgrade` has this option
     "core/fix/upgrades.py": "--exclude",
     "core/review/gate/replacement_messages.py": "--accept-unmatched-mirror",  # the hint names the TUI too
+    "core/audit/unfinished_audits.py": "--timeout",  # interpolated into a `Hint`
+    "core/review/skipped_entries.py": "lockwarden check",  # only the hooks print this warning
     "core/review/planner.py": "--upgrade",  # replaces a command inside a `Hint`
     "core/review/gate/platforms.py": "--drop-platform",  # interpolated into a `Hint`
     "core/review/own_builds.py": "--source, --accept-unmatched-mirror",  # interpolated into a `Hint`
