@@ -15,13 +15,15 @@ WORKER_COUNT = $(if $(INTEGRATION),2 * $(PROCESSORS),(3 * $(PROCESSORS) + 1) / 2
 WORKERS ?= -n $(shell echo $$(($(WORKER_COUNT)))) --dist loadfile --no-loadscope-reorder
 # Cache bytecode, or every command that a test starts would be compiled again.
 unexport PYTHONDONTWRITEBYTECODE
-# These tests alone must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.
-COVERAGE_TESTS := tests/unit tests/end_to_end/fix tests/end_to_end/check/test_limited_claims.py
+# `make test` runs these directories, and `make test-integration` the rest. tests/tiers.py has the same list.
+QUICK_TESTS := tests/end_to_end/smoke tests/snapshots tests/unit
+# With the unit tests, these must cover every branch of the files listed under [tool.coverage.report] in pyproject.toml.
+COVERAGE_TESTS := tests/end_to_end/fix tests/end_to_end/check/test_limited_claims.py
 # The rules are fully covered without these, so they do not run a second time.
 NOT_FOR_COVERAGE := $(addprefix tests/unit/,archives cache cli http oci project signatures sources tui) \
 	$(addprefix tests/unit/reports/,json markdown modules text/test_builder.py)
 
-.PHONY: help demo test test-integration recipe-tools test-renovate test-thorough simulate bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
+.PHONY: help demo test test-integration recipe-tools integration-tools test-renovate test-thorough simulate bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
@@ -44,25 +46,45 @@ demo: $(or $(wildcard $(VENV)/.installed),$(VENV)/.runtime-installed) ## open th
 build/.tests-compiled: $(VENV)/.installed
 	@mkdir -p build
 	@$(BIN)/python -I -c 'from hypothesis import strategies; strategies.text().validate()' &\
-	for part in tests/unit --ignore=tests/unit; do $(BIN)/$(PYTEST) --collect-only -qq $$part >/dev/null & done; wait
+	for part in tests/unit "$(filter-out tests/unit,$(QUICK_TESTS))"; do $(BIN)/$(PYTEST) --collect-only -qq $$part >/dev/null & done; wait
 	@touch $@
 
-SELECTION = $(if $(INTEGRATION),,-m "not integration")
-RUN_WORKERS = $(BIN)/$(PYTEST) $(WORKERS) $(SELECTION)
+SELECTION = $(if $(INTEGRATION),,$(QUICK_TESTS) -m "not integration")
+RUN_WORKERS = $(BIN)/$(PYTEST) $(WORKERS)
 NEED_TEST_PROGRAMS := sh scripts/need.sh git=git tmux=tmux ssh-keygen=openssh-client
 
-build/.optional-tools: build/.tests-compiled
+build/.optional-tools:
+	@mkdir -p build
 	sh scripts/optional_tools.sh
 	@touch $@
 
-test: build/.optional-tools ## run the tests; INTEGRATION=1 adds those of test-integration
+test: build/.tests-compiled $(if $(INTEGRATION),build/.optional-tools) ## run the unit tests, the snapshots and the smoke tests; INTEGRATION=1 runs every test
 	$(NEED_TEST_PROGRAMS)
-	$(RUN_WORKERS)
+	$(RUN_WORKERS) $(SELECTION)
+
+# The pinned clients take the place of any others, once `make integration-tools` has installed them.
+test-integration test-thorough coverage simulate: export PATH := $(CURDIR)/build/clients/bin:$(PATH)
 
 test-integration: INTEGRATION = 1
-test-integration: build/.optional-tools ## run only the slow runs of the whole program and the slow variations
+test-integration: build/.tests-compiled build/.optional-tools ## run the other tests; AFTER_COVERAGE=1 leaves out those of make coverage
 	$(NEED_TEST_PROGRAMS)
-	$(RUN_WORKERS) -m integration
+	$(RUN_WORKERS) -m integration $(if $(AFTER_COVERAGE),$(addprefix --ignore=,$(COVERAGE_TESTS)))
+
+integration-tools: build/.optional-tools recipe-tools build/clients/.installed build/renovate/.installed ## install the real clients and the other tools of test-integration (needs micromamba or conda)
+	sh scripts/need.sh go=golang-go
+	command -v google-chrome >/dev/null || sh scripts/need.sh chromium=chromium
+
+CONDA_PROGRAM = $(or $(shell command -v micromamba || command -v conda),$(error Install micromamba or conda, then run make again))
+CONDA_CREATE = "$(CONDA_PROGRAM)" create --yes --quiet --override-channels --channel conda-forge --prefix
+
+# Link only the programs, because the environment also has a Python of its own.
+build/clients/.installed: requirements/clients.conda
+	rm -rf $(@D)
+	$(CONDA_CREATE) "$(CURDIR)/$(@D)/conda" $$(cat $<)
+	mkdir $(@D)/bin
+	cd $(@D)/bin && ln -s $(addprefix ../conda/bin/,terraform tofu terragrunt pre-commit) .
+	cd $(@D)/bin && ln -s ../conda/plugins/*/hashicorp/random/*/*/terraform-provider-random_v* terraform-provider-random
+	touch $@
 
 recipe-tools: $(VENV)/.zizmor-installed build/gitlab-ci-local/.installed build/run-wheels/.downloaded ## install the tools with which test-integration runs the CI recipes (needs npm)
 	sh scripts/need.sh rsync=rsync
@@ -86,22 +108,17 @@ build/run-wheels/.downloaded: requirements/run.txt $(VENV)/.installed
 	$(BIN)/python -I -m pip download --quiet --disable-pip-version-check --no-deps --require-hashes --only-binary :all: --requirement $< --dest $(@D)
 	touch $@
 
-RENOVATE_VERSION ?= 44.121.2
-RENOVATE_TOOLS := $(CURDIR)/build/renovate
-
-build/renovate/conda/.installed:
-	micromamba create --yes --quiet --prefix "$(RENOVATE_TOOLS)/conda" --override-channels --channel conda-forge gitea=1.25 nodejs=24
+build/renovate/.installed: $(addprefix requirements/renovate/,package.json package-lock.json)
+	rm -rf $(@D)
+	$(CONDA_CREATE) "$(CURDIR)/$(@D)/conda" gitea=1.25 nodejs=24
+	cp $^ $(@D)
+	cd $(@D) && PATH="$$PWD/conda/bin:$$PATH" npm ci $(NPM_OPTIONS) --omit=optional
 	touch $@
 
-build/renovate/.installed-$(RENOVATE_VERSION): build/renovate/conda/.installed
-	rm -f build/renovate/.installed-*
-	PATH="$(RENOVATE_TOOLS)/conda/bin:$$PATH" npm install $(NPM_OPTIONS) --omit=optional --prefix "$(RENOVATE_TOOLS)" renovate@$(RENOVATE_VERSION)
-	touch $@
+test-renovate: $(VENV)/.installed build/renovate/.installed ## run only the bot recipe, with real Renovate and Gitea
+	$(BIN)/$(PYTEST) tests/end_to_end/project/test_renovate.py
 
-test-renovate: $(VENV)/.installed build/renovate/.installed-$(RENOVATE_VERSION) ## before a release, run the bot recipe with real Renovate and Gitea (needs micromamba)
-	LOCKWARDEN_TEST_RENOVATE="$(RENOVATE_TOOLS)" $(BIN)/$(PYTEST) tests/end_to_end/project/test_renovate.py
-
-test-thorough: build/.optional-tools ## run all test variations and 100 times as many generated inputs (takes hours)
+test-thorough: build/.tests-compiled build/.optional-tools ## run every test with further seeds and 100 times as many generated inputs (takes hours)
 	$(NEED_TEST_PROGRAMS)
 	HYPOTHESIS_PROFILE=thorough $(BIN)/$(PYTEST) $(WORKERS)
 
@@ -139,15 +156,13 @@ types: $(VENV)/.installed
 contracts: $(VENV)/.installed
 	$(BIN)/lint-imports
 
-# Use plain processes. Workers start slowly under coverage, and almost double the cost of the short unit tests.
-RECORD_COVERAGE = $(BIN)/coverage run -m pytest -q $(SELECTION) $(addprefix --ignore=,$(NOT_FOR_COVERAGE))
-
-coverage: build/.optional-tools ## require full branch coverage of the verdict and repair rules
+# Start the largest files first, or one worker is left alone with the write gate's table.
+coverage: $(VENV)/.installed ## require full branch coverage of the verdict and repair rules
 	$(NEED_TEST_PROGRAMS)
 	$(BIN)/coverage erase
-	sh scripts/in_parallel.sh '$(RECORD_COVERAGE) tests/unit' $(RECORD_COVERAGE) $(filter-out tests/unit,$(COVERAGE_TESTS))
+	$(BIN)/coverage run -m pytest -q $(filter-out --no-loadscope-reorder,$(WORKERS)) $(COVERAGE_TESTS) tests/unit $(addprefix --ignore=,$(NOT_FOR_COVERAGE))
 	$(BIN)/coverage combine --quiet
-	$(BIN)/coverage report || { echo "Only COVERAGE_TESTS count, without NOT_FOR_COVERAGE and integration tests. See the Makefile."; exit 1; }
+	$(BIN)/coverage report || { echo "Only COVERAGE_TESTS and the unit tests without NOT_FOR_COVERAGE count. See the Makefile."; exit 1; }
 
 screenshots: $(VENV)/.installed ## regenerate the screenshots from the demo
 	$(BIN)/python scripts/screenshots.py screenshots
@@ -163,10 +178,11 @@ problem-codes: $(VENV)/.installed ## regenerate docs/problem-codes.md and docs/p
 
 PIN := uv pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-header pyproject.toml
 
-requirements: ## update requirements/dev.txt, run.txt and recipes.txt from pyproject.toml, and check for macOS wheels (needs uv)
+requirements: ## update requirements/dev.txt, run.txt, recipes.txt and installer.txt from pyproject.toml, and check for macOS wheels (needs uv)
 	$(PIN) --all-extras --group dev --output-file requirements/dev.txt
 	$(PIN) --group install --constraint requirements/dev.txt --output-file requirements/run.txt
 	$(filter-out pyproject.toml,$(PIN)) --group recipes --output-file requirements/recipes.txt
+	$(filter-out pyproject.toml,$(PIN)) --group installer --output-file requirements/installer.txt
 	for arch in x86_64 aarch64; do \
 		uv pip install --quiet --dry-run --target build/macos --python-platform $$arch-apple-darwin \
 			--no-deps --require-hashes --only-binary :all: --requirement requirements/dev.txt || exit 1; \

@@ -35,6 +35,7 @@ validation:
     unrecognized_links: warn
 nav:
   - Overview: index.md
+  - All pages: contents.md
   - Start:
       - Install: install.md
       - Tutorial: tour.md

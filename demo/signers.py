@@ -30,7 +30,7 @@ class Role(StrEnum):
     BUILDS = "builds"
     """A second publisher's key, which has an expiry date."""
     ROTATED = "rotated"
-    """The key that replaces the second publisher's."""
+    """The key that replaces the second publisher's. Only the story's `FixedNotary` has it."""
     UNPUBLISHED = "unpublished"
     """A key that no registry publishes."""
 
@@ -136,7 +136,6 @@ _KEY_SPECS: Final[Mapping[Role, _KeySpec]] = {
         use=SigningPart.SUBKEY,
     ),
     Role.BUILDS: _KeySpec(user_id="Example Builds <builds@example.test>", created_days_ago=400, expires_in_days=330),
-    Role.ROTATED: _KeySpec(user_id="Example Builds <builds@example.test>", created_days_ago=20),
     Role.UNPUBLISHED: _KeySpec(user_id="A Hobbyist <hobbyist@acme.example>", created_days_ago=300),
 }
 

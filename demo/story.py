@@ -13,15 +13,18 @@ from datetime import datetime
 from pathlib import Path
 from typing import Final
 
+from lockwarden.core.system.environment import is_on_path
+from lockwarden.core.system.install_hints import suggest_install
+from lockwarden.core.values.errors import ToolError
 from lockwarden.demo.builder import MIRROR_URL
-from lockwarden.demo.keys import KeyMaker
+from lockwarden.demo.fixed_keys import FixedNotary
 from lockwarden.demo.lockfile import NAME, LockEntry
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.packages import DemoPackage
 from lockwarden.demo.releases import Release, build_registry_sites
 from lockwarden.demo.repository import POLICY, commit_all, write_lock_files
 from lockwarden.demo.scenario import OPENTOFU, build_demo_packages, get_h1_hashes, publish_release, signed_hashes
-from lockwarden.demo.signers import GpgNotary, Notary, Role
+from lockwarden.demo.signers import Notary, Role
 from lockwarden.demo.world import World
 
 WIDGET: Final = f"{OPENTOFU}/acme/widget"
@@ -54,17 +57,20 @@ class DemoStory:
 def build_story(directory: Path, *, now: datetime, search_path: str) -> DemoStory:
     """Build the story in `directory`, with signatures dated before `now`.
 
-    `search_path` is the PATH in which to find Git. Raises ToolError if gpg is missing or fails.
+    `search_path` is the PATH in which to find Git. Raises ToolError if gpg is missing.
     """
-    with KeyMaker() as maker:
-        notary = GpgNotary(maker, now)
-        old_widget = _publish(notary, WIDGET, "3.2.0", Role.RELEASES, days_ago=90)
-        widget = _publish(notary, WIDGET, "3.2.1", Role.RELEASES, days_ago=30)
-        old_relay = _publish(notary, RELAY, "1.7.2", Role.BUILDS, days_ago=200)
-        relay = _publish(notary, RELAY, "1.8.0", Role.ROTATED, days_ago=12)
-        template = _publish(notary, TEMPLATE, "2.2.0", Role.BUILDS, days_ago=380, platforms=_WITHOUT_MAC)
-        policy = _render_policy(notary)
-        new_fingerprint = notary.key(Role.ROTATED).fingerprint
+    # Without gpg, the user would see unverified signatures instead of the three problems.
+    if not is_on_path("gpg"):
+        raise ToolError("the demo needs gpg to verify signatures", hint=suggest_install("GnuPG 2.2 or newer", "gnupg"))
+
+    notary = FixedNotary(now)
+    old_widget = _publish(notary, WIDGET, "3.2.0", Role.RELEASES, days_ago=90)
+    widget = _publish(notary, WIDGET, "3.2.1", Role.RELEASES, days_ago=30)
+    old_relay = _publish(notary, RELAY, "1.7.2", Role.BUILDS, days_ago=200)
+    relay = _publish(notary, RELAY, "1.8.0", Role.ROTATED, days_ago=12)
+    template = _publish(notary, TEMPLATE, "2.2.0", Role.BUILDS, days_ago=380, platforms=_WITHOUT_MAC)
+    policy = _render_policy(notary)
+    new_fingerprint = notary.key(Role.ROTATED).fingerprint
 
     # The publisher of example/template has no Mac build, so the team compiled one for its mirror.
     mac_build = _build_unpublished_package(template, _MAC)

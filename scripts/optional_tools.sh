@@ -6,7 +6,7 @@ if [ "$(id -u)" != 0 ] || ! command -v apt-get >/dev/null 2>&1; then
   exit 0
 fi
 scripts=$(dirname "$0")
-sh "$scripts/need.sh" jq=jq minisign=minisign pipx=pipx signify-openbsd=signify-openbsd zsh=zsh ||
+sh "$scripts/need.sh" fish=fish jq=jq minisign=minisign pipx=pipx signify-openbsd=signify-openbsd zsh=zsh ||
   echo "Tests that need these programs will be skipped." >&2
 
 # Installing the docker-registry package would start a network service, so unpack only its program.

@@ -57,7 +57,7 @@ _REASON: Final = tuple("space" if char == " " else char for char in "withdrawn u
 _MODULES: Final[_Shots] = (("modules", (120, 36), ("M", "r", "down", "up")),)
 _STORY: Final[_Shots] = (
     ("repository", (100, 27), ()),
-    ("uncommitted", (140, 22), ()),
+    ("uncommitted", (140, 34), ()),
     ("uncommitted-diff", (100, 30), ("d",)),
     ("coverage", (100, 20), ("j", "c")),
     ("keys", (120, 34), ("j", "j", "K")),

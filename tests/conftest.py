@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import ctypes
 import faulthandler
 import gc
 import os
 import re
 import signal
+import sys
 import tempfile
-from collections import Counter
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from pathlib import Path
@@ -80,32 +81,11 @@ def pytest_make_parametrize_id(val: object) -> str | None:
     return None
 
 
-@pytest.hookimpl(tryfirst=True)  # `-m` must see the markers that this adds.
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Assign each test to its tier, and reject test IDs that are too long for reports."""
-    if not THOROUGH:
-        deselected = [item for item in items if item.get_closest_marker("thorough")]
-        items[:] = [item for item in items if not item.get_closest_marker("thorough")]
-        config.hook.pytest_deselected(items=deselected)
-        # Snapshots of the deselected cases would otherwise fail the run as unused.
-        config.option.warn_unused_snapshots = True
-    _mark_later_cases(items)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Reject test IDs that are too long for reports."""
     # Long parameters other than strings and bytes need an explicit ID.
     if long_id := next((item.nodeid for item in items if len(item.nodeid) > _MAX_ID_LENGTH), None):
         raise pytest.UsageError(f"test ID is too long ({len(long_id)} characters), set an explicit ID: {long_id[:200]}")
-
-
-def _mark_later_cases(items: list[pytest.Item]) -> None:
-    """Apply `integration_after`. A case that is already an integration test does not count."""
-    cases: Counter[str] = Counter()
-    for item in items:
-        marker = item.get_closest_marker("integration_after")
-        if marker is None or item.get_closest_marker("integration"):
-            continue
-        test = item.nodeid.partition("[")[0]
-        cases[test] += 1
-        if cases[test] > marker.args[0]:
-            item.add_marker(pytest.mark.integration)
 
 
 def pytest_collection_finish() -> None:
@@ -233,3 +213,22 @@ def forget_secrets() -> None:
     """A process remembers the secrets that it has read, and many tests share one process."""
     path_secrets._known.clear()
     secret._values.clear()
+
+
+@pytest.fixture
+def file_permissions() -> Iterator[None]:
+    """Make file permissions apply to this thread even if it runs as root, as it often does in CI."""
+    if os.geteuid() != 0:
+        yield
+        return
+    if sys.platform != "linux":
+        pytest.skip("root may read and write every file")
+    # See capget(2). The header has the version and this thread, and the first set is the effective one.
+    libc = ctypes.CDLL(None)
+    header, sets = (ctypes.c_uint32 * 2)(0x20080522, 0), (ctypes.c_uint32 * 6)()
+    assert libc.capget(header, sets) == 0
+    effective, sets[0] = sets[0], 0
+    assert libc.capset(header, sets) == 0
+    yield
+    sets[0] = effective
+    assert libc.capset(header, sets) == 0

@@ -142,7 +142,7 @@ class AuditController:
     async def _advise(self) -> None:
         app = self._app
         reviews = list(transitions.iter_reviews(app.files))
-        # Advice changes no verdict. If the repository has become unreadable, the next reload reports that.
+        # If the repository has become unreadable, the next reload reports that.
         with suppress(LockwardenError, OSError):
             advised = await app.setup.repository.advise(reviews, app.session.sources, app.session.base)
             if (files := adopt_advice(app.files, reviews, advised)) is not app.files:

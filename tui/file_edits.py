@@ -12,7 +12,7 @@ from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.diffs import DiffLine, compute_diff, compute_file_diffs
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.errors import LockwardenError, PartlyWrittenError
 from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.state.history import WrittenFile
 from lockwarden.tui.state.ports import ContextStore
@@ -93,9 +93,9 @@ def name_files(paths: Sequence[Path]) -> str:
     return ", ".join(map(format_relative_path, paths))
 
 
-def add_written_files(error: LockwardenError, written: Sequence[WrittenFile], *, total: int) -> LockwardenError:
+def add_written_files(error: LockwardenError, written: Sequence[WrittenFile]) -> LockwardenError:
     """If a write of several files fails, the user must learn which of them have changed."""
-    if total == 1:
+    if not written:
         return error
-    names = summarize_names((format_relative_path(file.path) for file in written), None) or "nothing"
-    return LockwardenError(f"{error.message} (written before this error: {names})", hint=error.hint)
+    names = summarize_names((format_relative_path(file.path) for file in written), None)
+    return PartlyWrittenError(f"wrote {names}. The next file failed: {error.message}", hint=error.hint)

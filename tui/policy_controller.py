@@ -46,7 +46,7 @@ from lockwarden.tui.render.prose import format_sentence, render_message
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import TONES
 from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen, render_hashes
-from lockwarden.tui.screens.confirm import build_error_dialog
+from lockwarden.tui.screens.confirm import build_error_dialog, build_write_error_dialog
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.patterns import PatternsScreen
 from lockwarden.tui.screens.reason import ReasonScreen
@@ -201,6 +201,9 @@ class PolicyController:
         names = summarize_names([format_provider_name(address) for address in mismatching], 2)
         mismatch = f"Package mismatch: this mirror differs from the origin registry for {names}." if names else ""
         advice = expand_keys(" To approve individual packages instead, go back and press ⟨compare mirror⟩.")
+        if spec.kind.traits.is_content_addressed:
+            # `init` needs the package's `zh`, and no approval overrides the origin's signed checksums.
+            advice = " For an OCI mirror, trust comes first. Select the provider here, and then approve its packages."
         patterns = await self._host.push_screen_wait(
             PatternsScreen(
                 f"Trust {name_sources((spec,))[0].id} for which providers?",
@@ -316,8 +319,7 @@ class PolicyController:
         try:
             await self._app.writer.save(name, edits)
         except LockwardenError as error:
-            title = "Nothing was written" if len(edits) == 1 else "Not every file was written"
-            self._host.push_screen(build_error_dialog(title, error))
+            self._host.push_screen(build_write_error_dialog(error))
             return
         self._app.show_message(f"wrote {name_edits(edits)}{follow_up}")
         if on_written is not None:

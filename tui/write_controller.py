@@ -2,7 +2,7 @@
 
 import asyncio
 import os
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Collection, Coroutine, Iterable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -13,7 +13,7 @@ from textual.app import App
 from lockwarden.core.review.gate.by_hand import permit_by_hand
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.errors import LockFileChangedError, LockwardenError
+from lockwarden.core.values.errors import FileChangedError, LockwardenError
 from lockwarden.tui.file_edits import FileEdit, add_written_files
 from lockwarden.tui.render.text import format_relative_path
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen, build_error_dialog
@@ -32,8 +32,12 @@ class LockFileWriter:
         self._host, self._app = host, app
 
     def write_all(self, changed: Sequence[PendingChange]) -> None:
-        """Write each file independently, continuing after failures."""
+        """Write nothing if a file has changed on disk. After any other failure, continue with the next file."""
         self._start_worker(partial(self._write_each, changed))
+
+    async def check_unchanged(self, files: Iterable[FileEdit | WrittenFile]) -> None:
+        """The user confirmed the files together, so an edit to one stops all writes. Raises FileChangedError."""
+        await asyncio.to_thread(self._app.setup.check_unchanged, {file.path: file.before for file in files})
 
     async def record(self, write: Write) -> None:
         """Reload the files that have just been written, and make the write the one that undo reverts next."""
@@ -55,11 +59,12 @@ class LockFileWriter:
         """
         written: list[WrittenFile] = []
         try:
+            await self.check_unchanged(edits)
             for edit in edits:
                 await asyncio.to_thread(edit.save, edit.after)
                 written.append(edit.describe_write())
         except LockwardenError as error:
-            raise add_written_files(error, written, total=len(edits)) from None
+            raise add_written_files(error, written) from None
         finally:
             await self.record(Write(name=name, files=tuple(written), approved=approved))
 
@@ -90,7 +95,7 @@ class LockFileWriter:
                 failures[file.path] = error
         await self._app.loader.reload_now(partial(transitions.record_revert, write=write, failed=failures))
         if failures:
-            self._show_failures(failures, len(write.files), "reverted")
+            self._show_failures(failures.values(), len(write.files), "reverted")
         elif write.reviews:
             self._app.show_message("reverted the write; your decisions are kept and can be written again")
         else:
@@ -107,6 +112,13 @@ class LockFileWriter:
         run_in_worker(self._host, task, group="write")
 
     async def _write_each(self, changed: Sequence[PendingChange]) -> None:
+        expected = {Path(change.before.path): change.before.data for change in changed}
+        try:
+            await asyncio.to_thread(self._app.setup.check_unchanged, expected)
+        except FileChangedError as error:
+            self._show_failures([error], 1, "written")
+            return
+
         failures: dict[Path, LockwardenError] = {}
         written: dict[tuple[str, bytes], WrittenFile] = {}
         for change in changed:
@@ -123,18 +135,18 @@ class LockFileWriter:
         reviews = {change.path: change.review for change in changed if change.path not in failures}
         await self.record(Write(name="the last write", files=tuple(written.values()), reviews=reviews))
         if failures:
-            self._show_failures(failures, len(changed), "written")
+            self._show_failures(failures.values(), len(changed), "written")
         else:
             self._app.show_message(f"wrote {format_count(len(changed), 'lock file')}")
 
-    def _show_failures(self, failures: Mapping[Path, LockwardenError], total: int, participle: str) -> None:
+    def _show_failures(self, failures: Collection[LockwardenError], total: int, participle: str) -> None:
         title = f"Nothing was {participle}"
         if len(failures) < total:
             title = f"Only {total - len(failures)} of {format_count(total, 'file')} could be {participle}"
-        is_stale = any(isinstance(error, LockFileChangedError) for error in failures.values())
+        is_stale = any(isinstance(error, FileChangedError) for error in failures)
         dialog = Confirmation(
             title=title,
-            rows=tuple((error.message, error.hint) for error in failures.values()),
+            rows=tuple((error.message, error.hint) for error in failures),
             safe="Back",
             risky="Reload" if is_stale else "",
         )

@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          # The oldest supported Python, with lint, types and coverage.
+          # The oldest supported Python, with lint, types, coverage and the real clients.
           - { os: ubuntu-latest, python: "3.11", command: .ci/run }
           - { os: ubuntu-latest, python: "3.15", command: make test }
           - { os: macos-latest, python: "3.13", command: make test INTEGRATION=1 }
@@ -32,7 +32,10 @@ jobs:
         with:
           python-version: ${{ matrix.python }}
       - if: runner.os == 'Linux'
-        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnupg tmux minisign signify-openbsd zsh
+        run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnupg tmux
+      # .ci/run installs the pinned clients with the runner's conda, but it installs packages only as root.
+      - if: matrix.command == '.ci/run'
+        run: sudo apt-get install --yes --no-install-recommends docker-registry fish minisign signify-openbsd zsh
       - if: runner.os == 'macOS'
         run: brew install gnupg tmux
       - run: ${{ matrix.command }}

@@ -1,26 +1,44 @@
 """`lockwarden bundle`: run an audit and save its evidence to a file."""
 
 import hashlib
+from collections.abc import Iterator
+from functools import partial
 from pathlib import Path
+from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.cli.shared.audits import run_audits
-from lockwarden.cli.shared.output import is_interactive, print_load_errors, print_skipped_paths, write_stdout
+from lockwarden.cli.shared.audits import run_audits, run_with_progress
+from lockwarden.cli.shared.output import (
+    is_interactive,
+    print_diagnostic,
+    print_load_errors,
+    print_skipped_paths,
+    write_stdout,
+)
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
+from lockwarden.core.audit.batch import collect_audits
+from lockwarden.core.audit.evidence_history import replay_recorded_releases
 from lockwarden.core.audit.evidence_recording import build_evidence_bundle, create_recorder
-from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.bundles.authentication import NAMESPACE, SUFFIX
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.report import join_escaped
-from lockwarden.core.review.exit_codes import describe_exit_code
+from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
+from lockwarden.core.review.failed_requests import FailedRequests, classify_failed_requests, may_show_outage
 from lockwarden.core.signatures.ssh_signing import sign
 from lockwarden.core.system.output_files import write_output_file
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.lock_files import load_lock_files
+
+_RETRY_HINT: Final = "run the command again when the sources are available"
 
 
 def run_bundle(
@@ -31,7 +49,7 @@ def run_bundle(
     sign_key: str | None = None,
     recursive: bool = False,
 ) -> int:
-    """Return 0 once the bundle is written, regardless of the audit result.
+    """Return 0 once the bundle is written, even with findings. In an outage, keep an existing bundle and return 3.
 
     Raises InputError for unreadable input, an unusable key or an oversized bundle, and ToolError or SaveError.
     """
@@ -49,8 +67,19 @@ def run_bundle(
     print_skipped_paths(loaded.skipped)
     readable = [file for file in loaded.files if file.lock_file is not None]
     if not readable:
-        raise InputError("cannot create the bundle: no lock file could be read", hint="pass the path of a lock file")
+        return int(ExitCode.UNUSABLE_INPUT)
+
     result = run_audits(loaded.files, options, runtime)
+    failures = _classify_failures(result, output, options, runtime)
+    for request in (*failures.outages, *failures.lasting):
+        print_diagnostic(f"could not record {request.message}", hint=request.hint, prefix="lockwarden: warning: ")
+    if failures.outages and _has_content(Path(output)):
+        print_diagnostic(
+            f"{output} was not replaced, because the new bundle would be incomplete",
+            hint=f"{_RETRY_HINT}. If a failure is permanent, move the old bundle away first",
+        )
+        return int(ExitCode.INCOMPLETE)
+
     data = build_evidence_bundle(recorder, readable, options.platforms, runtime, tool=__version__)
     if sign_key is not None:
         text, signed = sign(
@@ -59,20 +88,59 @@ def run_bundle(
     write_output_file(Path(output), data, description="the evidence bundle")
     if sign_key is not None:
         write_output_file(signature_path, text.encode("ascii"), description="the bundle signature")
-    releases = {
-        (provider.address, provider.entry.version) for review in result.reviews for provider in review.providers
-    }
-    summary = f"{format_count(len(releases), 'release')} for {format_count(len(readable), 'lock file')}"
-    lines = [
-        (
-            f"{output}: saved the evidence needed to check {summary} offline, bundle sha256 "
-            f"{hashlib.sha256(data).hexdigest()}"
-        )
-    ]
-    lines.append(f"audit result: exit code {int(result.exit_code)}, {describe_exit_code(result.exit_code)}")
+
+    lines = list(_describe_bundle(output, data, result, is_complete=not failures.outages))
     if sign_key is None:
         lines.append(f"the bundle is not signed. To sign it, run: ssh-keygen -Y sign -n {NAMESPACE} -f KEY {output}")
     else:
         lines.append(f"{signature_path}: signed by {signed.key.fingerprint}")
     write_stdout(join_escaped(lines))
-    return 0
+    if failures.outages:
+        print_diagnostic(f"{output} is incomplete, because requests failed", hint=_RETRY_HINT)
+        return int(ExitCode.INCOMPLETE)
+    return int(ExitCode.OK)
+
+
+def _classify_failures(result: RunResult, output: str, options: AuditOptions, runtime: Runtime) -> FailedRequests:
+    audits = _list_audits(result)
+    earlier: list[Audit] = []
+    if any(map(may_show_outage, audits)) and _has_content(Path(output)):
+        earlier = run_with_progress(partial(replay_recorded_releases, output, result.reviews, options), runtime)
+    return classify_failed_requests(audits, earlier=earlier, pinned=set(_iter_pinned_providers(result)))
+
+
+def _iter_pinned_providers(result: RunResult) -> Iterator[ProviderAddress]:
+    """A pin for `*/*/*` does not show that a particular host is a registry."""
+    for review in result.reviews:
+        for entry in review.lock_file.entries:
+            keys = review.context.policy.keys_for(entry.address)
+            if any(pattern.hostname == entry.address.hostname.ascii for key in keys for pattern in key.providers):
+                yield entry.address
+
+
+def _list_audits(result: RunResult) -> list[Audit]:
+    """Include the base's versions, whose signers an offline check with `--base` compares."""
+    audits: list[Audit] = []
+    for review in result.reviews:
+        audits += collect_audits(review).values()
+        for side in review.context.sides:
+            audits += side.audits
+    return audits
+
+
+def _has_content(path: Path) -> bool:
+    """A pipe, or the empty file that `mktemp` creates, has nothing to lose."""
+    try:
+        return path.is_file() and path.stat().st_size > 0
+    except OSError:
+        return False  # The write reports this error.
+
+
+def _describe_bundle(output: str, data: bytes, result: RunResult, *, is_complete: bool) -> Iterator[str]:
+    releases = {(entry.address, entry.version) for review in result.reviews for entry in review.lock_file.entries}
+    scope = f"{format_count(len(releases), 'release')} for {format_count(len(result.reviews), 'lock file')}"
+    content = f"the evidence needed to check {scope} offline"
+    if not is_complete:
+        content = f"incomplete evidence on {scope}"
+    yield f"{output}: saved {content}, bundle sha256 {hashlib.sha256(data).hexdigest()}"
+    yield f"audit result: exit code {int(result.exit_code)}, {describe_exit_code(result.exit_code)}"

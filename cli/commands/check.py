@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.evidence import apply_evidence
+from lockwarden.cli.shared.hook_warnings import print_hook_warnings
 from lockwarden.cli.shared.options import CHECK_REPORTS, SBOM_FORMAT
 from lockwarden.cli.shared.output import (
     print_diagnostic,
@@ -100,7 +101,14 @@ def run_check_command(
         from lockwarden.core.commands.hooks import run_check_hook
 
         result = run_check_hook(
-            paths, options, runtime, check, recursive=recursive, with_modules=with_modules, run_step=run_with_progress
+            paths,
+            options,
+            runtime,
+            check,
+            recursive=recursive,
+            with_modules=with_modules,
+            run_step=run_with_progress,
+            warn=print_hook_warnings,
         )
         if result is None:
             return 0

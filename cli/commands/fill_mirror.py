@@ -9,7 +9,7 @@ from lockwarden.core import __version__
 from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.commands.fill_mirror import fill_mirror
 from lockwarden.core.reports.filled_mirror import render_mirror_json, summarize_mirror, summarize_platforms
-from lockwarden.core.reports.text.report import join_escaped, render_text_report
+from lockwarden.core.reports.text.report import has_only_load_error, join_escaped, render_text_report
 from lockwarden.core.workspace.lock_files import LoadedFiles
 
 
@@ -31,7 +31,7 @@ def run_fill_mirror(
         mirror = run_interruptible(work)
     if output_format == "json":
         write_stdout(render_mirror_json(mirror, version=__version__))
-    else:
+    elif not has_only_load_error(mirror.run):
         print_styled(join_escaped([*summarize_mirror(mirror), ""]))
         print_styled(render_text_report(mirror.run, quiet=True, omit_load_problems=True))
         print_styled(join_escaped(["", *summarize_platforms(mirror)]))

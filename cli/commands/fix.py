@@ -1,6 +1,7 @@
 """`lockwarden fix` and `lockwarden upgrade`: change lock files without prompting."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -8,6 +9,7 @@ from msgspec.structs import replace
 from lockwarden.cli.commands.check import render_report
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.hook_base import find_hook_base
+from lockwarden.cli.shared.hook_warnings import print_hook_warnings
 from lockwarden.cli.shared.options import EDIT_REPORTS
 from lockwarden.cli.shared.output import (
     is_stderr_captured_separately,
@@ -80,6 +82,7 @@ def run_fix(
             return 0
         checked = hook.check_sides(run_with_progress, requires_modules=requires_modules)
         paths = hook.select_lock_files(checked)
+        hook.warn_about_skipped_roots(print_hook_warnings)
         if not paths:
             return int(_report_check(checked, output) or _report_missing_lock_files(hook))
     with show_progress() as report:
@@ -103,6 +106,8 @@ def run_fix(
             dry_run=True,
         )
         result = planned = run_interruptible(work)
+    if hook is not None and checked is None:
+        result = planned = run_with_progress(partial(hook.add_replacements, planned), runtime)
     print_skipped_paths(result.run.left_out)
     # Once the first file is written, the user must learn which files changed, even after Ctrl-C.
     with defer_signals() as signals:

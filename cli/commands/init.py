@@ -2,7 +2,7 @@
 
 import os
 from collections import defaultdict
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -17,7 +17,8 @@ from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.requested_platforms import resolve_platforms
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceKind
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.hcl.writing import append_hcl_block
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.edit import parse_generated_policy, with_sources
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
@@ -25,21 +26,25 @@ from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.reports.model.summary import summarize_run
 from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.review.applied_rules import Rules
+from lockwarden.core.review.approved_packages import DownloadedPackage, find_approved_packages
 from lockwarden.core.review.checks.official_signers import find_unofficial_signers
-from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
+from lockwarden.core.review.failed_requests import FailedRequest, classify_failed_requests, has_no_registry_host
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.signers.platform_proposal import propose_platforms
-from lockwarden.core.review.signers.policy_evidence import summarize_entries
+from lockwarden.core.review.signers.origin_proposal import is_in_house_on_public_host, propose_origin_patterns
+from lockwarden.core.review.signers.platform_proposal import PlatformProposal, propose_platforms
+from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entries
 from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.hints import quote_command
-from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.files.policy_files import FoundPolicy, find_policy
+from lockwarden.core.workspace.files.policy_files import FoundPolicy, build_policy, find_policy
 from lockwarden.core.workspace.lock_files import (
     LoadedLockFile,
     load_search_entry,
@@ -50,6 +55,7 @@ from lockwarden.core.workspace.lock_files import (
 def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool, write: bool) -> int:
     """Print or write the policy and return the exit code of `check` without a policy.
 
+    In an outage, nothing is written, because the policy would lack pins and the next run would not replace it.
     Raises InputError if writing would replace or shadow an existing policy, and SaveError if the write fails.
     """
     options = load_options(raw_options, paths, recursive=recursive)
@@ -59,32 +65,101 @@ def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool
     print_load_errors(loaded, options.repeated)
     if not _get_lock_files(loaded):
         return int(ExitCode.UNUSABLE_INPUT)
-    target = _choose_policy_path(_get_lock_files(loaded), finder) if write else None
-    if target is not None:
+    target, existing = None, Policy()
+    if write:
+        target, existing = _choose_policy(_get_lock_files(loaded), finder)
         loaded += _load_other_roots(target, loaded, finder)
-    lock_files = _get_lock_files(loaded)
+    loaded = [_add_rules(file, existing, finder, runtime.now().astimezone(UTC)) for file in loaded]
 
     # `--platform` selects what the policy requires. The pins still need every locked hash to be verified.
     result = run_audits(loaded, replace(options, platforms=replace(options.platforms, explain=True)), runtime)
-    audits = collect_audits(*result.reviews)
-    platforms = _select_platforms(options, audits.values())
-    proposed = propose_policy(
-        audits.values(), lock_files, today=runtime.now().astimezone(UTC).date(), platforms=platforms
-    )
-    content = b"\n".join(filter(None, (proposed, _propose_signers(lock_files, finder))))
-    if options.with_origin or _installs_from_mirrors(runtime):
-        content = _save_origin_check(content, audits.values())
-    _warn_about_unofficial_keys(audits.values())
-    _warn_about_missing_platforms(audits.values(), lock_files, options)
+    failures = classify_failed_requests(collect_audits(*result.reviews).values())
+    if target is not None and failures.outages:
+        _report_outages(failures.outages)
+        return int(combine_exit_codes([result.exit_code, ExitCode.INCOMPLETE]))
+    for request in failures.lasting:
+        _warn(
+            f"could not check {request.message}", "if this failure is temporary, discard the policy and try again later"
+        )
+
+    content, entries = _build_policy(result.reviews, options, runtime, finder)
     _explain_exit_code(result, options)
     if target is None:
         write_stdout(join_escaped(content.decode().splitlines()))
         return int(result.exit_code)
-    _require_passing(parse_generated_policy(content), result.reviews, runtime.now())
-    save_project_file(target, content, expected=None)
-    scope = format_count(len(lock_files), "lock file")
-    write_stdout(join_escaped([f"{target}: written for {scope}. Review the policy before you commit it."]))
+
+    policy = parse_generated_policy(content)
+    _require_passing(policy, result.reviews)
+    save_project_file(target, append_hcl_block(existing.data, content.decode()), expected=existing.data or None)
+    scope = format_count(len(result.reviews), "lock file")
+    written = f"{target}: written for {scope}. Review the policy before you commit it."
+    write_stdout(join_escaped([written, _describe_pins(policy, entries)]))
     return int(result.exit_code)
+
+
+def _build_policy(
+    reviews: Sequence[Review], options: AuditOptions, runtime: Runtime, finder: ContextFinder
+) -> tuple[bytes, list[EntrySigners]]:
+    """Return the policy and the entries that it is based on. Warn about what it leaves out."""
+    lock_files = [review.lock_file for review in reviews]
+    audits = [_omit_missing_host(audit) for audit in collect_audits(*reviews).values()]
+    approved = set(_iter_approved_packages(reviews))
+    platforms = _select_platforms(options, audits)
+    today = runtime.now().astimezone(UTC).date()
+
+    proposed = propose_policy(audits, lock_files, today=today, platforms=platforms, approved=approved)
+    content = b"\n".join(filter(None, (proposed, _propose_signers(lock_files, finder))))
+    if options.with_origin or _installs_from_mirrors(runtime):
+        content = _save_origin_check(content, audits, runtime.list_proxied_hosts(file.client for file in lock_files))
+
+    entries = summarize_entries(audits, lock_files, approved)
+    _warn_about_unofficial_keys(audits)
+    _warn_about_public_names(audits)
+    _warn_about_missing_platforms(propose_platforms(entries, platforms), lock_files, options)
+    return content, entries
+
+
+def _omit_missing_host(audit: Audit) -> Audit:
+    """Later checks do not query a host without a registry, so the mirror's packages decide what can be required."""
+    if not has_no_registry_host(audit):
+        return audit
+    return replace(audit, source_answers=tuple(result for result in audit.source_answers if result is not audit.origin))
+
+
+def _iter_approved_packages(reviews: Iterable[Review]) -> Iterator[DownloadedPackage]:
+    for review in reviews:
+        for audit in collect_audits(review).values():
+            yield from find_approved_packages(audit, review.context.approvals, review.context.today)
+
+
+def _warn(message: str, hint: str = "") -> None:
+    print_diagnostic(message, hint=hint, prefix="lockwarden: warning: ")
+
+
+def _report_outages(outages: Iterable[FailedRequest]) -> None:
+    for request in outages:
+        _warn(f"could not check {request.message}", request.hint)
+    print_diagnostic(
+        "the policy was not written, because it could lack keys and platforms that these requests would have shown",
+        hint="run the command again when the sources are available. If a failure is permanent, omit `--write` "
+        "to print the policy, and save it yourself",
+    )
+
+
+def _describe_pins(policy: Policy, entries: Sequence[EntrySigners]) -> str:
+    providers = {entry.entry.address for entry in entries}
+    if not providers:
+        return "No key was pinned, because no provider is locked."
+    if not policy.keys:
+        # The proposal can also leave out an accepted key, such as an unofficial one.
+        reasons = dict.fromkeys(entry.no_pin_reason or "see the comments in the policy" for entry in entries)
+        return f"No key was pinned: {summarize_names(reasons, 3)}."
+
+    pinned = sum(bool(policy.keys_for(address)) for address in providers)
+    keys, total = format_count(len(policy.keys), "key"), format_count(len(providers), "provider")
+    if pinned == len(providers):
+        return f"Pinned {keys} for {total}."
+    return f"Pinned {keys} for {pinned} of {total}. The policy's comments give the reason for each missing pin."
 
 
 def _select_platforms(options: AuditOptions, audits: Iterable[Audit]) -> frozenset[Platform]:
@@ -110,19 +185,29 @@ def _explain_exit_code(result: RunResult, options: AuditOptions) -> None:
 
 
 def _installs_from_mirrors(runtime: Runtime) -> bool:
-    configured = runtime.configured
-    return configured is not None and all(source.kind is not SourceKind.DIRECT for source in configured.sources)
+    return runtime.configured is not None and runtime.configured.installs_only_from_mirrors
 
 
-def _save_origin_check(content: bytes, audits: Collection[Audit]) -> bytes:
+def _save_origin_check(content: bytes, audits: Collection[Audit], proxied_hosts: frozenset[str]) -> bytes:
     """The pins need the origin registry's signatures, so later checks must query it as this run did."""
-    answered = [audit for audit in audits if audit.origin is not None and audit.origin.outcome is Outcome.ANSWERED]
-    if not answered:
+    for host in sorted(proxied_hosts.intersection(audit.address.hostname.ascii for audit in audits)):
+        _warn(
+            f"the policy does not save `with_origin` for {host}, because checks would then skip the proxy in your "
+            "`host` block",
+            "if the proxy signs with its own key, generate the policy without `--with-origin`",
+        )
+    patterns = propose_origin_patterns(audits, proxied_hosts)
+    if not patterns:
         return content
-    names = ["*/*/*"]
-    if len(answered) < len(audits):  # The others have no registry that a check could query.
-        names = sorted({str(audit.address) for audit in answered})
-    return with_sources(parse_generated_policy(content), [], map(ProviderPattern.parse, names), with_origin=True)
+    return with_sources(parse_generated_policy(content), [], patterns, with_origin=True)
+
+
+def _warn_about_public_names(audits: Iterable[Audit]) -> None:
+    if names := sorted({str(audit.address) for audit in audits if is_in_house_on_public_host(audit)}):
+        _warn(
+            f"the public registry does not have {summarize_names(names, 3)}, so a stranger could publish that name",
+            "give an in-house provider a private host name in its `source`, or register its namespace yourself",
+        )
 
 
 def _warn_about_unofficial_keys(audits: Iterable[Audit]) -> None:
@@ -134,32 +219,28 @@ def _warn_about_unofficial_keys(audits: Iterable[Audit]) -> None:
     for fingerprint, addresses in providers.items():
         names = sorted(addresses)
         quoted = ", ".join(f'"{name}"' for name in names)
-        print_diagnostic(
+        _warn(
             f"no key is pinned for {summarize_names(names, 3)}, because the signer {fingerprint} is not the "
             "publisher's official key",
             hint="if the publisher's website lists this fingerprint, or your own proxy signs with it, "
             f'add `signing_key "{fingerprint}" {{ providers = [{quoted}] }}` to the policy',
-            prefix="lockwarden: warning: ",
         )
 
 
 def _warn_about_missing_platforms(
-    audits: Collection[Audit], lock_files: Collection[LockFile], options: AuditOptions
+    proposal: PlatformProposal, lock_files: Collection[LockFile], options: AuditOptions
 ) -> None:
-    proposal = propose_platforms(summarize_entries(audits, lock_files), _select_platforms(options, audits))
     required = set(proposal.common).union(*(requirement.platforms for requirement in proposal.partial))
     if missing := sorted(set(map(str, options.named_platforms)) - required):
         hint = "run " + quote_command("lock") + ", then add each platform to `platforms` in the policy"
-        print_diagnostic(
+        _warn(
             f"the policy does not require {', '.join(missing)}, for which some providers lack a confirmed hash",
             hint=complete_commands(hint, [file.path for file in lock_files], options.repeated),
-            prefix="lockwarden: warning: ",
         )
     for requirement in proposal.partial:
-        print_diagnostic(
+        _warn(
             f"a `require` block of the policy leaves out {requirement.describe()}",
             hint="when you add a provider, make sure that the block's `providers` list matches it",
-            prefix="lockwarden: warning: ",
         )
 
 
@@ -167,6 +248,15 @@ def _load(paths: Iterable[str], finder: ContextFinder, *, recursive: bool) -> li
     """Load the lock files without their policy."""
     search = search_lock_files(paths, finder, None, recursive=recursive)
     return [load_search_entry(entry, finder.second_reader, client=finder.client) for entry in search.present]
+
+
+def _add_rules(file: LoadedLockFile, policy: Policy, finder: ContextFinder, now: datetime) -> LoadedLockFile:
+    if file.lock_file is None:
+        return file
+    approvals, _ = finder.load_signed_approvals(file.lock_file)
+    return replace(
+        file, context=ReviewContext(rules=Rules(policy=policy, approvals=approvals), now=now, today=now.date())
+    )
 
 
 def _get_lock_files(loaded: Iterable[LoadedLockFile]) -> list[LockFile]:
@@ -181,14 +271,19 @@ def _load_other_roots(target: Path, named: Iterable[LoadedLockFile], finder: Con
         for file in _load([os.path.relpath(target.parent)], finder, recursive=True)
         if file.lock_file is not None
         and Path(file.path).parent.resolve() not in known
-        and _find_policy(file.lock_file, finder) is None
+        and not _has_other_policy(file.lock_file, target, finder)
     ]
 
 
-def _require_passing(policy: Policy, reviews: Iterable[Review], now: datetime) -> None:
+def _has_other_policy(lock_file: LockFile, target: Path, finder: ContextFinder) -> bool:
+    found = _find_policy(lock_file, finder)
+    return found is not None and found.path != target
+
+
+def _require_passing(policy: Policy, reviews: Iterable[Review]) -> None:
     """Raise InputError if the policy would fail an entry that passes without it."""
     for review in reviews:
-        governed = review.with_context(replace(review.context.with_policy(policy), now=now, today=now.date()))
+        governed = review.with_context(review.context.with_policy(policy))
         for before, after in zip(review.providers, governed.providers, strict=True):
             if after.has_failed and not before.has_failed:
                 raise InputError(
@@ -207,22 +302,41 @@ def _propose_signers(lock_files: Iterable[LockFile], finder: ContextFinder) -> b
     return b"\n".join(filter(None, proposals.values()))
 
 
-def _choose_policy_path(lock_files: Iterable[LockFile], finder: ContextFinder) -> Path:
-    """Place the policy in the common repository root, or next to the lock file outside a repository."""
+def _choose_policy(lock_files: Iterable[LockFile], finder: ContextFinder) -> tuple[Path, Policy]:
+    """Return the policy's path and current rules. It is in the repository root, or else next to the lock file."""
     directories: set[Path] = set()
+    existing = Policy()
     for file in lock_files:
-        if (existing := _find_policy(file, finder)) is not None:
+        directory = (_find_top(file, finder) or Path(file.path).parent).resolve()
+        directories.add(directory)
+        found = _find_policy(file, finder)
+        if found is None:
+            continue
+        saved = _read_saved_mirrors(found)
+        if saved is None or found.path.parent != directory:
             raise InputError(
-                f"a policy already applies to {file.path}: {existing.path}",
+                f"a policy already applies to {file.path}: {found.path}",
                 hint="omit `--write` to print the proposed policy, then copy the parts you need",
             )
-        directories.add(_find_top(file, finder) or Path(file.path).parent.resolve())
+        existing = saved
     if len(directories) > 1:
         raise InputError(
             "cannot choose where to write the policy because the lock files are not all in one Git repository",
             hint="pass lock files from a single repository, or omit `--write`",
         )
-    return directories.pop() / POLICY_FILE_NAME
+    return directories.pop() / POLICY_FILE_NAME, existing
+
+
+def _read_saved_mirrors(found: FoundPolicy) -> Policy | None:
+    """Return the policy if it only saves mirrors, as the mirror review does. No generated rule conflicts with those."""
+    try:
+        policy = build_policy(found.data, path=found.name, directory=found.path.parent, files=None)
+    except PolicyError:
+        return None
+    mirrors = tuple(block for block in policy.sources if block.mirrors and not block.trust_registry_hashes)
+    if mirrors and policy.rules == Policy(sources=mirrors).rules:
+        return policy
+    return None
 
 
 def _find_top(lock_file: LockFile, finder: ContextFinder) -> Path | None:

@@ -18,8 +18,13 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.model.policy_lines import format_context_lines
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.reports.text.keys import format_keys, format_other_signatures, format_unknown_issuers
-from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.reports.text.keys import (
+    collect_locked_hashes,
+    format_keys,
+    format_other_signatures,
+    format_unknown_issuers,
+)
+from lockwarden.core.reports.text.report import has_only_load_error, join_escaped
 from lockwarden.core.review.exit_codes import combine_exit_codes, select_exit_code
 from lockwarden.core.review.signers.key_use import (
     KeyUse,
@@ -76,7 +81,7 @@ def run_keys(
         write_stdout(_export_key(uses, fingerprint))
     elif output_format == "json":
         write_stdout(render_keys_json(result, uses, code, find_unknown_issuers(audits)))
-    else:
+    elif not has_only_load_error(result):
         print_styled(join_escaped(_format_keys(result, audits, uses)))
     return int(code)
 
@@ -98,10 +103,11 @@ def _format_keys(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyU
             yield f"{file.path}: cannot be read, so its keys are not listed"
     if result.reviews and not audits:
         yield "No providers are locked."
-    yield from format_keys(uses, partial(list_key_standings, result.reviews))
+    locked = collect_locked_hashes(entry for review in result.reviews for entry in review.lock_file.entries)
+    yield from format_keys(uses, partial(list_key_standings, result.reviews), locked)
     yield from format_unknown_issuers(find_unknown_issuers(audits))
     others = collect_run_signings(result.reviews)
-    yield from format_other_signatures(others)
+    yield from format_other_signatures(others, locked)
     if audits and not any(source_result.source.is_origin for audit in audits for source_result in audit.source_answers):
         yield from ("",) if others else ()
         yield (

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from itertools import chain
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -22,6 +24,7 @@ from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
+from lockwarden.core.approvals.model import APPROVALS_FILE
 from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_checking_loader, create_context_loader
 from lockwarden.core.audit.runtime import Runtime
@@ -39,9 +42,10 @@ from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, sele
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.errors import LockFileEditError, LockFileError, LockwardenError
+from lockwarden.core.values.errors import GitError, LockFileEditError, LockFileError, LockwardenError, ToolError
 from lockwarden.core.values.printable import escape_log_line
 from lockwarden.core.workspace.baseline.baselines import HEAD
+from lockwarden.core.workspace.files.approvals_files import find_approval_conflicts
 from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file
 from lockwarden.core.workspace.lock_files import check_hash_limit, convert_lock_file_error, search_lock_files
 
@@ -94,6 +98,7 @@ def run_resolve(
     for file in files:
         if write and file.resolution is not None and file.resolution.after is not None:
             _write(file)
+    files += _report_approval_conflicts(files, options, runtime)
     code = combine_exit_codes(file.exit_code for file in files)
     if output_format == "json":
         write_stdout(_render_json(files, result, code))
@@ -134,6 +139,29 @@ def _find_conflicts(
             file.path, file.problems = error.path, convert_lock_file_error(error)
             print_file_problems({file.path: file.problems})
         yield file
+
+
+def _report_approval_conflicts(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> list[_File]:
+    """The merge cannot be committed with these conflicts, even if every lock file is resolved."""
+    finder = create_context_loader(options, runtime)
+    paths = set()
+    for file in files:
+        with suppress(GitError, ToolError):  # A lock file without a conflict does not need Git.
+            if repository := finder.find_repository(Path(file.path)):
+                paths.add(repository.root / APPROVALS_FILE)
+
+    conflicted = []
+    for path, conflict in chain.from_iterable(map(find_approval_conflicts, sorted(paths))):
+        problem = Problem(
+            code=ProblemCode.UNRESOLVED_MERGE_CONFLICT,
+            severity=Severity.ERROR,
+            message=conflict.message,
+            hint=conflict.hint,
+            line=conflict.line,
+        )
+        conflicted.append(_File(path=os.path.relpath(path), problems=(problem,)))
+    print_file_problems({file.path: file.problems for file in conflicted})
+    return conflicted
 
 
 def _use_head_configuration(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> Runtime:

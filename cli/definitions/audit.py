@@ -99,7 +99,7 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
 
     Pass the resulting bundle to `lockwarden check --evidence FILE` to repeat the check without a network. A bundle
     contains no secrets or local paths. Sign it with `--sign-key`, because an unsigned bundle confirms only hashes
-    signed by keys that your policy pins.
+    signed by keys that your policy pins. In an outage, the command keeps an existing bundle and exits 3.
     """
     from lockwarden.cli.commands.bundle import run_bundle
     from lockwarden.core.audit.options import build_raw_options

@@ -10,6 +10,7 @@ import click
 from lockwarden.cli.definitions.examples import format_examples
 from lockwarden.cli.definitions.short_help import note_help_flag, select_everyday_options, wants_short_help
 from lockwarden.cli.definitions.suggestions import (
+    advise_on_option,
     reject_bare_upgrade,
     reject_provider_as_path,
     select_similar_options,
@@ -81,6 +82,8 @@ class Command(click.Command):
         try:
             return super().parse_args(ctx, list(args))  # Click consumes the list.
         except click.NoSuchOption as error:
+            if advice := advise_on_option(ctx, error.option_name):
+                raise click.UsageError(f"unknown option “{error.option_name}”. {advice}", ctx) from None
             for argument in options:
                 if suggestion := suggest_option(ctx, argument):
                     raise click.UsageError(f"unknown option “{argument}”. Did you mean `{suggestion}`?", ctx) from None

@@ -38,7 +38,11 @@ _EXAMPLES: Final = {
         "resolve --take theirs --write": "Keep the incoming versions",
     },
     "explain": {"explain disowned": "Explain a problem code shown in a report"},
-    "demo": {"demo": "Explore the TUI", "demo | less": "Print a summary instead of opening the TUI"},
+    "demo": {
+        "demo": "Explore the TUI",
+        "demo | less": "Print a summary instead of opening the TUI",
+        "demo check -v envs/dev": "Find a planted hash on the command line",
+    },
     "init": {"init --write": "Create .lockwarden.hcl"},
     "approve-sign": {"approve-sign --key ~/.ssh/id_ed25519": "Review and sign approved hashes"},
     "bundle": {"bundle -o evidence.tar --sign-key ~/.ssh/id_ed25519": "Save registry data for an air-gapped check"},

@@ -3,6 +3,7 @@
 import click
 
 from lockwarden.cli.definitions.base import Command
+from lockwarden.cli.demo_commands.names import DEMO_COMMANDS
 from lockwarden.cli.shared.options import (
     PATH_TYPE,
     add_color_option,
@@ -81,20 +82,32 @@ def serve(arguments: tuple[str, ...], port: int, write: bool, use_demo: bool) ->
     return run_serve(arguments, port=port, write=write)
 
 
-@click.command(cls=Command)
+@click.command(cls=Command, context_settings={"allow_interspersed_args": False})
+@click.argument("command", required=False, type=click.Choice(DEMO_COMMANDS), metavar="[COMMAND]")
+@click.argument("arguments", nargs=-1, type=click.UNPROCESSED, metavar="[ARGS]...")
 @click.option("--in-browser", is_flag=True, hidden=True)
 @click.option(
     "-v", "--verbose", is_flag=True, help="Print the full report, with every hash, instead of opening the TUI."
 )
 @click.option(
-    "--all", "all_scenarios", is_flag=True, help="Open every sample problem instead of the three-step tutorial."
+    "--all", "all_scenarios", is_flag=True, help="Use every sample problem instead of the three-step tutorial."
 )
-def demo(in_browser: bool, verbose: bool, all_scenarios: bool) -> int:
+def demo(command: str | None, arguments: tuple[str, ...], in_browser: bool, verbose: bool, all_scenarios: bool) -> int:
     """Try Lockwarden offline on sample providers.
 
     Opens a temporary repository with three problems to solve: a bad upgrade, a new signing key and a mirror's
     package. Without a terminal, prints a summary of every sample problem.
+
+    COMMAND is `check`, `list`, `keys`, `fix`, `lock` or `upgrade`, followed by its usual options. It runs on a fresh
+    copy of that repository, so nothing persists. Your own files, cache and configuration are not used.
     """
+    if command is not None:
+        if verbose:
+            raise click.UsageError("options must follow the command, as in `lockwarden demo check -v`")
+        from lockwarden.cli.demo_commands.run import run_demo_command
+
+        return run_demo_command(command, arguments, all_scenarios=all_scenarios)
+
     from lockwarden.cli.interactive.demo import run_demo
 
     return run_demo(in_browser=in_browser, verbose=verbose, all_scenarios=all_scenarios)

@@ -10,7 +10,7 @@ import click
 ALIASES: Final = {"organization": "organisation"}
 _COMMAND_EQUIVALENTS: Final = {
     **dict.fromkeys(("audit", "scan", "validate", "verify"), "check"),
-    **dict.fromkeys(("approve", "review", "tui", "ui"), "."),
+    **dict.fromkeys(("review", "tui", "ui"), "."),
     **dict.fromkeys(("update", "bump"), "upgrade PROVIDER"),
     "status": "check",
     "mirror": "fill-mirror",
@@ -27,6 +27,7 @@ _COMMAND_EQUIVALENTS: Final = {
 _OPTION_EQUIVALENTS: Final = {
     **{name: ("--format", name) for name in ("json", "sarif", "junit", "markdown", "html")},
     "no-color": ("--color", "never"),
+    "mirror": ("--source", ""),
     "net-mirror": ("--source", ""),
     "fs-mirror": ("--source", ""),
     **{name: ("--level", name) for name in ("patch", "minor", "major")},
@@ -40,10 +41,18 @@ _OPTIONS_OF_OTHER_COMMANDS: Final = {
     **{("fix", name): "upgrade PROVIDER --edit-constraints" for name in ("latest", "edit-constraints")},
     ("list", "latest"): "list --outdated",
 }
-COMMAND_ADVICE: Final = dict.fromkeys(
-    ("ban", "deny"),
-    "To ban a release, add a `deny` block to .lockwarden.hcl. `lockwarden explain version-denied` describes the rule",
-)
+COMMAND_ADVICE: Final = {
+    **dict.fromkeys(
+        ("ban", "deny"),
+        "To ban a release, add a `deny` block to .lockwarden.hcl. "
+        "`lockwarden explain version-denied` describes the rule",
+    ),
+    "approve": "To approve a mirror's package, open the TUI with `lockwarden .`, select the problem and press `C`",
+    "trust": "To pin the current signing keys, run `lockwarden init --write`. To pin one key, open the TUI with "
+    "`lockwarden .` and press `K`, then `t`. To trust a mirror, add a `mirror` block to .lockwarden.hcl",
+    "show": "Run `lockwarden list` for the versions, `lockwarden keys` for the signing keys, or `lockwarden check -v` "
+    "for every hash",
+}
 """For tasks that have no command."""
 _MIN_SIMILARITY: Final = 0.7
 
@@ -97,6 +106,8 @@ def suggest_option(ctx: click.Context, argument: str) -> str:
         return ""
     name = typed.lstrip("-")
     flag, choice = _OPTION_EQUIVALENTS.get(name, (f"--{name}", ""))
+    if (ctx.command.name, name) == ("fill-mirror", "mirror"):
+        flag = "--output"  # Its `--source` is where the packages come from.
     replacement = shlex.join(filter(None, (flag, choice or value)))
     if _accepts(ctx, ctx.command, flag, choice):
         return replacement
@@ -108,6 +119,19 @@ def suggest_option(ctx: click.Context, argument: str) -> str:
     is_review = ctx.command.name == "review"
     if is_review and isinstance(root, click.Group) and _accepts(ctx, root.commands["check"], flag, choice):
         return f"lockwarden check {replacement}"
+    return ""
+
+
+def advise_on_option(ctx: click.Context, flag: str) -> str:
+    """Say how to do what an unknown option asks for, if no other option replaces it. Otherwise return nothing."""
+    takes_paths = any(param.name == "paths" for param in ctx.command.params)
+    if flag in {"--lockfile", "--lock-file"} and takes_paths:
+        return "Pass the lock file or its directory as an argument, as in `lockwarden check envs/dev`"
+    if flag in {"--staged", "--cached"}:
+        return (
+            "To check your uncommitted changes, staged or not, run `lockwarden check --affected-only`. "
+            "To check only what is staged, use the pre-commit hook"
+        )
     return ""
 
 

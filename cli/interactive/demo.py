@@ -9,6 +9,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from lockwarden.cli.demo_commands.hints import point_hints_at_demo
 from lockwarden.cli.interactive.launch import LaunchOptions, run_app
 from lockwarden.cli.shared.audits import run_audits
 from lockwarden.cli.shared.output import is_interactive, print_styled
@@ -22,7 +23,9 @@ from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.policy.model import POLICY_FILE_NAME
 from lockwarden.core.reports.model.entry_summaries import summarize_entry
 from lockwarden.core.reports.model.findings import collect_provider_findings, sort_providers
+from lockwarden.core.reports.text.hash_table import build_hash_table
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
+from lockwarden.core.reports.text.styling import Line, StyledText, Table
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.system.environment import get_environ, get_utc_now
@@ -44,6 +47,17 @@ _VERDICT_MEANINGS = {
     Verdict.UNEXPLAINED: "The hash was checked, but no registry or mirror confirms it.",
     Verdict.UNCHECKED: "The hash could not be checked, for example because a download failed.",
 }
+_PROVIDER_WITH_TABLE = "gauge"
+"""Its table has planted hashes beside confirmed ones."""
+_NEXT_STEPS = """
+Next steps
+  lockwarden demo              Solve three problems in the TUI (needs a terminal)
+  lockwarden demo check        See those three on the command line. `list`, `keys` and `fix` work too
+  lockwarden demo --all        Explore the results above in the TUI
+  lockwarden demo -v           Print the full report
+  lockwarden explain disowned  Look up a problem code, such as `disowned`
+  lockwarden check             Check your own lock file
+"""
 
 
 def run_demo(*, in_browser: bool = False, verbose: bool = False, all_scenarios: bool = False) -> int:
@@ -122,10 +136,14 @@ def _print_demo(world: DemoWorld, *, verbose: bool) -> int:
     with contextlib.chdir(top):
         loaded = load_lock_files((str(infra), str(dev)), create_context_loader(options, runtime))
         result = run_audits(loaded.files, options, runtime)
-    if verbose:
-        print_styled(render_text_report(result, every_hash=True))
-        print_styled("\n")
-    print_styled(join_escaped(_summarize(world, result.reviews)))
+    with point_hints_at_demo("demo --all", (str(infra.parent), str(dev.parent))):
+        if verbose:
+            print_styled(render_text_report(result, every_hash=True))
+            print_styled("\n")
+        print_styled(join_escaped(_summarize(world, result.reviews)))
+    if not verbose:
+        print_styled(_render_sample_table(result.reviews[0]))
+    print_styled(_NEXT_STEPS)
     print_styled(
         f"\nExit code {int(result.exit_code)}: findings are expected, because the demo contains deliberate problems.\n"
     )
@@ -156,12 +174,18 @@ def _summarize(world: DemoWorld, reviews: Iterable[Review]) -> Iterator[str]:
         if not findings:  # Warnings about platforms are not findings of the provider.
             yield from (f"    warning[{concern.code}]: {concern.sentence}" for concern in summary.concerns)
         yield f"    locked hashes: {counts}"
-    yield from (
-        "",
-        "Next steps",
-        "  lockwarden demo              Solve three problems in the TUI (needs a terminal)",
-        "  lockwarden demo --all        Explore the results above in the TUI",
-        "  lockwarden demo -v           Print the full report",
-        "  lockwarden explain disowned  Look up a problem code, such as `disowned`",
-        "  lockwarden check             Check your own lock file",
+
+
+def _render_sample_table(review: Review) -> StyledText:
+    provider = next(provider for provider in review.providers if provider.address.type == _PROVIDER_WITH_TABLE)
+    hashes = build_hash_table(review, provider)
+    return StyledText.from_blocks(
+        (
+            Line(),
+            Line(f"The hashes of {provider.address} {provider.entry.version}:"),
+            Table(hashes.table, indent=2),
+            Line('Signed by: the ID of the signing key. "via" marks an h1 that was computed from a signed package.'),
+            Line("Listed: the registry reports the hash. Verified: Lockwarden computed the hash from the package."),
+            Line("An offered hash is not in the lock file, but could be added."),
+        )
     )

@@ -1,6 +1,7 @@
 """Run `fix` for the TUI."""
 
 from collections.abc import Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -11,6 +12,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.model import FixedFile, FixResult
+from lockwarden.core.fix.pending_builds import AssumedApprovals, assume_approvals
 from lockwarden.core.fix.version_choices import VersionChoice
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.argument_lists import split_release
@@ -26,6 +28,7 @@ class FixesOnDisk:
         sources: tuple[SourceSpec, ...],
         platforms: PlatformChoice,
         upgrade: Sequence[str] = (),
+        assumed: AssumedApprovals | None = None,
     ) -> FixResult:
         from lockwarden.core.commands.fix import fix_lock_files
 
@@ -43,6 +46,7 @@ class FixesOnDisk:
             upgrade=upgrade,
             edits_constraints=names_version,
             dry_run=True,
+            adjust_target=partial(assume_approvals, assumed or {}),
         )
 
     async def list_versions(

@@ -131,9 +131,6 @@ class _Load:
             state = self._load_state(is_cancelled)
             if state.unread:
                 return LoadResult(state=state, has_changed=self.watch.has_changed)
-            files = [file.lock_file for file in state.files if file.lock_file is not None]
-            if runtime.evidence is not None:
-                runtime.evidence.check_lock_files(files)
             # A bundle has no evidence for the versions at HEAD.
             is_live = runtime.evidence is None
             state = describe_change(state, self._finder, shows_uncommitted=is_live)

@@ -61,10 +61,10 @@ class RepositoryOnDisk:
         results = (FileResult(path=review.lock_file.path, review=review) for review in reviews)
         files = await asyncio.to_thread(add_advice, results, finder)
         if any(review.adds_hashes for review in reviews):
-            from lockwarden.core.commands.added_replacements import warn_about_replacements
+            from lockwarden.core.commands.added_replacements import check_added_packages
 
             with suppress(UnknownRevisionError):  # There is no commit yet.
-                files = await warn_about_replacements(files, finder.with_base(base or "HEAD"), options, self._runtime)
+                files = await check_added_packages(files, finder.with_base(base or "HEAD"), options, self._runtime)
         return [file.review for file in files if file.review is not None]
 
     def _choose(self, sources: tuple[SourceSpec, ...]) -> AuditOptions:

@@ -53,6 +53,8 @@ def run_review(
             recursive=recursive,
             journals=journals,
         )
+        if code == ExitCode.UNUSABLE_INPUT:
+            return code
         print_diagnostic(
             "no terminal detected, so a report was printed instead of opening the TUI",
             hint="use `lockwarden check` in scripts",
@@ -67,16 +69,14 @@ def run_review(
     journal = _load_journals(journals)
 
     # Read up to the first usable lock file, so that bad input is reported here. The TUI loads all of them while it is
-    # already on the screen. A bundle must match every lock file, which is also bad input.
+    # already on the screen.
     state = load_state(
         Selection(paths=targets, recursive=recursive, base=options.base),
         create_checking_loader(options, runtime),
         defer_configurations=True,
-        on_progress=lambda progress: progress.latest.lock_file is None or evidence is not None,
+        on_progress=lambda progress: progress.latest.lock_file is None,
     )
     print_skipped_paths(state.skipped)
-    if evidence is not None:
-        evidence.check_lock_files(file.lock_file for file in state.files if file.lock_file is not None)
     if not any(map(_can_be_shown, state.files)):
         print_load_errors(state.files, options.repeated)
         return int(ExitCode.UNUSABLE_INPUT)

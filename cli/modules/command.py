@@ -14,7 +14,7 @@ from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.source_lines import read_error_lines
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.module_audit.compare import compare_copies, verify_unlocked_dotfiles
+from lockwarden.core.module_audit.compare import compare_copies, verify_unlocked_files
 from lockwarden.core.module_audit.diff import diff_packages
 from lockwarden.core.module_audit.entries import build_lock_entries
 from lockwarden.core.module_audit.listing import list_modules
@@ -75,7 +75,7 @@ def run_modules(
     listings = tuple(apply_module_lock(listing, finder) for listing in listings)
     if needs_network and runtime is not None:
         listings = run_with_progress(partial(identify_upgrades, listings, options), runtime)
-        listings = run_with_progress(partial(verify_unlocked_dotfiles, listings, options), runtime)
+        listings = run_with_progress(partial(verify_unlocked_files, listings, options), runtime)
     if compare and runtime is not None:
         listings = run_with_progress(partial(compare_copies, listings, options), runtime)
     diffs = (
@@ -133,6 +133,12 @@ def _lock(listings: Sequence[ModuleListing], finder: ContextFinder, options: Aud
             )
         for listed, reason in update.skipped:
             print_diagnostic(f"module not locked: {reason}", prefix=f"{listed.call.path}:{listed.call.line}: warning: ")
+        for listed, reason in update.unhashed:
+            print_diagnostic(
+                f"only the module's revision was locked, so its installed files cannot be checked: {reason}",
+                prefix=f"{listed.call.path}:{listed.call.line}: warning: ",
+                hint="to lock the files too, remove the new entry, run `init`, then run `lockwarden modules --lock`",
+            )
         skipped += len(update.skipped)
     return skipped
 

@@ -19,8 +19,8 @@ def run_command(run: Callable[[], int | None]) -> int:
     configure_stream_errors()
     exit_on_signals()
     if not get_environ().get("LOCKWARDEN_LOG"):
-        return _run_and_report(run)
-    return _run_and_report(lambda: _run_with_log(run))
+        return run_and_report(run)
+    return run_and_report(lambda: _run_with_log(run))
 
 
 def _run_with_log(run: Callable[[], int | None]) -> int:
@@ -29,12 +29,13 @@ def _run_with_log(run: Callable[[], int | None]) -> int:
 
     with write_log(get_environ(), sys.argv[1:]):
         log_start(sys.argv[1:])
-        code = _run_and_report(run)
+        code = run_and_report(run)
         LOG.info("exit code %d", code)
     return code
 
 
-def _run_and_report(run: Callable[[], int | None]) -> int:
+def run_and_report(run: Callable[[], int | None]) -> int:
+    """Like `run_command`, in a process whose streams, signals and log are already set up."""
     try:
         return run() or 0
     except click.exceptions.Exit as exit_request:

@@ -1,6 +1,10 @@
 """Build the runtime of a command and print its configuration warnings."""
 
 from collections.abc import Iterable
+from typing import Final
+
+import click
+from msgspec.structs import replace
 
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.audit.options import AuditOptions
@@ -9,9 +13,15 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.values import Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 
+TRANSPORT_META_KEY: Final = "lockwarden.transport"
+"""Where `lockwarden demo COMMAND` stores its simulated network in the Click context."""
+
 
 def build_command_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> Runtime:
     runtime = build_guarded_runtime(options, paths, recursive=recursive)
+    context = click.get_current_context(silent=True)
+    if context is not None and TRANSPORT_META_KEY in context.meta:
+        runtime = replace(runtime, transport=context.meta[TRANSPORT_META_KEY])
     for note in runtime.notes:
         print_diagnostic(note, prefix="lockwarden: note: ")
     print_config_diagnostics(

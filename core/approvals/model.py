@@ -1,7 +1,7 @@
 """Data model of the approvals file and the verdict on its signature."""
 
 from collections import defaultdict
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import date, datetime, timedelta
 from functools import cached_property
 from typing import Final
@@ -14,6 +14,8 @@ from lockwarden.core.values.signature_schemes import EvidenceState, SignatureSch
 
 DEFAULT_VALIDITY: Final = timedelta(days=365)
 """Lifetime of an approval that has no `until` date."""
+RENEWAL_PERIOD: Final = timedelta(days=30)
+"""The last days of an approval, in which `check` warns and the mirror review renews it."""
 _MAX_CLOCK_SKEW: Final = timedelta(days=1)
 MAX_BYTES: Final = 4 * 1024 * 1024
 """Maximum file size. One record takes a few hundred bytes."""
@@ -101,8 +103,22 @@ class Approval(Struct, frozen=True, kw_only=True):
         """False if the approver compared a mirror's package with the publisher's, and it had the same files."""
         return self.verdict not in {"identical", "repackaged"}
 
+    @property
+    def is_mirror_only(self) -> bool:
+        """Whether the approver found that the publisher has no such package."""
+        return self.verdict == "mirror only"
+
     def is_valid_on(self, today: date) -> bool:
         return today <= self.expires_on and not self.is_future_dated(today)
+
+    def is_due_for_renewal(self, today: date) -> bool:
+        """Return whether the approval expires soon, or has expired."""
+        return self.expires_on - today < RENEWAL_PERIOD
+
+    @property
+    def precedence(self) -> tuple[bool, date]:
+        """Of several valid records, a signed one applies, and then the one that lasts longest."""
+        return self.signature is not None, self.expires_on
 
     def is_future_dated(self, today: date) -> bool:
         """Return whether the record is dated in the future, which would extend its lifetime arbitrarily."""
@@ -139,14 +155,14 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
         today: date,
         platforms: frozenset[Platform] = frozenset(),
     ) -> Approval | None:
-        """Return the first valid approval of this hash and version, preferring signed records.
+        """Return the valid approval of this hash and version that has the highest `precedence`.
 
         `platforms` are the platforms that the hash is known to belong to.
         """
         matches = [
             approval for approval in self._find_all(address, version, hash_, platforms) if approval.is_valid_on(today)
         ]
-        return min(matches, key=lambda approval: approval.signature is None, default=None)
+        return max(matches, key=lambda approval: approval.precedence, default=None)
 
     def find_expired(
         self,
@@ -160,6 +176,17 @@ class Approvals(Struct, frozen=True, kw_only=True, dict=True):
         """Return the last expired or future-dated approval of the hash, unless a valid one exists."""
         matches = self._find_all(address, version, hash_, platforms)
         return None if any(approval.is_valid_on(today) for approval in matches) else next(reversed(matches), None)
+
+    def list_for(self, address: ProviderAddress, version: Version) -> Sequence[Approval]:
+        """Return the records of a release, including the expired ones."""
+        return self._by_release.get((address, version), ())
+
+    @cached_property
+    def _by_release(self) -> Mapping[tuple[ProviderAddress, Version], Sequence[Approval]]:
+        index: defaultdict[tuple[ProviderAddress, Version], list[Approval]] = defaultdict(list)
+        for record in self.records:
+            index[record.address, record.version].append(record)
+        return dict(index)
 
     def _find_all(
         self, address: ProviderAddress, version: Version, hash_: Hash, platforms: frozenset[Platform]

@@ -35,6 +35,10 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.file_results import build_file_result, collect_evidence
 from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.approved_platforms import (
+    find_expected_builds,
+    iter_replaced_versions,
+)
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
@@ -336,6 +340,8 @@ def plan_releases(
                 trust = decide_registry_trust(entry.address, choice, context)
             needs_date = context.needs_release_date(entry)
             is_changed = context.change.has_changed(entry)
+            earlier = (old for _, old in iter_replaced_versions(entry, context))
+            approved = find_expected_builds(entry, earlier, context)
             release = entry.address, entry.version
             installations[release] += (Installation(path, entry.hash_set) for path in initialised)
             if other := plans.get(release):
@@ -343,10 +349,12 @@ def plan_releases(
                 locked, trust = locked | other.locked, min(trust, other.registry_trust)
                 needs_date = needs_date or other.needs_date
                 is_changed = is_changed or other.is_changed
+                approved |= other.approved
             plans[release] = ReleasePlan(
                 address=entry.address,
                 version=entry.version,
                 locked=locked,
+                approved=approved,
                 registry_trust=trust,
                 needs_date=needs_date,
                 is_changed=is_changed,

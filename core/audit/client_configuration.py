@@ -25,6 +25,7 @@ from lockwarden.core.cli_config.method_selection import resolve_installation
 from lockwarden.core.cli_config.parser.files import ON_DISK, ConfigFiles
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment, list_implied_mirrors
 from lockwarden.core.cli_config.parser.settings import BasicCredential, CliConfig, ProviderInstallation, TokenCredential
+from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.reports.model.result import UsedConfiguration
@@ -119,6 +120,17 @@ class ClientConfiguration(Struct, frozen=True, kw_only=True, dict=True):
         """The public registries that a `host` block replaces with another server."""
         proxied = (host for client in Client for host in find_proxies(self.get_service_overrides(client)))
         return DEFAULT_REGISTRIES.intersection(proxied)
+
+    @property
+    def installs_only_from_mirrors(self) -> bool:
+        return all(source.kind is not SourceKind.DIRECT for source in self.sources)
+
+    @property
+    def registries_installed_by_proxy(self) -> frozenset[str]:
+        """The public registries whose proxy `init` installs from. Saving `with_origin` would make checks skip it."""
+        if self.installs_only_from_mirrors:
+            return frozenset()
+        return self.proxied_registries
 
     def apply_http_settings(self, settings: HttpSettings) -> HttpSettings:
         """Apply the configured retry count and timeout. Environment precedence is already resolved in `config`."""

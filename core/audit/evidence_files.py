@@ -73,6 +73,14 @@ def open_evidence(path: str, runtime: Runtime, trust: EvidenceTrust, *, director
     return OpenedEvidence(name=path, replayer=replayer, recorded=recorded)
 
 
+def open_unauthenticated_evidence(path: str, runtime: Runtime) -> OpenedEvidence:
+    """Read a bundle and ignore its signature. Raises InputError."""
+    replayer = Replayer(read_bundle(_read_file(path, MAX_SIZE) or b"", path), path)
+    made = replayer.created_at
+    recorded = RecordedEvidence(digest=replayer.digest, made=made, age=runtime.now() - made, tool=replayer.tool)
+    return OpenedEvidence(name=path, replayer=replayer, recorded=recorded)
+
+
 def _load_allowed_signers(option: str | None, runtime: Runtime, directory: Path) -> AllowedSigners | None:
     for path, chosen_by in ((option, SIGNERS_OPTION), (runtime.environ.get(SIGNERS_VARIABLE), SIGNERS_VARIABLE)):
         if path is None:

@@ -14,13 +14,14 @@ from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.scheduler import AuditPlan, run_audit
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.bundles.directories import ReplayedDirectory
-from lockwarden.core.bundles.model import DirectoryRecord, hash_lock_file
+from lockwarden.core.bundles.model import DirectoryRecord
 from lockwarden.core.bundles.replay import Replayer
+from lockwarden.core.bundles.replayed_source import ReplayedSource
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Audit, SourceRef
-from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.verdicts.recorded_evidence import mark_as_recorded
+from lockwarden.core.sources.interface import Source
 from lockwarden.core.sources.local.reading import DirectoryReader
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
@@ -59,18 +60,11 @@ class OpenedEvidence(Struct, frozen=True, kw_only=True):
             recorded=replace(self.recorded, live_sources=ids),
         )
 
-    def check_lock_files(self, lock_files: Iterable[LockFile]) -> None:
-        """Raise InputError if a lock file's SHA-256 is not listed in the bundle.
-
-        The bundle may lack responses for such a file, and a missing response could be mistaken for a result.
-        """
-        for file in lock_files:
-            if hash_lock_file(file.data) not in self.replayer.lock_files:
-                raise InputError(
-                    f"the evidence bundle {self.name} cannot verify {file.path} because it was recorded for "
-                    "a different lock file",
-                    hint="run `lockwarden bundle` again whenever the lock file changes",
-                )
+    def limit_source(self, source: Source) -> Source:
+        """A recorded source knows only the recorded releases. A live mirror can be queried for any."""
+        if source.ref.id in self.recorded.live_sources:
+            return source
+        return ReplayedSource(source, self.replayer.plan)
 
     def build_replay_options(self, options: AuditOptions, *, platforms_named: bool) -> AuditOptions:
         """Return options with the bundle's sources and platforms instead of the user's settings.
@@ -123,8 +117,10 @@ def restore_recorded_sources(
     return replace(release, sources=served.sources.union(live), chain=served.chain, problems=problems)
 
 
-async def run_recorded(plan: AuditPlan, report: EventCallback, recorded: RecordedEvidence) -> tuple[Audit, ...]:
+async def run_recorded(plan: AuditPlan, report: EventCallback, evidence: OpenedEvidence) -> tuple[Audit, ...]:
     """Call `run_audit` and attach the evidence bundle's details to each audit."""
+    recorded = evidence.recorded
+    plan = replace(plan, sources=tuple(map(evidence.limit_source, plan.sources)))
 
     def report_recorded(event: AuditEvent) -> None:
         if isinstance(event, ProviderAudited | ProviderPartlyAudited):

@@ -9,7 +9,6 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.platform_search import OFTEN_LOCKED
 from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.source_specs import SourceSpec
@@ -29,7 +28,6 @@ from lockwarden.core.values import ClientSettings, Hash, Version
 from lockwarden.core.values.errors import SourceError
 
 _MAX_CLAIMED_VERSIONS: Final = 3
-_MAX_SAMPLED_VERSIONS: Final = 5
 _EXPLAIN: Final = PlatformChoice(requested=frozenset(), explain=True)
 
 
@@ -52,7 +50,9 @@ class RecordSearch:
 
         # 1. Another entry has the same hashes. Either entry may be the edited one, so the sources decide.
         doubted = self._find_doubted_hashes()
-        claims = [entry for entry in claims if select_h1(entry.hash_set & doubted) or doubted <= entry.hash_set]
+        # An `h1` that the cache has explained still points to the version that the others belong to.
+        unmatched_h1s = select_h1(self._record.hashes) - ServedRelease(self._new.audit).hashes
+        claims = [entry for entry in claims if entry.hash_set & unmatched_h1s or doubted <= entry.hash_set]
         for version in list(dict.fromkeys(entry.version for entry in claims))[:_MAX_CLAIMED_VERSIONS]:
             if not await self._try_version(version):
                 self._accept_claims(entry for entry in claims if entry.version == version)
@@ -65,10 +65,7 @@ class RecordSearch:
                 return
 
         # 3. The hash may belong to a platform that the write does not need.
-        if doubted := self._find_doubted_hashes():
-            choice = replace(_EXPLAIN, all_platforms=bool(select_zh(doubted)))
-            audit = await self._audit(self._new.audit.version, self._record.hashes, choice)
-            self.evidence = replace(self.evidence, further_audits=(*self.evidence.further_audits, audit))
+        await self._search_other_platforms()
 
         # 4. A mirror cannot say which platform an unknown `h1` belongs to, but the cache may.
         if not is_at_origin:
@@ -76,20 +73,29 @@ class RecordSearch:
             platforms = await self._sources.runner.store.find_platforms(h1s, audit.address, audit.version)
             self.evidence = replace(self.evidence, cached_platforms=self.evidence.cached_platforms | platforms)
 
-        # 5. A shallow clone does not show where an edited entry came from.
-        if self._find_doubted_hashes(Answer.UNCHECKED):
-            await self._search_older_versions()
+    async def _search_other_platforms(self) -> None:
+        await self._search(select_h1(self._find_doubted_hashes()), _EXPLAIN)
 
-    async def _search_older_versions(self) -> None:
-        """This takes downloads. Search the previous version in full, and others only if a usual platform matches."""
-        older = [version for version in await self._list_nearest_versions() if version < self._new.audit.version]
-        for version in older[:1]:
-            await self._try_version(version)
-        for version in older[1:_MAX_SAMPLED_VERSIONS]:
-            if doubted := self._find_doubted_hashes(Answer.UNCHECKED):
-                sample = await self._audit(version, frozenset(), PlatformChoice(requested=OFTEN_LOCKED))
-                if doubted & ServedRelease(sample).package_hashes:
-                    await self._try_version(version)
+        # The `h1` of another entry with the same checksums can show that a mirror repacks its archives.
+        for hashes in sorted(self.evidence.committed, key=sorted):
+            if select_zh(hashes & self._find_doubted_hashes(Answer.UNCHECKED)):
+                await self._search(select_h1(hashes), _EXPLAIN)
+
+        # Behind a mirror, finding a `zh` takes every package. That is worth it only to avoid a refusal.
+        checksums = select_zh(self._find_doubted_hashes(Answer.UNCHECKED))
+        await self._search(checksums, replace(_EXPLAIN, all_platforms=True))
+
+    async def _search(self, wanted: frozenset[Hash], choice: PlatformChoice) -> None:
+        """Download this release's packages until they match the hashes. Each hash is searched for only once."""
+        served = ServedRelease(self._new.audit, self.evidence.further_audits)
+        hashes = wanted - served.hashes - self.evidence.searched
+        if not hashes:
+            return
+        audit = await self._audit(self._new.audit.version, hashes, choice)
+        evidence = self.evidence
+        self.evidence = replace(
+            evidence, further_audits=(*evidence.further_audits, audit), searched=evidence.searched | hashes
+        )
 
     def _find_doubted_hashes(self, threshold: Answer = Answer.UNKNOWN) -> frozenset[Hash]:
         """Return the record's leftover hashes, or nothing once the record no longer contradicts a new package."""

@@ -11,10 +11,14 @@ from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.broken_releases import may_be_republished
+from lockwarden.core.review.changes.other_versions import rank_other_versions, select_reportable_hashes
 from lockwarden.core.review.constraint_conflicts import RootConstraints
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.other_releases import ReleaseSearch, needs_other_release
-from lockwarden.core.values import ClientSettings, ProviderAddress, Version
+from lockwarden.core.review.replacements.model import select_package_hashes
+from lockwarden.core.review.replacements.served import ServedRelease, select_zh
+from lockwarden.core.values import ClientSettings, Hash, ProviderAddress, Version
 from lockwarden.core.values.platforms import current_platform
 
 _Release = tuple[ProviderAddress, Version]
@@ -58,10 +62,14 @@ async def add_alternatives(
     if runner.is_replayable:
         return {}  # An evidence bundle covers only the locked releases.
     searches = []
+    unpublished: defaultdict[_Release, set[Hash]] = defaultdict(set)
     for entry, context in entries:
         audit = audits.get((entry.address, entry.version))
         if audit is not None and not audit.is_offline and needs_other_release(entry, audit, context):
             searches.append((audit, context, ReleaseSearch(entry, audit, context)))
+            # `fix`, which may download, has already searched for the owner of such hashes.
+            if not may_download and not select_reportable_hashes(context.find_foreign_hashes(entry)):
+                unpublished[entry.address, entry.version] |= _list_unpublished_checksums(entry, audit)
 
     # Each round fetches the next candidate of every search. Roots with the same constraints share their requests.
     found: dict[ProviderAddress, dict[Version, Audit]] = {audit.address: {} for audit, _, _ in searches}
@@ -78,10 +86,44 @@ async def add_alternatives(
         ):
             found[other.address][other.version] = other
 
-    return {
-        (audit.address, audit.version): replace(audit, alternatives=tuple(found[audit.address].values()))
-        for audit, _, _ in searches
-    }
+    advised = {}
+    for release, audit in {(audit.address, audit.version): audit for audit, _, _ in searches}.items():
+        alternatives = found[audit.address]
+        foreign = await _find_foreign_checksums(unpublished[release], audit, alternatives, runner, specs, settings)
+        advised[release] = replace(audit, alternatives=tuple(alternatives.values()), foreign_checksums=foreign)
+    return advised
+
+
+def _list_unpublished_checksums(entry: LockedProvider, audit: Audit) -> frozenset[Hash]:
+    """Return the entry's bad `zh` hashes if it locks no published package, as after an edit of its version."""
+    served = ServedRelease(audit)
+    if not may_be_republished(entry, audit) or entry.hash_set & served.package_hashes:
+        return frozenset()
+    return select_zh(select_package_hashes(entry)) - served.hashes
+
+
+async def _find_foreign_checksums(
+    hashes: set[Hash],
+    audit: Audit,
+    known: Mapping[Version, Audit],
+    runner: AuditRunner,
+    specs: Sequence[SourceSpec],
+    settings: ClientSettings,
+) -> frozenset[Hash]:
+    """Search the versions that `fix` would search, so that no hint takes an edited version for a replaced release."""
+    if not hashes or audit.origin is None:
+        return frozenset()
+    listed = [version for version, _ in audit.origin.versions or ()]
+    for version in rank_other_versions(audit.version, listed):
+        other = known.get(version)
+        if other is None:
+            plan = ReleasePlan(address=audit.address, version=version, locked=frozenset())
+            (other,) = await runner.audit(
+                [plan], specs=specs, platforms=_NO_PACKAGES, settings=settings, report=ignore_event
+            )
+        if matching := ServedRelease(other).package_hashes & hashes:
+            return matching
+    return frozenset()
 
 
 def _plan_alternative(

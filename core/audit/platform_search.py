@@ -19,6 +19,9 @@ from typing import Final, Protocol
 from lockwarden.core.audit.opened_sources import OpenedSources, PackageKey
 from lockwarden.core.audit.platform_hints import PlatformHint
 from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.review.approved_platforms import (
+    ApprovedBuilds,
+)
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.platforms import by_popularity
@@ -46,6 +49,7 @@ class PlatformSearch:
     audit: RunningAudit
     sources: OpenedSources
     locked_h1s: frozenset[Hash]
+    approved: ApprovedBuilds
     requested: frozenset[Platform]
     required: frozenset[Platform]
     """The requested platforms, except those that `fix` added by itself."""
@@ -61,6 +65,12 @@ class PlatformSearch:
         if self._hashes_mirror_packages and self.cached_only:
             return
 
+        # A bundle has only the packages that its author downloaded.
+        looks_for_builds = not self.cached_only and not self.is_replayable
+        if looks_for_builds:
+            for mirror in self._mirrors:
+                await self._check_builds(mirror, self.approved.platforms)
+
         while unexplained := self._find_unexplained():
             source = self.sources.select_reference_source()
             if source is None:
@@ -72,8 +82,37 @@ class PlatformSearch:
             round_size = len(unexplained) + self._count_extra_downloads(source)
             await self.audit.check((source, platform) for platform in candidates[:round_size])
 
+        if looks_for_builds and self.approved.unplaced:
+            await self._search_unpublished_platforms()
         if self._hashes_mirror_packages:
             await self._check_skipped_guesses()
+
+    @property
+    def _mirrors(self) -> list[str]:
+        return [ref.id for ref in self.sources.refs if ref.kind.traits.is_mirror]
+
+    async def _check_builds(self, mirror: str, platforms: frozenset[Platform]) -> None:
+        """Hash the mirror's packages and the origin's. An approved hash passes even if its package was swapped."""
+        served = sorted(platforms & self.sources.get_remaining_platforms(mirror), key=by_popularity)
+        packages = [(mirror, platform) for platform in served]
+        origin = self.sources.origin_id
+        if origin is not None and self.sources.get_platforms(origin):
+            packages += ((origin, platform) for platform in served)
+        if packages:
+            await self.audit.check(packages)
+
+    async def _search_unpublished_platforms(self) -> None:
+        """If an approval names no platform, its package may be one that only a mirror has."""
+        origin = self.sources.origin_id
+        if origin is None or not (published := self.sources.get_platforms(origin)):
+            return
+        for mirror in self._mirrors:
+            candidates = self.sources.get_remaining_platforms(mirror) - published
+            for platform in sorted(candidates, key=self._build_ranking(mirror, self.approved.unplaced)):
+                audit = self.audit.build_audit()
+                if all(find_matching_platforms(audit, frozenset({hash_})) for hash_ in self.approved.unplaced):
+                    return
+                await self._check_builds(mirror, frozenset({platform}))
 
     @cached_property
     def _hashes_mirror_packages(self) -> bool:

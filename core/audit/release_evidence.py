@@ -52,7 +52,7 @@ class _Release:
 
 class EvidenceCollector:
     def __init__(self, finder: ContextFinder, selected: Iterable[LockFile] = (), *, at_base: bool = False) -> None:
-        """With `at_base`, the lock files are those of the finder's base."""
+        """With `at_base`, the lock files and their history are those of the finder's base."""
         self._finder, self._selected, self._at_base = finder, tuple(selected), at_base
         self._files: dict[Path | None, LockRecords] = {}
         self._releases: dict[Hashable, _Release] = {}
@@ -84,6 +84,8 @@ class EvidenceCollector:
         if key not in self._releases:
             states = self._finder.list_cached_states(audit.address)
             records = files.list_records(audit.address, audit.version)
+            if self._at_base and not records:
+                records = self._read_last_record(lock_file, audit)
             evidence = ReleaseEvidence(
                 records=records,
                 read_error=files.read_error,
@@ -92,6 +94,20 @@ class EvidenceCollector:
             )
             self._releases[key] = _Release(audit, files, evidence)
         return self._releases[key]
+
+    def _read_last_record(self, lock_file: LockFile, audit: Audit) -> tuple[LockRecord, ...]:
+        """Only the last entry applies, because the team may have accepted a replacement before it left the release."""
+        entry = self._finder.find_last_entry(Path(lock_file.path), audit.address, audit.version)
+        if entry is None:
+            return ()
+        record = LockRecord(
+            hashes=select_package_hashes(entry),
+            paths=(lock_file.path,),
+            revision=self._finder.base,
+            is_current=False,
+            is_from_history=True,
+        )
+        return (record,)
 
     def _open_files(self, path: Path) -> LockRecords:
         finder = self._finder
@@ -141,7 +157,11 @@ class EvidenceCollector:
 
     def _add_history(self, release: _Release, record: LockRecord, leftovers: frozenset[Hash]) -> None:
         address, version, path = release.audit.address, release.audit.version, Path(record.paths[0])
-        history = self._finder.list_committed_entries(path, address, leftovers)
+        # The commits of a change under review must not explain away the evidence against it.
+        revision = "HEAD"
+        if self._at_base:
+            revision = self._finder.base
+        history = self._finder.list_committed_entries(path, address, leftovers, revision)
         entries = (*history, *release.files.list_entries(address))
         release.claims[record.hashes] = [entry for entry in entries if entry.version != version]
         committed = {select_package_hashes(entry) for entry in history if entry.version == version}
@@ -150,7 +170,9 @@ class EvidenceCollector:
         other_builds = set()
         if address.namespace == _REBUILT_NAMESPACE:
             for other in iter_equivalent_addresses(address):
-                moved = map(select_package_hashes, self._finder.list_committed_entries(path, other, leftovers))
+                moved = map(
+                    select_package_hashes, self._finder.list_committed_entries(path, other, leftovers, revision)
+                )
                 other_builds |= {hashes for hashes in moved if leftovers <= hashes}
 
         evidence = release.evidence

@@ -8,6 +8,9 @@ from typing import TYPE_CHECKING, Final
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.review.approved_platforms import (
+    ApprovedBuilds,
+)
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1
 
@@ -61,6 +64,7 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     address: ProviderAddress
     version: Version
     locked: frozenset[Hash]
+    approved: ApprovedBuilds = ApprovedBuilds()
     sources: frozenset[str] | None = None
     """IDs of the sources to query, or None for all."""
     chain: tuple[str, ...] = ()

@@ -165,7 +165,7 @@ class AuditRunner:
         if evidence is not None:
             from lockwarden.core.audit.evidence_replay import run_recorded
 
-            return await run_recorded(plan, report, evidence.recorded)
+            return await run_recorded(plan, report, evidence)
         run = _run_offline if self._options.offline else run_audit
         audits = await run(plan, report)
         log_audits(audits)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from datetime import datetime
 from pathlib import Path
@@ -104,6 +104,14 @@ class Runtime(Struct, frozen=True, kw_only=True):
             return self
         configured = self.load_configuration(client)
         return replace(self, configured=configured, oci_credentials=ConfiguredOciCredentials(configured))
+
+    def list_proxied_hosts(self, clients: Iterable[Client]) -> frozenset[str]:
+        """Return the public registries whose proxy a client installs from. Each client may have its own config."""
+        hosts: set[str] = set()
+        for client in set(clients):
+            if configured := self.select_client(client).configured:
+                hosts |= configured.registries_installed_by_proxy
+        return frozenset(hosts)
 
     def resolve_sources(self, options: AuditOptions) -> tuple[SourceSpec, ...]:
         """Return the explicit sources, or else those from the CLI configuration."""

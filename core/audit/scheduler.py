@@ -432,6 +432,7 @@ class _ReleaseAudit:
             audit=self,
             sources=self._opened,
             locked_h1s=self._release.h1_hashes,
+            approved=self._release.approved,
             requested=self._choice.requested,
             required=self._choice.required,
             this_machine=current_platform(),

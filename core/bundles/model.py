@@ -209,7 +209,7 @@ class BundleRecord(_Record, frozen=True, kw_only=True):
     made: int
     """Unix time."""
     lock_files: list[str]
-    """SHA-256 of each audited lock file."""
+    """SHA-256 of each audited lock file. Only releases up to 0.8.0 read this field."""
     platforms: PlatformsRecord
     sources: list[SourceRecord]
     plans: list[PlanRecord]

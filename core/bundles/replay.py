@@ -23,7 +23,7 @@ from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.urls import find_url_violation, get_url_host, parse_http_url, redact_url
 
 _OK: Final = 200
-_HINT: Final = "recreate the bundle with `lockwarden bundle`, using the same options as this run"
+_HINT: Final = "recreate the bundle with `lockwarden bundle`, using the same lock files and options as this run"
 
 
 class ReleaseSources(Struct, frozen=True, kw_only=True):
@@ -69,6 +69,9 @@ class ReplayedPlan(Struct, frozen=True, kw_only=True):
             services_to_terraform=record.services_to_terraform,
         )
 
+    def has_release(self, address: ProviderAddress, version: Version) -> bool:
+        return any((client, address, version) in self.release_sources for client in Client)
+
     def get_services(self, client: Client) -> Mapping[str, Mapping[str, str | None]]:
         """Return the recorded service discovery overrides for `client`."""
         return {**self.services, **self.services_to_terraform} if client is Client.TERRAFORM else self.services
@@ -100,7 +103,6 @@ class Replayer:
         """Raises InputError, mentioning `name`, if the bundle is inconsistent."""
         self.digest = bundle.digest
         self.tool = bundle.record.tool
-        self.lock_files = frozenset(bundle.record.lock_files)
         try:
             self.created_at = datetime.fromtimestamp(bundle.record.made, UTC)
             self.plan = ReplayedPlan.from_bundle(bundle)

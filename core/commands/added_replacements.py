@@ -1,4 +1,4 @@
-"""Warn if a change adds a package that another lock file at the base shows to be replaced."""
+"""Compare the packages that a change adds with the other lock files at the base, and with their history."""
 
 from collections.abc import Sequence
 
@@ -8,8 +8,8 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_evidence import EvidenceCollector, add_evidence
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.gate.added_replacements import report_added_replacement
 from lockwarden.core.review.gate.new_packages import select_changed
-from lockwarden.core.review.gate.replacement_messages import warn_about_added_replacement
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.replacements.rules import judge_packages
@@ -18,17 +18,17 @@ from lockwarden.core.values import ProblemCode
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 
-async def warn_about_replacements(
+async def check_added_packages(
     files: Sequence[FileResult], finder: ContextFinder, options: AuditOptions, runtime: Runtime
 ) -> tuple[FileResult, ...]:
-    """The finder must have a base. A file without a new warning is returned as it is."""
+    """The finder must have a base. A file without a new problem is returned as it is."""
     collector = EvidenceCollector(finder, at_base=True)
     results = []
     for file in files:
         result = file
         if file.review is not None:
             (review,) = await add_evidence([file.review], _select_added, collector, options, runtime, runtime.report)
-            providers = tuple(_add_warning(review, provider) for provider in review.providers)
+            providers = tuple(_add_problem(review, provider) for provider in review.providers)
             if providers != review.providers:
                 result = replace(file, review=replace(file.review, providers=providers))
         results.append(result)
@@ -38,17 +38,18 @@ async def warn_about_replacements(
 def _select_added(review: Review, provider: ProviderReview) -> NewPackages | None:
     added = review.context.change.find_added_hashes(provider.entry)
     # The TUI advises again after each reload.
-    has_warning = any(problem.code is ProblemCode.REPLACEMENT_ADDED for problem in provider.problems)
-    if not added or provider.is_pending or has_warning:
+    is_reported = any(problem.code is ProblemCode.REPLACEMENT_ADDED for problem in provider.problems)
+    if not added or provider.is_pending or is_reported:
         return None
     return select_changed(added, provider, review.context, review.context.sides[0].get_entry(provider.address))
 
 
-def _add_warning(review: Review, provider: ProviderReview) -> ProviderReview:
+def _add_problem(review: Review, provider: ProviderReview) -> ProviderReview:
     new = _select_added(review, provider)
     if new is None:
         return provider
-    for warning in warn_about_added_replacement(judge_packages(new, review.evidence[provider.address]), provider):
-        marked = review.context.ignores.mark(warning, [provider.address])
-        provider = replace(provider, problems=(*provider.problems, marked))
-    return provider
+    judgements = judge_packages(new, review.evidence[provider.address])
+    problem = report_added_replacement(judgements.values(), provider, review.context)
+    if problem is None:
+        return provider
+    return replace(provider, problems=(*provider.problems, problem))

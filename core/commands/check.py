@@ -73,8 +73,6 @@ def run_check(
     # 1. Read each lock file with its policy, approvals and base revision.
     state, modules = _load_input(selection, finder, with_modules=with_modules)
     on_loaded(LoadedFiles(files=state.files, skipped=state.skipped))
-    if runtime.evidence is not None:
-        runtime.evidence.check_lock_files(file.lock_file for file in state.files if file.lock_file is not None)
     rules = _find_rule_edits(state, finder, options)
 
     # 2. Download the remote modules, whose requirements count too.
@@ -96,9 +94,9 @@ def run_check(
 
     # 5. Compare the packages that the change adds with the other lock files at the base.
     if any(review.adds_hashes for review in result.reviews):
-        from lockwarden.core.commands.added_replacements import warn_about_replacements
+        from lockwarden.core.commands.added_replacements import check_added_packages
 
-        files = run_step(partial(warn_about_replacements, result.files, finder, options), runtime)
+        files = run_step(partial(check_added_packages, result.files, finder, options), runtime)
         result = replace(result, files=files)
 
     # 6. Resolve the module sources and compare them with the module locks.

@@ -138,6 +138,10 @@ def list_git_commands(commit: PendingCommit, *, needs_rules_first: bool) -> list
     return lines
 
 
+def format_git_add(paths: Collection[str]) -> str:
+    return " ".join(_build_command("git add", paths))
+
+
 def _chain(*commands: list[str]) -> list[str]:
     words: list[str] = []
     for command in filter(None, commands):

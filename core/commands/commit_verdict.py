@@ -22,7 +22,7 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.skipped_entries import explain_inherited_skip, find_skipped_providers
-from lockwarden.core.values import ClientSettings
+from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 from lockwarden.core.workspace.uncommitted import HookInput, PendingCommit
 
@@ -50,6 +50,8 @@ class CommitVerdict(NamedTuple):
     attention: Attention = Attention.WARNING
     subjects: tuple[str, ...] = ()
     """What the answer is about: the problem, the rules to commit, the files to add or the roots to open."""
+    mismatch: str = ""
+    """The provider, if the problem is a package mismatch. The problem's phrase names only the mirror."""
 
     @property
     def is_ready(self) -> bool:
@@ -130,6 +132,7 @@ class CommitJudge:
             is_suspect = for_hook.settings != review.settings
             is_suspect = is_suspect or any(may_block_commit(entry.summary) for entry in file.entries)
             objections = [*rejections, *self._judge_entries(for_hook, loaded.context, is_suspect=is_suspect)]
+            objections += _reject_all(_iter_added_replacements(review, loaded.context))
             known = self._known[path] = _Known(review.providers, hook_input, self._has_hook_sources, objections)
         return known.objections
 
@@ -168,11 +171,22 @@ class CommitJudge:
                 final, final_context = evaluate(context=with_new_rules), with_new_rules
 
             if not passes_at_head and final.exit_code is not ExitCode.OK:
-                yield _reject(self._summarizer.summarize(replace(review, context=final_context), final).concerns[0])
+                summary = self._summarizer.summarize(replace(review, context=final_context), final)
+                yield _reject_entry(summary.concerns[0], entry.address)
             elif not passes_at_head or has_edited_sources:
                 yield CommitVerdict(Answer.RULES_FIRST, subjects=(edited_rules,))
             elif not self._has_hook_sources:
                 yield CommitVerdict(Answer.OTHER_SOURCES)
+
+
+def _iter_added_replacements(review: Review, head: ReviewContext) -> Iterator[Problem]:
+    """These errors come from the other roots, so reviewing the entry again would not find them."""
+    for provider in review.providers:
+        for problem in provider.problems:
+            would_fail = problem.is_relaxed or problem.severity is Severity.ERROR
+            is_replacement = problem.code is ProblemCode.REPLACEMENT_ADDED
+            if is_replacement and would_fail and head.change.find_added_hashes(provider.entry):
+                yield replace(problem, severity=Severity.ERROR)
 
 
 def _describe_unreadable(file: LoadedLockFile) -> str:
@@ -191,6 +205,12 @@ def _list_sources(policy: Policy) -> list[SavedSources]:
 
 def _reject_all(problems: Iterable[Problem]) -> list[CommitVerdict]:
     return list(map(_reject, filter(is_rejection, map(convert_problem, problems))))
+
+
+def _reject_entry(concern: Concern, address: ProviderAddress) -> CommitVerdict:
+    if concern.code is ProblemCode.OTHER_BYTES:
+        return _reject(concern)._replace(mismatch=f"{address.namespace}/{address.type}")
+    return _reject(concern)
 
 
 def _reject(concern: Concern) -> CommitVerdict:

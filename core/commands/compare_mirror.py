@@ -51,6 +51,9 @@ class MirrorComparer:
     def __init__(self, options: AuditOptions, runtime: Runtime) -> None:
         self._options, self._runtime = options, runtime
 
+    def list_proxied_hosts(self, reviews: Sequence[Review]) -> frozenset[str]:
+        return self._runtime.list_proxied_hosts(review.settings.client for review in reviews)
+
     async def audit(
         self,
         reviews: Sequence[Review],

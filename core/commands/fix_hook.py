@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from msgspec.structs import replace
 
@@ -10,12 +10,14 @@ from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.commands.added_replacements import check_added_packages
 from lockwarden.core.commands.check import StepRunner, run_check
 from lockwarden.core.commands.hook_checks import (
     find_missing_lock_files,
     open_changed_paths,
     validate_edited_rules,
 )
+from lockwarden.core.commands.hook_modules import check_skipped_roots
 from lockwarden.core.commands.hook_names import resolve_hook_baseline, select_changed_names
 from lockwarden.core.commands.hook_paths import (
     filter_in_scope,
@@ -24,12 +26,14 @@ from lockwarden.core.commands.hook_paths import (
 )
 from lockwarden.core.commands.hook_range import is_checked_out, read_hook_range
 from lockwarden.core.commands.hooks import build_empty_result, run_check_hook
+from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.git.model import PushSides
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.scope import Reason, decide_scope
 from lockwarden.core.values import Severity
+from lockwarden.core.values.errors import ApprovalsError, PolicyError
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 
 
@@ -92,6 +96,29 @@ class FixHook:
         own = {file.lock_path for file in (*checked.files, *checked.unlocked_roots) if _is_own_work(file)}
         return tuple(path for path in paths if path in own)
 
+    def warn_about_skipped_roots(self, warn: Callable[[RunResult], None]) -> None:
+        survey = survey_commit(self._names, self._finder)
+        if skipped := tuple(check_skipped_roots(self._names, survey, self._finder)):
+            warn(replace(build_empty_result(self._options, self._runtime), files=skipped))
+
+    async def add_replacements(self, result: FixResult, runtime: Runtime) -> FixResult:
+        """Report `replacement-added` as the check hook does. The gate sees only the hashes that `fix` itself adds."""
+        if not self._finder.base:
+            return result
+        at_base = [self._attach_base(file.result) for file in result.files]
+        compared = await check_added_packages(at_base, self._finder, self._options, runtime)
+        files = tuple(map(_copy_entry_problems, result.files, compared))
+        return replace(result, files=files, run=replace(result.run, files=tuple(file.result for file in files)))
+
+    def _attach_base(self, file: FileResult) -> FileResult:
+        if file.review is None:
+            return file
+        try:
+            context = self._finder.load_context(file.review.lock_file)
+        except (PolicyError, ApprovalsError):
+            return replace(file, review=None)  # The commit may add or correct the rules, which `fix` reads from disk.
+        return replace(file, review=replace(file.review, context=context))
+
     def _has_other_sides(self) -> bool:
         if push := self._options.push:
             return bool(push.others or push.replaced)
@@ -108,6 +135,13 @@ class FixHook:
         missing = find_missing_lock_files(self._names, survey, finder, policy_base=policy_base)
         failing = tuple(root for root in missing if root.exit_code is not ExitCode.OK)
         return replace(build_empty_result(self._options, self._runtime), unlocked_roots=failing)
+
+
+def _copy_entry_problems(file: FixedFile, compared: FileResult) -> FixedFile:
+    if file.result.review is None or compared.review is None:
+        return file
+    review = replace(file.result.review, providers=compared.review.providers)
+    return replace(file, result=replace(file.result, review=review))
 
 
 def _is_own_work(file: FileResult) -> bool:

@@ -82,7 +82,7 @@ def select_for_fix(names: Sequence[str], finder: ContextFinder) -> tuple[str, ..
     found = (path for path in search_for_commit(_TOP, finder.open_repository).files if isinstance(path, str))
     present = [path for path in found if not boundary.excludes(Path(path))]
     selected = [name for name in names if _is_lock_file(name)]
-    selected += (path for path in present if _may_need_repair(path, affected, finder))
+    selected += (path for path in present if may_need_repair(path, affected, finder))
     edited = AffectedRoots(finder, finder.base)
     for root in find_unlocked_roots((), present, finder, finder.get_model(), affected.edits_root):
         # `fix` reads the policy in the working tree.
@@ -156,7 +156,7 @@ def _has_new_requirements(path: str, affected: AffectedRoots, finder: ContextFin
     return may_change_result(loaded, affected, finder)
 
 
-def _may_need_repair(path: str, affected: AffectedRoots, finder: ContextFinder) -> bool:
+def may_need_repair(path: str, affected: AffectedRoots, finder: ContextFinder) -> bool:
     if not finder.base:
         return affected.affects_lock_file(Path(path))
     try:

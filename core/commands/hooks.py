@@ -18,6 +18,7 @@ from lockwarden.core.commands.hook_checks import (
     open_changed_paths,
     validate_edited_rules,
 )
+from lockwarden.core.commands.hook_modules import check_skipped_roots
 from lockwarden.core.commands.hook_names import resolve_hook_baseline, select_changed_names
 from lockwarden.core.commands.hook_paths import (
     Survey,
@@ -52,9 +53,11 @@ def run_check_hook(
     recursive: bool,
     with_modules: bool,
     run_step: StepRunner,
+    warn: Callable[[RunResult], None] | None = None,
 ) -> RunResult | None:
     """Call `check` with the paths that the change affects. Return None if there is nothing to report.
 
+    `warn` gets the warnings about skipped roots, which are not part of the result.
     Raises InputError if the change makes a policy or the approvals invalid, or is not in the working tree.
     """
     finder = create_checking_loader(options, runtime)
@@ -72,6 +75,8 @@ def run_check_hook(
         result: RunResult | None = check((), options)
     else:
         result = _check_affected(names, survey(), finder, options, runtime, check, with_modules=with_modules)
+        if warn is not None and (skipped := tuple(check_skipped_roots(names, survey(), finder))):
+            warn(replace(build_empty_result(options, runtime), files=skipped))
 
     # The rules also govern roots that the commit leaves alone, so they are compared for the hook's whole scope.
     scope = Selection(paths=tuple(filter(is_directory, names)), recursive=True)

@@ -18,13 +18,18 @@ from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Probl
 from lockwarden.core.reports.filled_mirror import MirroredPackage
 from lockwarden.core.reports.mirror_platforms import PlatformStatus, check_platforms
 from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+    can_start,
+)
 from lockwarden.core.review.mirrors.platforms import MirrorPlatforms
 from lockwarden.core.review.mirrors.selection import (
     FillStatus,
     Selection,
     compare_with_existing,
     find_release_blocker,
-    is_approved,
+    is_locked_but_unchecked,
+    keeps_existing,
     list_missing_downloads,
     report_omissions,
     report_uncovered_platform,
@@ -65,6 +70,8 @@ class MirrorFiller:
         self._dry_run = dry_run
         self._contents: defaultdict[LockedRelease, dict[Platform, PackageFacts]] = defaultdict(dict)
         """The archives that have the standard name."""
+        self._original: dict[tuple[LockedRelease, Platform], DownloadedPackage] = {}
+        """Those of them that this run has not written."""
         self._other_copies: defaultdict[LockedRelease, list[PackageFacts]] = defaultdict(list)
         """Packages that `init` may find first, such as unpacked directories. They are never modified."""
         self._unreadable: dict[LockedRelease, str] = {}
@@ -97,9 +104,17 @@ class MirrorFiller:
         source = FilesystemMirrorSource(self._base, self._store)
         directory = MirroredProvider(self._base, address)
         for local in found.select_version(version):
-            package = (await source.examine(local, provider_type=address.type)).package
+            examined = await source.examine(local, provider_type=address.type)
+            package = examined.package
             if local.path == directory.directory / directory.name_package(version, local.platform):
                 self._contents[release][local.platform] = package
+                self._original[release, local.platform] = DownloadedPackage(
+                    address=address,
+                    version=version,
+                    source=source.ref,
+                    facts=package,
+                    is_executable=can_start(local.platform, examined.problems),
+                )
             else:
                 self._other_copies[release].append(package)
             # A damaged zip header keeps the h1, which is all that most network mirrors list.
@@ -131,16 +146,19 @@ class MirrorFiller:
             for review in reviews:
                 for provider in review.providers:
                     outcomes[review.lock_file.path, provider.address].append(await step(review, provider))
+        for review in reviews:
+            for provider in review.providers:
+                self._record_unchecked(provider)
         return tuple(_add_problems(file, outcomes) for file in files)
 
     def check_platforms(self, reviews: Sequence[Review]) -> tuple[PlatformStatus, ...]:
-        """Return the status of each platform that was requested or that the mirror has a verified package for."""
+        """Return the status of each platform that was requested or that the mirror has a locked package for."""
         platforms = {platform for _, platform in self._results}
         platforms.update(*map(self._platforms.list_optional, reviews))
         mirrored = {
             (*release, platform): self._contents[release][platform].hashes
             for (release, platform), result in self._results.items()
-            if result.status.is_in_mirror
+            if result.status.is_in_mirror or result.is_kept
         }
         return tuple(check_platforms(reviews, platforms, mirrored))
 
@@ -190,6 +208,19 @@ class MirrorFiller:
             self._record(release, _build_omission(release, package.platform, status, reason))
         return outcome
 
+    def _record_unchecked(self, provider: ProviderReview) -> None:
+        """An outage does not take a package out of the mirror, so do not report it as missing."""
+        release = provider.address, provider.entry.version
+        reason = "the mirror's package matches the lock file, but could not be checked against the sources"
+        # `init` may install another copy instead of the archive.
+        shadowed = {package.platform for package in self._other_copies[release]}
+        for platform, package in self._contents[release].items():
+            result = self._results.get((release, platform))
+            is_undecided = result is None or result.status is FillStatus.SKIPPED
+            if is_undecided and platform not in shadowed and is_locked_but_unchecked(provider, package):
+                skipped = _build_omission(release, platform, FillStatus.SKIPPED, reason)
+                self._results[release, platform] = replace(skipped, is_kept=True)
+
     async def _place_all(self, review: Review, provider: ProviderReview, selections: Sequence[Selection]) -> _Outcome:
         release = provider.address, provider.entry.version
         results = {item.platform: await self._place(review, provider, item) for item in selections}
@@ -219,9 +250,9 @@ class MirrorFiller:
     async def _place(self, review: Review, provider: ProviderReview, selection: Selection) -> MirroredPackage:
         """Bring one package into the mirror if it is not there yet."""
         release, platform = (provider.address, provider.entry.version), selection.platform
-        package, existing = selection.package, self._contents[release].get(platform)
-        if existing is not None and existing.h1_directory is not None and is_approved(review, provider, existing):
-            package = existing  # An approved build stays, although the sources have another one or none.
+        package, existing = selection.package, self._original.get((release, platform))
+        if existing is not None and keeps_existing(review, provider, existing):
+            package = existing.facts  # An approved build stays, although the sources have another one or none.
         if package is None:
             return _build_omission(release, platform, FillStatus.SKIPPED, selection.reason)
 
@@ -237,6 +268,8 @@ class MirrorFiller:
             return _build_omission(release, platform, FillStatus.FAILED, describe_os_error(error))
         if status is FillStatus.CONFLICT:
             return _build_omission(release, platform, status, f"the mirror has a different package at {rival}")
+        if status.is_written:
+            self._original.pop((release, platform), None)
         self._contents[release][platform] = replace(package, location=str(target))
         return MirroredPackage(
             provider=provider.address,

@@ -55,8 +55,9 @@ async def list_version_choices(
                     newest_allowed.setdefault(allowed, []).append(lock_file.path)
                 await _inspect_releases(address, target, releases, available, allowed)
                 constraints = target.locate_constraints(address)
-                candidates = list_candidates(available, find_starting_version(address, target))
-                offered.update(candidates)
+                locked = find_starting_version(address, target)
+                offered.update(list_candidates(available, locked))
+                candidates = list_candidates(available, locked, may_go_back=True)
                 editable = {version for version in candidates if can_edit_all(constraints, version)}
                 for version in available:
                     found = obstacles.setdefault(version, {})

@@ -131,7 +131,7 @@ class ResolvedProvider(Struct, frozen=True, kw_only=True):
     omitted: tuple[OmittedHash, ...]
     notes: tuple[str, ...] = ()
     is_undecided: bool = False
-    """Whether an unreadable constraint prevents selecting a version. `entry` is then None."""
+    """Whether an unreadable or doubtful constraint prevents selecting a version. `entry` is then None."""
 
     @property
     def entry(self) -> LockedProvider | None:

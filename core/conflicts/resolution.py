@@ -25,12 +25,18 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.lockfile.resolved_text import render_resolved_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
+from lockwarden.core.review.floating_copies import (
+    describe_downgrade,
+    find_excluding_copy,
+    omit_floating_copies,
+    suggest_module_update,
+)
 from lockwarden.core.review.gate.hints import TAKE_SIDE_HINT
 from lockwarden.core.review.gate.model import PermittedContent, Refusal, Ruling
 from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.review.review import Review
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
-from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import InputError
 
 
@@ -93,7 +99,8 @@ def resolve_conflict(
             removed.append(address)
             continue
         allows = partial(may_allow, required, conflict.client, address)
-        version, reason = select_version(candidates, choices, allows=allows, base=base.version if base else None)
+        select = partial(select_version, candidates, choices, base=base.version if base else None)
+        version, reason = select(allows=allows)
         constraints = required.get_constraints(address)
         merged = merge_entries(candidates, version, choices, required=constraints)
         number, selected = next(pair for pair in entries if pair[1].entry.version == version)
@@ -109,8 +116,13 @@ def resolve_conflict(
         unknown = required.find_unknown_constraint(address)
         if unknown is not None and is_open:
             refusal = Refusal(unknown.describe(format_path), "correct the configuration first, or " + TAKE_SIDE_HINT)
-            ruling = Ruling(refusal=refusal)
-            resolved = replace(resolved, ruling=ruling, problems=(), omitted=(), notes=(), is_undecided=True)
+            resolved = _leave_undecided(resolved, refusal)
+        # `resolve` downloads no module, so it cannot tell whether an installed one is outdated.
+        preferred, _ = select(allows=partial(may_allow, omit_floating_copies(required), conflict.client, address))
+        if preferred > version and (copy := find_excluding_copy(required, conflict.client, address, preferred)):
+            take = Hint(f"repeat this command with `--take {address}={version}`", Action.TAKE_SIDE)
+            hint = suggest_module_update(conflict.client, take)
+            resolved = _leave_undecided(resolved, Refusal(describe_downgrade(copy, preferred, version), hint))
         providers.append(resolved)
     return Resolution(
         conflict=conflict,
@@ -120,6 +132,10 @@ def resolve_conflict(
         unchanged=tuple(unchanged),
         removed=tuple(removed),
     )
+
+
+def _leave_undecided(resolved: ResolvedProvider, refusal: Refusal) -> ResolvedProvider:
+    return replace(resolved, ruling=Ruling(refusal=refusal), problems=(), omitted=(), notes=(), is_undecided=True)
 
 
 def _was_removed(base: LockedProvider, candidates: Sequence[Candidate], required: ConfigurationRequirements) -> bool:

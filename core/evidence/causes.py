@@ -49,7 +49,8 @@ _NO_ACCESS_CODES: Final = frozenset(
         ProblemCode.TLS_CLIENT_CERTIFICATE,
     }
 )
-_OUTAGE_STATUSES: Final = frozenset({401, 403, 407, 408, 429, *range(500, 600)})
+_BUSY_STATUSES: Final = frozenset({408, 429, *range(500, 600)})
+_OUTAGE_STATUSES: Final = _BUSY_STATUSES | {401, 403, 407}
 
 
 def is_outage(code: ProblemCode | None, status: int | None) -> bool:
@@ -74,6 +75,10 @@ class Cause(Struct, frozen=True, kw_only=True):
     """The HTTP status, if known."""
     subject: str = ""
     """The affected release or package, or empty if the failure is not specific to one."""
+    is_rate_limit: bool = False
+    """GitHub reports a rate limit with HTTP 403, which otherwise means that access is denied."""
+    is_resolver_failure: bool = False
+    """Whether a DNS lookup failed without saying that the name does not exist."""
 
     @classmethod
     def from_error(cls, error: SourceError, *, source: str, subject: str, default_host: str = "") -> Self:
@@ -90,7 +95,14 @@ class Cause(Struct, frozen=True, kw_only=True):
             stage=error.stage,
             status=error.status,
             subject="" if host_wide else subject,
+            is_rate_limit=error.is_rate_limit,
+            is_resolver_failure=error.is_resolver_failure,
         )
+
+    @property
+    def is_temporary(self) -> bool:
+        """Whether the host did not respond, or responded that it is down or busy."""
+        return self.code in _NO_RESPONSE_CODES or self.status in _BUSY_STATUSES or self.is_rate_limit
 
     @property
     def id(self) -> str:

@@ -284,6 +284,8 @@ class SourceResult(Struct, frozen=True, kw_only=True, dict=True):
     """All non-GPG signatures found, including invalid ones and those that cover no known hash."""
     signature_gaps: tuple[str, ...] = ()
     """Failed lookups of non-GPG signatures. If there are any, the release must not be reported as unsigned."""
+    signature_failures: tuple[tuple[Cause, str], ...] = ()
+    """The cause and message of each failed request among those lookups."""
     token_hosts: tuple[str, ...] = ()
     """Normalised hosts that received this source's token."""
     sizes: tuple[tuple[Platform, int], ...] = ()
@@ -321,6 +323,8 @@ class RegistryDate(Struct, frozen=True, kw_only=True):
     """Why the query failed."""
     is_outage: bool = False
     """Whether the host did not respond or refused access."""
+    cause: Cause | None = None
+    """Set if the request for the date failed."""
 
 
 class InstalledCopy(Struct, frozen=True, kw_only=True):
@@ -366,6 +370,8 @@ class Audit(Struct, frozen=True, kw_only=True, dict=True):
     """For an alternative, whether its packages exist and start like a zip. It confirms no hash."""
     alternatives: "tuple[Audit, ...] | None" = None
     """For a broken or denied release, the audits of other versions, without packages. Used only for hints."""
+    foreign_checksums: frozenset[Hash] = frozenset()
+    """The locked `zh` hashes that the origin publishes for another version. Used only for hints."""
 
     @property
     def hiding_results(self) -> list[SourceResult]:

@@ -40,6 +40,7 @@ class Reason(StrEnum):
     NO_LOCK_FILE = "without a lock file"
     INVALID_LOCK_FILE = "without a readable lock file"
     OTHER_CONSTRAINT = "limited by another constraint"
+    GENERATED_ONCE = 'generated with `if_exists = "skip"`'
 
 
 class PassiveReader(Struct, frozen=True, kw_only=True):
@@ -149,9 +150,12 @@ class _Search:
             return
 
         reason = self._classify(directory, required)
+        generated_once = {self._files.locate(item) for item in required.requirements if item.is_generated_once}
         for site in shared:
             if site not in read:
                 self.users[site].roots[directory] = Reason.PARTLY_READ
+            elif site in generated_once:
+                self.users[site].roots[directory] = Reason.GENERATED_ONCE
             elif reason is not None:
                 self.users[site].roots[directory] = reason
             else:

@@ -18,7 +18,7 @@ An `h1` does not name its platform, so `fix` works out the platforms that the en
 
 (a) Unless the policy also requires the platform. Then (b) applies.
 (b) As `check` would report it. But refuse if a relocked entry would have no `h1` at all.
-(c) Only warn if the publisher no longer builds the platform.
+(c) Only warn if the publisher no longer builds the platform, unless the old package was the team's own approved build.
 (d) The old or committed version is withdrawn, and one of its `h1` matches no package. With auto, also a new entry.
 (e) The old entry has more unmatched `h1` hashes than the new one has platforms. Refuse if that stays so.
     With or without `zh`, the rule also applies if the old entry has as many `h1` hashes as there are platforms.
@@ -42,6 +42,11 @@ from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.versions import Selection
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.approved_builds import iter_approved_builds
+from lockwarden.core.review.approved_platforms import (
+    ApprovedBuilds,
+    find_expected_builds,
+    find_locked_builds,
+)
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.gate.model import Tampering
 from lockwarden.core.review.locked_platforms import find_locked_platforms, find_served_platforms
@@ -141,6 +146,12 @@ def find_deleted_entry(address: ProviderAddress, target: FixTarget) -> LockedPro
     return next(filter(None, map(target.committed.provider, addresses)), None)
 
 
+def find_root_builds(entry: LockedProvider, target: FixTarget) -> ApprovedBuilds:
+    """Return the approved builds that the root needs of the entry's release. A bot may have changed the version."""
+    earlier = (file.provider(entry.address) for file in (target.lock_file, target.committed) if file is not None)
+    return find_expected_builds(entry, filter(None, earlier), target.context)
+
+
 def _explain_removal(row: HashRow, entry: LockedProvider, owner: LockedProvider) -> str:
     if owner.version != entry.version and row.hash in owner.hash_set:
         return f"belongs to version {owner.version}"
@@ -156,14 +167,26 @@ def _keep_previous_platforms(plan: EntryPlan, target: FixTarget) -> EntryPlan:
         return replace(plan, follows_other_entries=is_automatic)
 
     h1_platforms = find_outgoing_h1_platforms(previous)
+    own_builds = _find_own_platforms(previous, target)
+    h1_platforms |= own_builds
     had_h1 = h1_platforms - target.dropped_platforms
     # The `zh` hashes cover every published platform. They matter only if the user has not said which ones are needed.
     was_locked = find_locked_platforms(previous) - target.dropped_platforms if is_automatic else _NO_PLATFORMS
     # Once a version is withdrawn, there are no packages to match its `h1` hashes with.
     has_no_match = not h1_platforms and count_unknown_h1(previous) > 0
     are_platforms_unknown = has_no_match or _has_withdrawn_h1(previous)
-    plan = replace(plan, had_h1=had_h1, was_locked=was_locked, follows_other_entries=are_platforms_unknown)
+    plan = replace(
+        plan, had_h1=had_h1, was_locked=was_locked, own_builds=own_builds, follows_other_entries=are_platforms_unknown
+    )
     return _add_platforms(plan, had_h1)
+
+
+def _find_own_platforms(previous: ProviderReview, target: FixTarget) -> frozenset[Platform]:
+    """The approvals name the platforms of own builds, even if the mirror is not among the sources."""
+    unconfirmed = [row for row in previous.rows if row.locked and row.verdict is not Verdict.CONFIRMED]
+    entry = replace(previous.entry, hashes=tuple(LockedHash(hash=row.hash, line=0) for row in unconfirmed))
+    builds = find_locked_builds(entry, target.context.approvals)
+    return builds.platforms.union(*(row.platforms for row in unconfirmed if row.hash in builds.unplaced))
 
 
 def _restore_committed_platforms(plan: EntryPlan, target: FixTarget, releases: Releases) -> EntryPlan:
@@ -300,7 +323,9 @@ def _select_additions(plan: EntryPlan, draft_review: ProviderReview) -> list[Has
 def propose_entry(plan: EntryPlan, target: FixTarget, releases: Releases) -> LockedProvider:
     """Return the draft with the authenticated and the approved hashes added."""
     review = _review_draft(plan, target, releases)
-    additions = (*_select_additions(plan, review), *iter_approved_builds(review, target.context))
+    builds = iter_approved_builds(review, target.context, find_root_builds(plan.draft, target).platforms)
+    kept_builds = (row for row in builds if row.platforms - target.dropped_platforms)
+    additions = (*_select_additions(plan, review), *kept_builds)
     # A package that could not be downloaded leaves its `h1` unverified, and an unverified hash is never locked.
     verified = (LockedHash(hash=row.hash, line=0) for row in additions if not row.needs_download)
     return replace(plan.draft, hashes=(*plan.draft.hashes, *verified))
@@ -313,8 +338,7 @@ async def complete_entry(
     before = target.lock_file.provider(plan.draft.address)
     after = propose_entry(plan, target, releases)
     ruling = await pass_gate(plan, after, _review_draft(plan, target, releases), target, releases, collector)
-    doubts = (f"{problem.message}. Before you commit, " + problem.hint for problem in ruling.problems)
-    warnings = (*ruling.warnings, *doubts, *plan.warnings)
+    warnings = (*ruling.warnings, *plan.warnings)
 
     changes_hashes = after.hashes != plan.draft.hashes or bool(plan.removed)
     if before is not None and not changes_hashes and before.constraints == after.constraints:
@@ -332,9 +356,17 @@ async def complete_entry(
     previous = before
     if before is None and plan.previous is not None:
         previous = plan.previous.entry
-    return EntryFix(
-        before=before, after=after, previous=previous, removed=removed, notes=warnings, replaces=replaces, ruling=ruling
+    fix = EntryFix(
+        before=before,
+        after=after,
+        previous=previous,
+        removed=removed,
+        warnings=warnings,
+        replaces=replaces,
+        ruling=ruling,
+        is_relocked=plan.is_relocked,
     )
+    return fix.with_problems(ruling.problems, target.context)
 
 
 def _find_superseded_entry(plan: EntryPlan, after: LockedProvider, target: FixTarget) -> ProviderAddress | None:

@@ -8,6 +8,7 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.fix.entries import (
     find_committed_entry,
     find_deleted_entry,
+    find_root_builds,
 )
 from lockwarden.core.fix.model import (
     EntryFix,
@@ -49,7 +50,8 @@ class FixJob(Struct, kw_only=True):
         """Request an audit as `check` would run it, unless `choice` has other platforms."""
         context, trust = self.target.context, self.decide_trust(entry.address)
         needs_date = context.needs_release_date(entry)
-        return AuditRequest(entry, choice or self.platforms, trust, needs_date, context.root.installed_providers)
+        installed, approved = context.root.installed_providers, find_root_builds(entry, self.target)
+        return AuditRequest(entry, choice or self.platforms, trust, needs_date, installed, approved)
 
     def list_other_audits(self) -> tuple[Audit, ...]:
         entries = (*list_known_entries(self), *(entry for entry, _ in self.refusals))

@@ -29,6 +29,11 @@ from lockwarden.core.review.constraint_conflicts import (
     select_allowed,
     suggest_editing_all,
 )
+from lockwarden.core.review.in_house_releases import (
+    UNKNOWN_PUBLISHER_HINT,
+    has_unknown_publisher,
+    was_approved_as_in_house,
+)
 from lockwarden.core.review.version_advice import suggest_lifting_pins, warn_about_downgrade
 from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
@@ -50,6 +55,9 @@ from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.values.source_redaction import redact_source
 
 _MODULES_HINT: Final = "run `terraform init` or `tofu init` in the root module to create the lock file"
+_STRANGER_HINT: Final = (
+    f"the mirror's provider looks like your own, so the registry's may be a stranger's: {UNKNOWN_PUBLISHER_HINT}"
+)
 _UNIT_HINT: Final = "run `terragrunt init` in the unit to create the lock file"
 
 
@@ -228,7 +236,8 @@ def build_all_denied_error(
     constraints = target.locate_constraints(address)
 
     # The hint names no version, because a denied key may have signed those outside the constraints too.
-    others = list_candidates(undenied, find_starting_version(address, target))
+    locked = find_starting_version(address, target)
+    others = list_candidates(undenied, locked, may_go_back=locked not in undenied)
     wanted = "allowed version that is not denied"
     entry = target.lock_file.entry(address)
     nearby = [version for version in others if entry is not None and version.major == entry.version.major]
@@ -301,7 +310,7 @@ async def blame_lagging_mirror(
     upgrade: Upgrade | None,
     choose: Callable[[Sequence[Version]], Version],
     releases: Releases,
-    entry: LockedProvider | None,
+    target: FixTarget,
 ) -> FixRefusedError:
     """Return the error to report. If `init` installs only from mirrors, the constraints may be fine.
 
@@ -326,7 +335,10 @@ async def blame_lagging_mirror(
         return FixRefusedError(message, hint="if the origin registry has it, " + way_forward)
     with suppress(FixRefusedError):
         version = choose(origin_versions)
-        if entry is not None and entry.version == version:
+        entry = target.lock_file.entry(address)
+        if await _may_be_strangers(origin_versions, address, target, releases):
+            way_forward = _STRANGER_HINT
+        elif entry is not None and entry.version == version:
             way_forward = _suggest_fill(mirror)
         return FixRefusedError(f"{message}, but the origin registry has {version}", hint=way_forward)
     return error
@@ -380,8 +392,21 @@ async def find_mirror_lag(
     will_edit = upgrade.edits_constraints and not is_kept and can_edit_all(constraints, newer[0])
     if not allowed and not will_edit:
         hint = suggest_editing_all([item for item in constraints if not item.allows(newer[0])]) + ". Then " + hint
+    if await _may_be_strangers(published, address, target, releases):
+        hint = _STRANGER_HINT
     best = (allowed or newer)[0]
     return MirrorLag(message=f"the origin registry has {best}, which the mirror lacks", hint=hint, newest=newer[0])
+
+
+async def _may_be_strangers(
+    published: Sequence[Version], address: ProviderAddress, target: FixTarget, releases: Releases
+) -> bool:
+    """Return whether the origin's versions may have nothing to do with the provider on the mirror."""
+    if not has_unknown_publisher(address, target.context.policy):
+        return False
+    mirrored = set(await releases.list_versions(address))
+    has_only_own_versions = bool(mirrored) and mirrored.isdisjoint(published)
+    return has_only_own_versions or was_approved_as_in_house(address, target.context)
 
 
 def _suggest_lock_and_fill(address: ProviderAddress, upgrade: Upgrade | None, mirror: SourceSpec) -> str:

@@ -5,7 +5,9 @@ from collections.abc import Sequence
 from lockwarden.core.evidence.causes import is_outage
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.fix.jobs import FixJob
+from lockwarden.core.fix.model import EntryFix
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values import ProblemCode
 
 
 def has_outage(jobs: Sequence[FixJob], exit_code: ExitCode) -> bool:
@@ -15,7 +17,7 @@ def has_outage(jobs: Sequence[FixJob], exit_code: ExitCode) -> bool:
         return True
 
     # A clean run did not need its failed requests. An unavailable old release gives only a warning.
-    has_warnings = any(fix.notes for job in jobs for fix in job.fixes)
+    has_warnings = any(_may_warn_about_outage(fix) for job in jobs for fix in job.fixes)
     if exit_code is ExitCode.OK and not has_warnings:
         return False
 
@@ -25,6 +27,10 @@ def has_outage(jobs: Sequence[FixJob], exit_code: ExitCode) -> bool:
         if any(map(_audit_has_outage, releases.audits.values())):
             return True
     return False
+
+
+def _may_warn_about_outage(fix: EntryFix) -> bool:
+    return bool(fix.warnings) or any(problem.code is not ProblemCode.MIRROR_NOT_QUERIED for problem in fix.problems)
 
 
 def _audit_has_outage(audit: Audit) -> bool:

@@ -53,6 +53,7 @@ async def pass_gate(
         optional=plan.optional,
         had_h1=plan.had_h1,
         was_locked=plan.was_locked,
+        own_builds=plan.own_builds,
         is_automatic=plan.platforms.is_automatic,
     )
     new = select_repaired(entry, draft, plan.current, plan.tampering, target.context)

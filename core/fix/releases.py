@@ -17,6 +17,9 @@ from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.source_answers import Audit, SourceKind
 from lockwarden.core.fix.model import FixIncompleteError
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.approved_platforms import (
+    ApprovedBuilds,
+)
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
@@ -34,6 +37,7 @@ class AuditRequest(NamedTuple):
     needs_date: bool = False
     installed_providers: tuple[str, ...] = ()
     """The directories in which to look for a modified copy of the release."""
+    approved: ApprovedBuilds = ApprovedBuilds()
 
     @classmethod
     def for_metadata(cls, entry: LockedProvider) -> Self:
@@ -54,6 +58,7 @@ class _Scope(NamedTuple):
     trust: RegistryTrust | None = None
     needs_date: bool = False
     installed_providers: frozenset[str] = frozenset()
+    approved: ApprovedBuilds = ApprovedBuilds()
 
     def extend(self, request: AuditRequest) -> "_Scope":
         requested = self.choice.requested | request.choice.requested
@@ -68,7 +73,8 @@ class _Scope(NamedTuple):
         trust = min((item for item in (self.trust, request.trust) if item is not None), default=None)
         needs_date = self.needs_date or request.needs_date
         directories = self.installed_providers.union(request.installed_providers)
-        return _Scope(self.hashes | request.entry.hash_set, choice, trust, needs_date, directories)
+        approved = self.approved | request.approved
+        return _Scope(self.hashes | request.entry.hash_set, choice, trust, needs_date, directories, approved)
 
 
 class Releases:
@@ -94,6 +100,7 @@ class Releases:
                 address=address,
                 version=version,
                 locked=scope.hashes,
+                approved=scope.approved,
                 platforms=scope.choice,
                 registry_trust=scope.trust or RegistryTrust.UNAVAILABLE,
                 needs_date=scope.needs_date,

@@ -2,8 +2,6 @@
 
 from collections.abc import Collection, Iterable, Sequence
 
-from msgspec.structs import replace
-
 from lockwarden.core.fix.model import EntryFix, FixRefusedError, FixTarget, SignerRefusedError
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.lockfile.model import LockedProvider
@@ -23,8 +21,7 @@ async def warn_about_other_signer(
     siblings = select_siblings(fix.after, locked_elsewhere)
     await releases.audit(map(AuditRequest.for_cached, siblings))
     changes = check_sibling_signers(map(releases.get_audit, siblings), releases.get_audit(fix.after))
-    warnings = (f"{change.message}. Before you commit, {change.hint}" for change in changes)
-    return replace(fix, notes=(*fix.notes, *warnings))
+    return fix.with_problems((change.problem for change in changes), target.context)
 
 
 def list_signer_refusals(refusals: Iterable[Refusal], policy: Policy) -> list[tuple[Policy, Refusal]]:

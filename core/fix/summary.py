@@ -84,7 +84,8 @@ def _list_entry_edits(file: FixedFile) -> Iterator[EntryEdit]:
             old_audit=old_audit,
             removed=fix.removed,
             details=tuple(details),
-            warnings=fix.notes,
+            warnings=fix.warnings,
+            coded_warnings=tuple(fix.describe_problems()),
             constraints=tuple(edit for edit in file.constraint_edits if edit.address == fix.after.address),
         )
 
@@ -115,7 +116,7 @@ def describe_skipped_versions(files: Iterable[FixedFile], names: ProviderNames) 
         yield f"{names.get(address, address)}: skipped {listed}, {reason} ({_format_roots(roots)})"
 
 
-def describe_next_steps(files: Iterable[FixedFile], *, has_named_sources: bool = False) -> Iterator[str]:
+def describe_next_steps(files: Sequence[FixedFile], *, has_named_sources: bool) -> Iterator[str]:
     """Name the initialised roots in which other commands fail until `init` runs again."""
     roots_by_command: defaultdict[str, list[str]] = defaultdict(list)
     for file in files:
@@ -127,8 +128,9 @@ def describe_next_steps(files: Iterable[FixedFile], *, has_named_sources: bool =
     for commands, roots in roots_by_command.items():
         place = "" if roots == ["."] else f" in {summarize_names(roots, _MAX_EXAMPLES)}"
         yield f"Run {commands}{place} to install the newly locked providers."
-    # `--source` bypasses the CLI configuration, whose mirror may lack the new releases.
-    if roots_by_command and has_named_sources:
+    # Another machine, such as a CI runner, may have a mirror that this CLI configuration does not name.
+    codes = {problem.code for file in files for fix in file.fixes for problem in fix.problems}
+    if roots_by_command and has_named_sources and ProblemCode.MIRROR_NOT_QUERIED not in codes:
         yield "If you install from a mirror, add the new releases to it first, as `fill-mirror` does."
 
 

@@ -15,6 +15,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.review.changes.other_versions import MAX_OTHER_VERSIONS, collect_origin_hashes, rank_other_versions
 from lockwarden.core.review.gate.model import Refusal, RefusalKind, Tampering
+from lockwarden.core.review.gate.responses import is_at_origin
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import (
     find_ever_replaced_platforms,
@@ -24,10 +25,12 @@ from lockwarden.core.review.repair_rules import (
     find_unmatched_package,
     was_published,
 )
+from lockwarden.core.review.replacements.bans import suggest_ban
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Version
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.hints import join_sentences
 from lockwarden.core.values.remedies import REPLACEMENT_HINT, REVIEW_HINT
 from lockwarden.core.workspace.context_finder import ContextFinder
 
@@ -54,7 +57,9 @@ async def inspect_entry(
     if was_published(provider, entry.hash_set, target.context):
         return _report_replacement(
             f"version {entry.version} seems to have been republished. A locked hash matched the "
-            "published release in an earlier run, but no longer does"
+            "published release in an earlier run, but no longer does",
+            provider,
+            target,
         )
 
     # 3. `providers lock` adds a replacement's hashes next to the old ones, so only the history shows the gap.
@@ -73,13 +78,25 @@ async def inspect_entry(
             return Tampering(owner=owner)
 
     names = summarize_names(sorted(map(str, replaced)), _MAX_NAMED_PLATFORMS)
+
+    # 5. The publisher cannot have replaced a package that it does not build.
+    is_mirrored = all(row.observations for row in provider.rows if row.hash in suspects)
+    published = audit.origin.platforms if audit.origin else None
+    if is_mirrored and published and replaced.isdisjoint(published):
+        message = f"version {entry.version} locks a mirror's own build for {names}, which has no valid approval"
+        return Tampering(current=Refusal(message, REVIEW_HINT))
+
     return _report_replacement(
-        f"version {entry.version} may have been republished with a different package for {names}"
+        f"version {entry.version} may have been republished with a different package for {names}", provider, target
     )
 
 
-def _report_replacement(message: str) -> Tampering:
-    return Tampering(current=Refusal(message, REPLACEMENT_HINT, RefusalKind.REPLACED))
+def _report_replacement(message: str, provider: ProviderReview, target: FixTarget) -> Tampering:
+    hint: str = REPLACEMENT_HINT
+    if is_at_origin(provider):
+        ban = suggest_ban(provider, target.context, find_suspect_hashes(provider), is_locked=False)
+        hint = join_sentences(hint, ban)
+    return Tampering(current=Refusal(message, hint, RefusalKind.REPLACED))
 
 
 def find_swapped_package(entry: LockedProvider, target: FixTarget, releases: Releases) -> Refusal | None:

@@ -9,6 +9,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.candidates import DeniedVersions, select_candidate
 from lockwarden.core.fix.missing_versions import (
@@ -31,6 +33,13 @@ from lockwarden.core.fix.previous_entries import find_equivalent_entry, find_sta
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
+from lockwarden.core.review.constraint_conflicts import can_edit_all
+from lockwarden.core.review.floating_copies import (
+    describe_downgrade,
+    find_excluding_copy,
+    omit_floating_copies,
+    suggest_module_update,
+)
 from lockwarden.core.review.repair_rules import may_allow
 from lockwarden.core.review.version_advice import read_recorded_bounds
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
@@ -38,6 +47,7 @@ from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.constraints import Term, VersionConstraints
 from lockwarden.core.values.levels import Level
+from lockwarden.core.values.remedies import LockVersion
 
 
 class Selection(NamedTuple):
@@ -88,7 +98,7 @@ async def select_version(
     try:
         version, too_new = await select_candidate(address, selector.choose, selector.previous, denied, target, releases)
     except NoMatchingVersionError as error:
-        refusal = await blame_lagging_mirror(error, address, upgrade, selector.choose, releases, entry)
+        refusal = await blame_lagging_mirror(error, address, upgrade, selector.choose, releases, target)
         raise name_hidden_directory(refusal, address, selector.choose, releases) from None
     except FixIncompleteError as error:
         raise name_hidden_directory(error, address, selector.choose, releases) from None
@@ -158,6 +168,7 @@ class _Selector:
         allowed = self._list_allowed(available, self._level)
         if not allowed:
             raise self._explain_no_candidate(available, denials)
+        self._refuse_downgrade_for_installed_copy(allowed[0], available)
         if self.previous is None:
             return allowed[0]
 
@@ -180,8 +191,11 @@ class _Selector:
             )
 
     def _list_allowed(self, versions: Iterable[Version], level: Level = Level.MAJOR) -> list[Version]:
-        candidates = list_candidates(versions, self._start, level=level, terms=self._readable.terms)
-        return list(filter(self._allows, candidates))
+        return list(filter(self._allows, self._list_candidates(versions, level)))
+
+    def _list_candidates(self, versions: Iterable[Version], level: Level) -> list[Version]:
+        is_denied = self._start is not None and self._denied.get_known(self._start) is not None
+        return list_candidates(versions, self._start, level=level, terms=self._readable.terms, may_go_back=is_denied)
 
     def _explain_no_candidate(
         self, available: Sequence[Version], denials: Mapping[Version, Problem]
@@ -224,6 +238,30 @@ class _Selector:
         allowed = self._list_allowed(available)
         if allowed and allowed[0] < self._start:
             raise build_default_error(self._address, self._start, allowed[0], sorted(variables))
+
+    def _refuse_downgrade_for_installed_copy(self, best: Version, available: Sequence[Version]) -> None:
+        """A downgrade is still made if the other constraints, or a ban, lead to the same version."""
+        required, client = self._target.requirements, self._target.client
+        if self._start is None or best >= self._start or not required.floating_copies:
+            return
+        # A source that lacks the locked version is no reason to go back.
+        if self._denied.get_known(self._start) is None:
+            available = [self._start, *available]
+
+        edits_constraints = self._upgrade is not None and self._upgrade.edits_constraints
+        others = replace(self._target.context.hints.constraints, required=omit_floating_copies(required))
+        constraints = others.locate(self._address)
+        higher = (version for version in self._list_candidates(available, self._level) if version > best)
+        for version in higher:
+            is_reachable = all(located.allows(version) for located in constraints)
+            if edits_constraints:
+                is_reachable = can_edit_all(constraints, version)
+            if is_reachable and (copy := find_excluding_copy(required, client, self._address, version)):
+                downgrade = LockVersion(self._address, best, edits_constraints=edits_constraints).offer()
+                raise FixIncompleteError(
+                    describe_downgrade(copy, self._start, best),
+                    hint=suggest_module_update(client, downgrade),
+                )
 
     def _require_recorded_bounds(self, previous: LockedProvider, version: Version) -> None:
         """An upgrade obeys the bounds that may come from an unread part. A repair follows the readable ones."""

@@ -41,10 +41,11 @@ def format_hcl_block(name: str, label: str, settings: Iterable[NamedValue]) -> s
     return "\n".join([*lines, *_align_arguments(aligned), "}", ""])
 
 
-def append_hcl_block(data: bytes, text: str) -> bytes:
-    """Append `text` after a blank line, using the file's dominant line ending."""
-    crlf = data.count(b"\r\n")
-    line_end = b"\r\n" if 2 * crlf > data.count(b"\n") else b"\n"
+def append_hcl_block(data: bytes, text: str, *, like: bytes = b"") -> bytes:
+    """Append `text` after a blank line, using the dominant line ending of `like`, or else of `data`."""
+    sample = like or data
+    crlf = sample.count(b"\r\n")
+    line_end = b"\r\n" if 2 * crlf > sample.count(b"\n") else b"\n"
     separator = b""
     if data:
         separator += b"" if data.endswith(b"\n") else line_end

@@ -1,10 +1,12 @@
 """Hints for registry responses that deny access or may hide a private provider."""
 
+from collections.abc import Container
 from typing import Final
 
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.urls import get_url_host, parse_http_url
 
 PUBLIC_REGISTRY_DENIED_HINT: Final = (
     "open the registry in a browser, or try another network. This public registry needs no credentials, so "
@@ -26,8 +28,26 @@ def get_not_found_hint(document: HttpDocument, host: Hostname, default: str) -> 
     return f"no credentials were sent. If the provider or module is private, {get_credentials_hint(host)}"
 
 
-def get_access_denied_hint(document: HttpDocument, host: Hostname) -> str:
+def find_responding_proxy(document: HttpDocument, host: Hostname, host_blocks: Container[str]) -> str:
+    """Return the server that responded in place of `host` because of a `host` block, or an empty string."""
+    if host.ascii not in host_blocks:
+        return ""
+    responder = get_url_host(parse_http_url(document.url))
+    if responder == host.ascii:
+        return ""
+    return responder
+
+
+def get_access_denied_hint(document: HttpDocument, host: Hostname, proxy: str = "") -> str:
     """Return a hint for a 401 or 403 response."""
+    # A proxy receives the token that is configured for the registry's name, not for its own.
+    if proxy and document.credentials_sent:
+        return f"get a new token from {proxy}, or check its permissions. The token is configured for {host.display}"
+    if proxy:
+        return (
+            f"if the URL in the `host` block for {host.display} contains a token, get a new one from {proxy}. "
+            f"Otherwise, {get_credentials_hint(host)}"
+        )
     if document.credentials_sent:
         return f"renew the token for {host.display}, or check its permissions"
     return PUBLIC_REGISTRY_DENIED_HINT if host.ascii in DEFAULT_REGISTRIES else get_credentials_hint(host)

@@ -51,6 +51,7 @@ class RetryBudget:
         )
         final.__cause__ = error.__cause__
         final.is_rate_limit = error.is_rate_limit
+        final.is_resolver_failure = error.is_resolver_failure
         return final.with_response(status=error.status, host=error.host, server_message=error.server_message)
 
 

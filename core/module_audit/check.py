@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
-from lockwarden.core.module_audit.compare import check_added_entries, verify_unlocked_dotfiles
+from lockwarden.core.module_audit.compare import check_added_entries, verify_unlocked_files
 from lockwarden.core.module_audit.downloads import FetchedModules, allow_indirect_hosts
 from lockwarden.core.module_audit.lock_store import LoadedModuleLock, compare_with_module_lock, load_module_lock
 from lockwarden.core.module_audit.nested import resolve_with_nested_calls
@@ -119,7 +119,7 @@ async def _review(
         for listing, loaded in zip(listings, modules.listing_locks, strict=True)
     ]
     listings = await identify_upgrades(compared, options, runtime)
-    listings = await verify_unlocked_dotfiles(listings, options, runtime)
+    listings = await verify_unlocked_files(listings, options, runtime)
     listings = await check_added_entries(listings, options, runtime)
     called = {(call.call.source, call.call.version) for listing in listings for call in listing.calls}
     return ModuleReview(listings=listings, locks=tuple(_review_lock(lock, called) for lock in modules.locks))

@@ -8,6 +8,7 @@ import asyncio
 import os
 import re
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Final, TypeAlias
 
@@ -15,13 +16,14 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.module_audit.line_endings import undo_autocrlf
 from lockwarden.core.module_audit.lock_store import hash_installed_files
 from lockwarden.core.module_audit.trees import PackageTrees, open_package_trees
 from lockwarden.core.modules.model.comparison import CopyComparison, compare_installed_copy, skip_comparison
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.lock_changes import LockedFilesStatus
-from lockwarden.core.modules.model.module_lock import LockedModule, describe_file_differences
+from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule, describe_file_differences
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.system.safe_open import open_to_read
@@ -64,6 +66,7 @@ async def _compare_copy(listed: ListedCall, listing: ModuleListing, trees: Packa
     package = await trees.fetch(listed, listing, resolution.revision, contents=False)
     if isinstance(package, Unresolved):
         return skip_comparison(package.reason)
+    installed = await asyncio.to_thread(undo_autocrlf, listed.package, installed, package.digests, resolution.revision)
     return compare_installed_copy(
         installed,
         package.digests,
@@ -104,6 +107,8 @@ async def check_added_entries(
             if not entry.revision:
                 return replace(listed, locked_files=LockedFilesStatus.UNCHECKED)
             package = await trees.fetch(listed, listing, entry.revision, contents=False)
+            if isinstance(package, Unresolved) and package.unsupported:
+                return replace(listed, locked_files=LockedFilesStatus.UNSUPPORTED)
             if isinstance(package, Unresolved):
                 return replace(listed, locked_files=LockedFilesStatus.UNCHECKED)
             matches = not describe_file_differences(package.digests, dict(entry.files))
@@ -118,32 +123,45 @@ def _get_added_entry(listed: ListedCall) -> LockedModule | None:
     return entry if entry is not None and entry.files else None
 
 
-async def verify_unlocked_dotfiles(
+async def verify_unlocked_files(
     listings: Sequence[ModuleListing], options: AuditOptions, runtime: Runtime
 ) -> tuple[ModuleListing, ...]:
-    """Accept installed dotfiles that are missing from a lock entry, if they belong to the locked revision.
-
-    Such an entry was recorded from the client's second copy of a package.
-    """
-    if not any(
-        call.lock_comparison and call.lock_comparison.differences for listing in listings for call in listing.calls
-    ):
+    """Compare the installed files that a lock entry does not list with the package of the locked revision."""
+    if not any(_is_unmatched(call.lock_comparison) for listing in listings for call in listing.calls):
         return tuple(listings)
     async with open_package_trees(options, runtime) as trees:
+        return await _map_calls(listings, partial(_verify_unlocked_files, trees))
 
-        async def verify(listed: ListedCall, listing: ModuleListing) -> ListedCall:
-            comparison = listed.lock_comparison
-            if comparison is None or comparison.entry is None or not comparison.differences:
-                return listed
-            installed = await asyncio.to_thread(hash_installed_files, listed)
-            if not isinstance(installed, Mapping) or describe_file_differences(installed, dict(comparison.entry.files)):
-                return listed
-            package = await trees.fetch(listed, listing, comparison.entry.revision, contents=False)
-            if isinstance(package, Unresolved) or package.digests != installed:
-                return listed
-            return replace(listed, lock_comparison=replace(comparison, differences=()))
 
-        return await _map_calls(listings, verify)
+def _is_unmatched(comparison: LockComparison | None) -> bool:
+    return comparison is not None and bool(comparison.differences or comparison.unchecked_reason)
+
+
+async def _verify_unlocked_files(trees: PackageTrees, listed: ListedCall, listing: ModuleListing) -> ListedCall:
+    comparison = listed.lock_comparison
+    if comparison is None or comparison.entry is None or not _is_unmatched(comparison):
+        return listed
+    entry = comparison.entry
+    installed = await asyncio.to_thread(hash_installed_files, listed)
+    if not isinstance(installed, Mapping):
+        return listed
+    installed = await asyncio.to_thread(undo_autocrlf, listed.package, installed, dict(entry.files), entry.revision)
+    if entry.files and describe_file_differences(installed, dict(entry.files)):
+        return listed  # More than the dotfiles differs.
+    package = await trees.fetch(listed, listing, entry.revision, contents=False)
+    if isinstance(package, Unresolved):
+        return listed
+    installed = await asyncio.to_thread(undo_autocrlf, listed.package, installed, package.digests, entry.revision)
+
+    # 1. The entry has only a revision, which determines the files.
+    if not entry.files:
+        differences = describe_file_differences(package.digests, installed)
+        return replace(listed, lock_comparison=LockComparison(entry=entry, differences=differences))
+
+    # 2. The entry was recorded from the client's second copy of the package, which lacks the dotfiles.
+    if package.digests == installed:
+        return replace(listed, lock_comparison=LockComparison(entry=entry))
+    return listed
 
 
 async def _map_calls(listings: Sequence[ModuleListing], transform: _CallTransform) -> tuple[ModuleListing, ...]:

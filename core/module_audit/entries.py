@@ -11,11 +11,12 @@ from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.git.identity import read_git_identity
 from lockwarden.core.module_audit.compare import read_installed_commit
+from lockwarden.core.module_audit.line_endings import undo_autocrlf
 from lockwarden.core.module_audit.lock_store import LoadedModuleLock, hash_installed_files
 from lockwarden.core.module_audit.trees import PackageTrees, open_package_trees
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.lock_changes import identify_module_source
-from lockwarden.core.modules.model.module_lock import LockedModule, describe_file_differences
+from lockwarden.core.modules.model.module_lock import MAX_FILES, LockedModule, describe_file_differences
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.modules.rules.acceptance import find_lock_blocker
@@ -28,6 +29,8 @@ class NewEntries(Struct, frozen=True, kw_only=True):
 
     entries: tuple[LockedModule, ...]
     skipped: tuple[tuple[ListedCall, str], ...]
+    unhashed: tuple[tuple[ListedCall, str], ...]
+    """The calls whose package could not be downloaded, so that only the revision is locked."""
 
 
 async def build_lock_entries(
@@ -38,7 +41,10 @@ async def build_lock_entries(
     installed = {(listed.call.source, listed.call.version) for listed, _ in calls if listed.package}
     entries: dict[tuple[str, str], LockedModule] = {}
     skipped: list[tuple[ListedCall, str]] = []
+    unhashed: list[tuple[ListedCall, str]] = []
     async with open_package_trees(options, runtime) as trees:
+        # Download concurrently. `trees` caches the results for the loop below.
+        await asyncio.gather(*(_prefetch(listed, listing, trees) for listed, listing in calls))
         for listed, listing in calls:
             key = (listed.call.source, listed.call.version)
             if key in entries or (key in installed and not listed.package):
@@ -48,6 +54,9 @@ async def build_lock_entries(
             if isinstance(files, str):
                 skipped.append((listed, files))
                 continue
+            if isinstance(files, Unresolved):
+                unhashed.append((listed, files.reason))
+                files = {}
             entries[key] = LockedModule(
                 source=key[0],
                 version=key[1],
@@ -56,33 +65,71 @@ async def build_lock_entries(
                 by=author,
                 at=runtime.now(),
             )
-    return NewEntries(entries=tuple(entries.values()), skipped=tuple(skipped))
+    return NewEntries(entries=tuple(entries.values()), skipped=tuple(skipped), unhashed=tuple(unhashed))
+
+
+async def _prefetch(listed: ListedCall, listing: ModuleListing, trees: PackageTrees) -> None:
+    if isinstance(listed.resolution, Resolved) and not listed.call.is_terragrunt:
+        await trees.fetch(listed, listing, listed.resolution.revision, contents=False)
 
 
 async def _select_files(
     listed: ListedCall, listing: ModuleListing, revision: str, trees: PackageTrees
-) -> Mapping[str, str] | str:
-    """Return the file digests to record, or the reason that the call cannot be locked."""
+) -> Mapping[str, str] | str | Unresolved:
+    """Return the file digests to record, the reason that the call cannot be locked, or a lasting download failure."""
     installed = await asyncio.to_thread(hash_installed_files, listed)
     if reason := find_lock_blocker(listed, installed, revision):
         return reason
+    # `--lock` never completes an entry, so one without a revision would miss a moved tag for ever.
+    if isinstance(listed.resolution, Unresolved) and _is_failed_request(listed.resolution):
+        return _describe_outage(listed.resolution)
     if not isinstance(installed, Mapping):
-        return {}
+        return await _fetch_upstream_files(listed, listing, revision, trees)
     comparison = listed.lock_comparison
     if comparison and comparison.differences and comparison.entry and comparison.entry.revision == revision:
         return installed  # the user is accepting local edits in the TUI
     package = await trees.fetch(listed, listing, revision, contents=False)
     if isinstance(package, Unresolved):
+        if package.is_outage:
+            return _describe_outage(package)
         files, commit = await asyncio.to_thread(_find_first_copy, listed, listing, installed)
         if revision in {"", commit} or listed.classification.pinning is Pinning.IMMUTABLE:
             return files
         return f"cannot confirm that the installed module files come from revision {revision}: {package.reason}"
+    installed = await asyncio.to_thread(undo_autocrlf, listed.package, installed, package.digests, revision)
     if differences := describe_file_differences(package.digests, installed):
         return (
             f"the installed files differ from the current upstream module ({'; '.join(differences)}). Run "
             f"`{listing.client.command} get -update` and review the module again"
         )
     return package.digests
+
+
+async def _fetch_upstream_files(
+    listed: ListedCall, listing: ModuleListing, revision: str, trees: PackageTrees
+) -> Mapping[str, str] | str | Unresolved:
+    """Return the digests of the files that `init` will install. Failures are as for `_select_files`."""
+    if listed.call.is_terragrunt:
+        return {}  # Terragrunt's copies are never compared with the module lock.
+    package = await trees.fetch(listed, listing, revision, contents=False)
+    if isinstance(package, Unresolved) and package.is_outage:
+        return _describe_outage(package)
+
+    # Waiting does not help a package with submodules or too many files. Its revision still detects a moved tag.
+    if isinstance(package, Unresolved):
+        return package
+    if len(package.digests) > MAX_FILES:
+        return {}
+    return package.digests
+
+
+def _is_failed_request(failure: Unresolved) -> bool:
+    """A refusal counts too, because a login can end it. No later run resolves an unsupported source."""
+    return failure.is_outage or (bool(failure.host) and not failure.unsupported)
+
+
+def _describe_outage(failure: Unresolved) -> str:
+    return f"{failure.reason}. Lock the module when its source is available"
 
 
 def _find_first_copy(

@@ -11,11 +11,14 @@ from lockwarden.core.cache.unpacked_packages import hash_directory_files
 from lockwarden.core.git.model import Commit
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.module_audit.line_endings import undo_autocrlf
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.lock_changes import LockChangeKind, LockChanges, LockedFilesStatus, diff_module_locks
 from lockwarden.core.modules.model.module_lock import (
     MAX_BYTES,
+    LockComparison,
+    LockedModule,
     ModuleLock,
     compare_with_lock_entry,
     is_older_format,
@@ -157,10 +160,19 @@ def _compare_call(
     added = change is not None and change.kind is LockChangeKind.ADDED and change.entry.files
     return replace(
         listed,
-        lock_comparison=compare_with_lock_entry(lock.get_entry(*key), trees[listed.package]),
+        lock_comparison=compare_installed_files(listed, lock.get_entry(*key), trees[listed.package]),
         lock_change=change,
         locked_files=LockedFilesStatus.UNCHECKED if added else LockedFilesStatus.NONE,
     )
+
+
+def compare_installed_files(
+    listed: ListedCall, entry: LockedModule | None, installed: Mapping[str, str] | str | None
+) -> LockComparison:
+    """Compare the result of `hash_installed_files` with a lock entry. Blocks."""
+    if entry is not None and isinstance(installed, Mapping):
+        installed = undo_autocrlf(listed.package, installed, dict(entry.files), entry.revision)
+    return compare_with_lock_entry(entry, installed)
 
 
 def hash_installed_files(listed: ListedCall) -> Mapping[str, str] | str | None:

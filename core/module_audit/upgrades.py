@@ -16,11 +16,10 @@ from msgspec.structs import replace
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.module_audit.diff import get_outdated_entry
-from lockwarden.core.module_audit.lock_store import hash_installed_files
+from lockwarden.core.module_audit.lock_store import compare_installed_files, hash_installed_files
 from lockwarden.core.module_audit.resolve import resolve_modules
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing
 from lockwarden.core.modules.model.lock_changes import LockedFilesStatus
-from lockwarden.core.modules.model.module_lock import compare_with_lock_entry
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved
 
@@ -50,7 +49,7 @@ async def identify_upgrades(
         installed = await asyncio.to_thread(hash_installed_files, listed)
         return replace(
             listed,
-            lock_comparison=compare_with_lock_entry(listed.new_entry, installed),
+            lock_comparison=await asyncio.to_thread(compare_installed_files, listed, listed.new_entry, installed),
             locked_files=LockedFilesStatus.UNCHECKED if listed.new_entry.files else LockedFilesStatus.NONE,
         )
 

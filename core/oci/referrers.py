@@ -57,6 +57,20 @@ class Attachments(Struct, frozen=True, kw_only=True):
     layers: tuple[AttachedLayer, ...]
     gaps: tuple[str, ...]
     """Messages about failed lookups and invalid entries. If there are any, `layers` may be incomplete."""
+    errors: tuple[SourceError, ...]
+    """The failed requests among the gaps."""
+
+
+class _Gaps(Struct):
+    messages: list[str] = []
+    errors: list[SourceError] = []
+
+    def append(self, message: str) -> None:
+        self.messages.append(message)
+
+    def append_error(self, summary: str, error: SourceError) -> None:
+        self.messages.append(f"{summary}: {error.message}")
+        self.errors.append(error)
 
 
 class _Referrer(Struct, frozen=True, kw_only=True):
@@ -77,7 +91,7 @@ class ReferrerClient:
 
     async def fetch_attachments(self, digest: Digest, get_size_limit: LayerSizeLimit) -> Attachments:
         """Fetch the selected layers of all referrers of `digest`. Registry errors are returned as gaps."""
-        gaps: list[str] = []
+        gaps = _Gaps()
         listed = [*await self._list_by_api(digest, gaps), *await self._list_by_tag(digest, gaps)]
         referrers: dict[str, _Referrer] = {}
         for referrer in listed:
@@ -90,11 +104,10 @@ class ReferrerClient:
         selected = list(referrers.values())[:MAX_REFERRERS]
         images = [await self._fetch_legacy_signature(digest, gaps)]
         images += await asyncio.gather(*(self._fetch_referrer(referrer, digest, gaps) for referrer in selected))
-        return Attachments(
-            layers=tuple(await self._fetch_layers(images, get_size_limit, gaps)), gaps=tuple(dict.fromkeys(gaps))
-        )
+        layers = await self._fetch_layers(images, get_size_limit, gaps)
+        return Attachments(layers=tuple(layers), gaps=tuple(dict.fromkeys(gaps.messages)), errors=tuple(gaps.errors))
 
-    async def _list_by_api(self, digest: Digest, gaps: list[str]) -> list[_Referrer]:
+    async def _list_by_api(self, digest: Digest, gaps: _Gaps) -> list[_Referrer]:
         referrers: list[_Referrer] = []
 
         def add_page(page: HttpDocument) -> None:
@@ -122,10 +135,10 @@ class ReferrerClient:
             )
         except SourceError as error:
             if error.code not in _REDIRECT_ERRORS:
-                gaps.append(f"cannot list the signatures and other artifacts attached to {digest}: {error.message}")
+                gaps.append_error(f"cannot list the signatures and other artifacts attached to {digest}", error)
         return referrers
 
-    async def _list_by_tag(self, digest: Digest, gaps: list[str]) -> list[_Referrer]:
+    async def _list_by_tag(self, digest: Digest, gaps: _Gaps) -> list[_Referrer]:
         """Read the fallback tag that publishers maintain on registries without the referrers API."""
         tag = f"{digest.algorithm[:_MAX_ALGORITHM_LENGTH]}-{digest.value[:_MAX_DIGEST_LENGTH]}"
         manifest = await self._fetch_tag(tag, OCI_INDEX, gaps)
@@ -138,20 +151,20 @@ class ReferrerClient:
             return []
         return [_Referrer(descriptor=entry, found_at=f"the tag {tag}") for entry in entries]
 
-    async def _fetch_legacy_signature(self, digest: Digest, gaps: list[str]) -> tuple[ImageDocument, str] | None:
+    async def _fetch_legacy_signature(self, digest: Digest, gaps: _Gaps) -> tuple[ImageDocument, str] | None:
         tag = f"{digest.algorithm}-{digest.value}.sig"
         manifest = await self._fetch_tag(tag, OCI_MANIFEST, gaps)
         return None if manifest is None else _parse_image(manifest, f"the tag {tag}", gaps)
 
-    async def _fetch_tag(self, tag: str, accept: str, gaps: list[str]) -> Manifest | None:
+    async def _fetch_tag(self, tag: str, accept: str, gaps: _Gaps) -> Manifest | None:
         try:
             return await self._manifests.get_by_tag(tag, accept=accept, limit=MAX_LIST_SIZE, stage=Stage.METADATA)
         except SourceError as error:
-            gaps.append(f"cannot fetch tag {tag} to look for signatures: {error.message}")
+            gaps.append_error(f"cannot fetch tag {tag} to look for signatures", error)
             return None
 
     async def _fetch_referrer(
-        self, referrer: _Referrer, digest: Digest, gaps: list[str]
+        self, referrer: _Referrer, digest: Digest, gaps: _Gaps
     ) -> tuple[ImageDocument, str] | None:
         descriptor = referrer.descriptor
         if descriptor.media_type != OCI_MANIFEST:
@@ -166,8 +179,8 @@ class ReferrerClient:
         try:
             manifest = await self._manifests.get(descriptor, stage=Stage.METADATA)
         except SourceError as error:
-            gaps.append(
-                f"cannot fetch the attached artifact {short_digest}, which may contain a signature: {error.message}"
+            gaps.append_error(
+                f"cannot fetch the attached artifact {short_digest}, which may contain a signature", error
             )
             return None
         image = _parse_image(manifest, f"{referrer.found_at}, manifest {manifest.digest}", gaps)
@@ -181,7 +194,7 @@ class ReferrerClient:
         return image
 
     async def _fetch_layers(
-        self, images: Iterable[tuple[ImageDocument, str] | None], get_size_limit: LayerSizeLimit, gaps: list[str]
+        self, images: Iterable[tuple[ImageDocument, str] | None], get_size_limit: LayerSizeLimit, gaps: _Gaps
     ) -> list[AttachedLayer]:
         candidates = list(_select_layers(images, get_size_limit))
         if len(candidates) > MAX_LAYERS:
@@ -197,7 +210,7 @@ class ReferrerClient:
             if (body := bodies[layer.digest]) is not None
         ]
 
-    async def _fetch_body(self, layer: Descriptor, limit: int, gaps: list[str]) -> bytes | None:
+    async def _fetch_body(self, layer: Descriptor, limit: int, gaps: _Gaps) -> bytes | None:
         short_digest = layer.digest[:_MAX_DIGEST_LENGTH]
         if layer.size > limit:
             gaps.append(f"the signature {short_digest} is too large to download ({layer.size} bytes, limit {limit})")
@@ -205,11 +218,11 @@ class ReferrerClient:
         try:
             return await self._blobs.read_small(layer, limit=limit)
         except SourceError as error:
-            gaps.append(f"cannot fetch the signature {short_digest}: {error.message}")
+            gaps.append_error(f"cannot fetch the signature {short_digest}", error)
             return None
 
 
-def _parse_image(manifest: Manifest, found_at: str, gaps: list[str]) -> tuple[ImageDocument, str] | None:
+def _parse_image(manifest: Manifest, found_at: str, gaps: _Gaps) -> tuple[ImageDocument, str] | None:
     try:
         return read_image(manifest.body), found_at
     except BodyError as error:

@@ -36,7 +36,9 @@ class MirroredPackage(Struct, frozen=True, kw_only=True):
     platform: Platform
     status: FillStatus
     reason: str = ""
-    """Why the package is not in the mirror."""
+    """Why the package was not copied or verified."""
+    is_kept: bool = False
+    """Whether the package was skipped, but the mirror already has an archive that matches the lock file."""
     path: str = ""
     """This and the remaining fields are set only if the package is in the mirror."""
     size: int = 0
@@ -67,6 +69,10 @@ class FilledMirror(Struct, frozen=True, kw_only=True):
         return sum(package.size for package in self.packages)
 
     @property
+    def kept_count(self) -> int:
+        return sum(package.is_kept for package in self.packages)
+
+    @property
     def copied_size(self) -> int:
         return sum(package.size for package in self.packages if package.status.is_written)
 
@@ -82,13 +88,19 @@ def summarize_mirror(mirror: FilledMirror) -> Iterator[str]:
         platforms = ", ".join(str(package.platform) for package in packages)
         if status.is_written:
             yield f"+ {release}: {platforms} {labels[status]} ({_format_total(packages)})"
+        elif all(package.is_kept for package in packages):
+            yield f"? {release}: {platforms} kept unverified"
         else:
             yield f"✗ {release}: {platforms} {labels[status]}, because {reason}"
 
-    counts = Counter(package.status for package in mirror.packages)
+    counts = Counter(package.status for package in mirror.packages if not package.is_kept)
     totals = [f"{format_count(counts[status], 'package')} {labels[status]}" for status in FillStatus if counts[status]]
+    size = f" Total size: {format_size(mirror.size)}."
+    if mirror.kept_count:
+        totals.append(f"{format_count(mirror.kept_count, 'package')} kept unverified")
+        size = ""  # It would leave out those packages.
     note = " Nothing was written (dry run)." if mirror.dry_run else ""
-    yield f"{mirror.output}: {', '.join(totals) or 'no packages'}. Total size: {format_size(mirror.size)}.{note}"
+    yield f"{mirror.output}: {', '.join(totals) or 'no packages'}.{size}{note}"
 
 
 def _format_total(packages: Iterable[MirroredPackage]) -> str:
@@ -103,6 +115,9 @@ def summarize_platforms(mirror: FilledMirror) -> Iterator[str]:
             yield f"Missing for {status.platform}: {releases}."
     if unlocked := list_unlocked_paths(mirror.run):
         yield f"Missing for every platform: providers that are not locked ({summarize_names(unlocked, _MAX_EXAMPLES)})."
+    if mirror.kept_count:
+        kept = format_count(mirror.kept_count, "package in the mirror matches", "packages in the mirror match")
+        yield f"Not verified: {kept} the lock files, but could not be checked against the sources."
     if mirror.partly_read:
         paths = summarize_names(mirror.partly_read, _MAX_EXAMPLES)
         yield (
@@ -134,9 +149,9 @@ class MirroredPackageJson(Struct, frozen=True, kw_only=True):
     A `skipped` package was not verified. With `conflict`, the mirror has another build. `failed` is a write error.
     """
     reason: str
-    """Why the package is not in the mirror. Otherwise empty."""
+    """Why the package was not copied or verified. Otherwise empty."""
     path: str | None
-    """The archive in the mirror. Null if the package is not in the mirror, as are `h1` and `zh`."""
+    """The archive in the mirror. Null unless the mirror has the verified package, as are `h1` and `zh`."""
     size: int
     """The archive's size in bytes, or 0 if the package is not in the mirror."""
     h1: str | None

@@ -13,7 +13,7 @@ from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.platforms import by_popularity
 
 MirroredHashes = Mapping[tuple[ProviderAddress, Version, Platform], frozenset[Hash]]
-"""The hashes of each verified package in the mirror."""
+"""The hashes of each package in the mirror that was verified, or that is locked and could not be checked."""
 
 
 class MissingRelease(Struct, frozen=True, kw_only=True):

@@ -1,10 +1,10 @@
 """Decide which hashes `lock`, `resolve` and bulk approvals must not add.
 
-A hash is restricted if locking it would violate the policy, or if it may belong to a package that an untrusted mirror
-has swapped. Commands read the result from `HashRow.restriction`.
+A hash is restricted if locking it would violate the policy, or if it may belong to a stranger's release or to a package
+that an untrusted mirror has swapped. Commands read the result from `HashRow.restriction`.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -36,6 +36,8 @@ def restrict_rows(
     requirements: Sequence[PolicyRequirement],
     approved: ApprovalLookup,
     denials: Sequence[Problem],
+    *,
+    of_unknown_publisher: Mapping[Hash, Restriction],
 ) -> Iterator[HashRow]:
     """Mark the restricted rows. A restricted `new` hash becomes `offered`, so that nothing suggests it."""
     unmatched = _find_unmatched_hashes(entry, evidence)
@@ -44,6 +46,8 @@ def restrict_rows(
             yield _restrict(row, Restriction(RestrictionKind.DENIAL, denials[0].message, denials[0].hint))
         elif violation := next(_find_violations(row.hash, evidence, requirements, approved), ""):
             yield _restrict(row, Restriction(RestrictionKind.POLICY, violation))
+        elif row.hash in of_unknown_publisher:
+            yield _restrict(row, of_unknown_publisher[row.hash])
         elif (
             row.hash in unmatched
             and approved(row.hash) is None
@@ -153,7 +157,8 @@ def report_withheld(rows: Sequence[HashRow], entry: LockedProvider, evidence: Ev
             hint=hints[restriction],
         )
         for restriction, names in platforms.items()
-        if restriction.kind is RestrictionKind.POLICY or not _lists_locked_hashes_elsewhere(entry, evidence)
+        if restriction.kind is not RestrictionKind.UNMATCHED_MIRROR
+        or not _lists_locked_hashes_elsewhere(entry, evidence)
     )
 
 

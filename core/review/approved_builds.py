@@ -1,11 +1,15 @@
 """Find the mirror's builds that an entry still has to lock, or that the team still has to approve."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Audit, Outcome
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+    find_approved_packages,
+    list_downloaded_packages,
+)
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.mismatched_builds import MismatchedBuild
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -13,16 +17,30 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 
 
-def iter_approved_builds(provider: ProviderReview, context: ReviewContext) -> Iterator[HashRow]:
-    """Yield the `h1` of each such build. `init` fails without it, and `check` accepts it."""
-    if provider.audit is None or not context.approvals.records:
+def iter_approved_builds(
+    provider: ProviderReview, context: ReviewContext, own_platforms: Collection[Platform] = ()
+) -> Iterator[HashRow]:
+    """Yield the `h1` of each such build. `init` fails without it, and `check` accepts it.
+
+    On `own_platforms`, the root is known to use approved builds, whichever source this machine installs from.
+    """
+    audit = provider.audit
+    if audit is None or not context.approvals.records:
         return
-    # A root that installs the publisher's package must not start to accept another build.
-    installed = _list_installed_hashes(provider.audit)
+    installed = _list_installed_hashes(audit)
+    required = {platform for rule in context.policy.requirements_for(audit.address) for platform in rule.platforms}
+    needed: set[Hash] = set()
+    for package in find_approved_packages(audit, context.approvals, context.today):
+        # A root that installs the publisher's package must not start to accept another build.
+        is_in_use = package.facts.h1_directory in installed or package.platform in own_platforms
+        is_only_choice = package.platform in required and audit.is_unpublished(package.platform)
+        if is_in_use or is_only_choice:
+            needed |= package.facts.h1s
     for row in provider.rows:
         # An approval lifts no ban, and not every requirement of the policy.
         may_be_added = row.verdict is Verdict.OFFERED and row.restriction is None
-        if may_be_added and row.hash in installed and context.find_approval(provider.entry, row.hash, row.platforms):
+        # If an approval names only the archive, `check` would reject its `h1`.
+        if may_be_added and row.hash in needed and context.find_approval(provider.entry, row.hash, row.platforms):
             yield row
 
 
@@ -37,17 +55,17 @@ def _list_installed_hashes(audit: Audit) -> set[Hash | None]:
     return set(first.values())
 
 
-def iter_mismatched_builds(provider: ProviderReview) -> Iterator[MismatchedBuild]:
+def iter_mismatched_builds(provider: ProviderReview) -> Iterator[DownloadedPackage]:
     """Yield the packages that differ from the publisher's, on each source for which that is an error."""
     mismatches = (problem for problem in provider.problems if problem.code is ProblemCode.OTHER_BYTES)
     sources = {problem.source for problem in mismatches if problem.severity is Severity.ERROR}
     if provider.audit is None or not sources:
         return
     evidence = Evidence(provider.audit)
+    mismatched: set[tuple[str, Platform]] = set()
     for hash_, observations in provider.audit.observations.items():
-        packages = (item for item in observations if isinstance(item, ComputedLocally) and item.source in sources)
-        for package in packages:
-            if evidence.find_contradiction(hash_, package):
-                # An approval must name the exact archive, if there is one.
-                identity = package.package_zh or hash_
-                yield MismatchedBuild(provider.address, provider.entry.version, package.platform, identity)
+        computed = (item for item in observations if isinstance(item, ComputedLocally) and item.source in sources)
+        mismatched.update((item.source, item.platform) for item in computed if evidence.find_contradiction(hash_, item))
+    for package in list_downloaded_packages(provider.audit):
+        if (package.source.id, package.platform) in mismatched:
+            yield package

@@ -10,7 +10,9 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.evaluation import adapt_to_root, evaluate_entry
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.rows import HashRow, index_hash_lines
+from lockwarden.core.review.unrecorded_guesses import drop_unrecorded_guesses
 from lockwarden.core.values import ClientSettings, Platform
+from lockwarden.core.values.hashes import H1
 
 
 class BatchEvaluator:
@@ -82,6 +84,10 @@ class BatchEvaluator:
     def _evaluate(
         self, entry: LockedProvider, audit: Audit | None, platforms: frozenset[Platform], context: ReviewContext
     ) -> ProviderReview:
+        # The roots share one audit, which has also searched for the hashes of the others.
+        if audit is not None and audit.recorded is not None:
+            locked_h1s = frozenset(hash_ for hash_ in entry.hash_set if hash_.scheme == H1)
+            audit = drop_unrecorded_guesses(audit, locked_h1s, platforms)
         return evaluate_entry(entry, audit, settings=self._settings, platforms=platforms, context=context)
 
     def _rebind_entry(self, review: ProviderReview, entry: LockedProvider) -> ProviderReview:

@@ -23,6 +23,10 @@ _MAX_COMPARED: Final = 100
 """The number of distinct constraints that are searched for a conflict."""
 _MAX_LISTED: Final = 10
 _MAX_LOCATIONS: Final = 5
+_GENERATED_ONCE: Final = (
+    'in a `generate` block with `if_exists = "skip"` '
+    '(first set `if_exists = "overwrite_terragrunt"`, or Terragrunt keeps the old constraint)'
+)
 
 
 class EditFacts(Struct, frozen=True, kw_only=True):
@@ -44,12 +48,16 @@ class LocatedConstraint(Struct, frozen=True):
     place: str = ""
     """The file and line alone, which roots share even if their module calls have different names."""
     facts: EditFacts = EditFacts()
+    is_generated_once: bool = False
 
     def allows(self, version: Version) -> bool:
         """Ignore the pre-release rule, which applies to all of a provider's constraints together."""
         return all(term.allows(version) for term in self.constraints.terms)
 
     def __str__(self) -> str:
+        # This is the only obstacle that also defeats an edit by hand.
+        if self.is_generated_once:
+            return f"`{self.constraints}` at {self.location} {_GENERATED_ONCE}"
         return f"`{self.constraints}` at {self.location}"
 
 
@@ -130,7 +138,9 @@ def locate_constraints(
             facts = (edit_facts or {}).get(requirement, EditFacts())
             obstacle = facts.obstacle or find_edit_obstacle(requirement)
             place = f"{requirement.path}:{requirement.version_line}"
-            located[key] = LocatedConstraint(constraints, location, obstacle, place, facts)
+            located[key] = LocatedConstraint(
+                constraints, location, obstacle, place, facts, requirement.is_generated_once
+            )
     return tuple(located.values())
 
 
@@ -140,6 +150,9 @@ def find_edit_obstacle(requirement: ProviderRequirement) -> str:
         return "in a remote module"
     if requirement.is_evaluated:
         return "set by an expression"
+    # A unit that has run before would keep the old constraint, and `init` would reject the new lock file.
+    if requirement.is_generated_once:
+        return _GENERATED_ONCE
     return ""
 
 

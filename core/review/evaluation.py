@@ -13,6 +13,9 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.default_host import find_default_host_misses
 from lockwarden.core.review.addition_rules import report_withheld, restrict_rows
+from lockwarden.core.review.approved_packages import (
+    find_approved_packages,
+)
 from lockwarden.core.review.changes.client_changes import reject_unsigned_additions
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.other_versions import (
@@ -21,6 +24,7 @@ from lockwarden.core.review.changes.other_versions import (
     resolve_ambiguous_hashes,
     select_reportable_hashes,
 )
+from lockwarden.core.review.checks.approved_installs import check_approved_installs
 from lockwarden.core.review.checks.denials import (
     DENIAL_CODES,
     check_denied_release,
@@ -28,7 +32,8 @@ from lockwarden.core.review.checks.denials import (
     check_enclosing_denials,
 )
 from lockwarden.core.review.checks.entry_text import check_entry_text
-from lockwarden.core.review.checks.install_rules import check_required_platforms
+from lockwarden.core.review.checks.expiring_approvals import check_expiring_approvals
+from lockwarden.core.review.checks.install_rules import check_required_platforms, find_platforms_served_elsewhere
 from lockwarden.core.review.checks.mirror_checks import (
     check_manifest_only,
     check_mirror_only,
@@ -42,9 +47,11 @@ from lockwarden.core.review.classification import classify_changes
 from lockwarden.core.review.combined_policies import merge_strictest
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext, build_evidence
 from lockwarden.core.review.ignores import Ignores
+from lockwarden.core.review.in_house_releases import restrict_unknown_publisher
 from lockwarden.core.review.installed_copies import report_installed_copies
 from lockwarden.core.review.outdated_rules import add_outdated_objections
 from lockwarden.core.review.own_builds import advise_on_own_builds
+from lockwarden.core.review.own_versions import excuse_own_version
 from lockwarden.core.review.planner import plan_entry
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import add_fix_hints
@@ -174,6 +181,7 @@ def _evaluate_with_policy(
     audit = applied.before_policy
     evidence = build_evidence(applied, platforms)
     requirements = context.policy.requirements_for(entry.address)
+    approved = find_approved_packages(audit, context.approvals, context.today)
 
     def find_approval(hash_: Hash) -> Approval | None:
         return context.find_approval(entry, hash_, evidence.get_platforms(hash_))
@@ -183,7 +191,10 @@ def _evaluate_with_policy(
     recordable = predict_recorded_hashes(applied.audit, settings=settings, platforms=platforms)
     rows = build_hash_rows(index_hash_lines(entry), evidence, recordable, context.change.find_removed_hashes(entry))
     foreign = _find_unconfirmed_foreign_hashes(entry, rows, evidence, context)
-    rows = tuple(restrict_rows(rows, entry, evidence, requirements, find_approval, denials))
+    strangers = restrict_unknown_publisher(entry, evidence, context)
+    rows = tuple(
+        restrict_rows(rows, entry, evidence, requirements, find_approval, denials, of_unknown_publisher=strangers)
+    )
     rows = tuple(advise_on_own_builds(rows, evidence, context.policy))
 
     # 3. Check the entry, its changes and its release. Reports keep this order.
@@ -192,10 +203,10 @@ def _evaluate_with_policy(
         *denials,
         *applied.problems,
         *_check_entry(entry, foreign, changes, context),
-        *check_entry_requirements(entry, evidence, requirements, approved=find_approval),
+        *check_entry_requirements(entry, evidence, requirements, approved=find_approval, builds=approved),
         *check_release_age(applied.audit, context.policy, context.now),
         *audit.problems,
-        *find_contradictions(evidence, find_approval),
+        *find_contradictions(evidence, approved),
         *(problem for result in applied.audit.source_answers for problem in result.problems),
         *check_pinned_signers(applied.audit, context.policy),
         *check_official_signer(applied.audit, context.policy),
@@ -203,15 +214,20 @@ def _evaluate_with_policy(
         *check_mirror_only(entry, evidence, requirements),
         *check_registry_proxy(evidence, requirements),
     )
+    problems = tuple(excuse_own_version(problems, entry, audit, context))
     if settings.is_moving_to_opentofu:
         problems = tuple(reject_unsigned_additions(problems, entry, context.sides, evidence))
     if any(denial.code in DENIAL_CODES for denial in denials):  # Whose key it is no longer matters.
         problems = tuple(problem for problem in problems if problem.code is not ProblemCode.UNOFFICIAL_KEY)
     problems += report_withheld(rows, entry, evidence)
+    problems += tuple(check_expiring_approvals(entry, rows, evidence, context))
 
     # 4. Predict whether `init` works on the required platforms.
     required = _select_required_platforms(audit, context, problems)
-    problems += tuple(check_required_platforms(entry, audit, settings, required))
+    own_builds = tuple(check_approved_installs(entry, evidence, approved, context))
+    reported = {problem.subject for problem in own_builds if problem.severity is Severity.ERROR}
+    required = {platform for platform in required if str(platform) not in reported}
+    problems += (*own_builds, *check_required_platforms(entry, audit, settings, required))
     problems += _check_hidden_denials(entry, audit, denials, context)
 
     # 5. Explain each verdict. The checksum of a manifest that two releases share does not count as copied.
@@ -290,7 +306,9 @@ def _select_required_platforms(audit: Audit, context: ReviewContext, problems: I
     required = context.required_platforms
     if required is None:
         return set()
-    platforms = required.named.union(*(rule.platforms for rule in context.policy.requirements_for(audit.address)))
+    by_policy = {platform for rule in context.policy.requirements_for(audit.address) for platform in rule.platforms}
+    # For these, the policy's own check says whether the mirror's build is approved and locked.
+    platforms = required.named | (by_policy - find_platforms_served_elsewhere(audit))
     if required.all_published:
         platforms |= {
             package.platform for result in audit.source_answers for package in result.packages if package.hashes

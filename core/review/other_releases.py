@@ -16,9 +16,11 @@ from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.checks.release_age import check_release_age
 from lockwarden.core.review.constraint_conflicts import can_edit_all, select_allowed
 from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.in_house_releases import may_be_in_house
+from lockwarden.core.review.own_versions import is_approved_own_version
 from lockwarden.core.review.version_advice import prefer_locked_major, read_recorded_bounds, warn_about_downgrade
 from lockwarden.core.values import ProblemCode, Severity, Version
-from lockwarden.core.values.candidate_versions import list_candidates
+from lockwarden.core.values.candidate_versions import list_candidates, rank_release
 from lockwarden.core.values.hints import join_sentences
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS
 from lockwarden.core.values.remedies import ANY_VERSION, NO_RELEASE_HINT, LockVersion, PinKey
@@ -48,7 +50,9 @@ class ReleaseSearch:
         self.allowed = sorted(self._order_by_recorded_constraints(allowed), key=self._exceeds_level)
         """The versions that the configuration allows, best first."""
         locked = dict(context.hints.constraints.locked_versions).get(entry.address, entry.version)
-        self._excluded = [version for version in list_candidates(versions, locked) if version not in self.allowed]
+        must_leave = locked == entry.version and (self._is_broken or self.is_denied)
+        candidates = list_candidates(versions, locked, may_go_back=must_leave)
+        self._excluded = [version for version in candidates if version not in self.allowed]
 
     @classmethod
     def start(
@@ -86,7 +90,8 @@ class ReleaseSearch:
         # A root with tight constraints wants the smallest step: a patch release, or else the same major version.
         locked = self._entry.version
         same_major = [version for version in self._excluded if version.major == locked.major]
-        patches = [version for version in same_major if version.minor == locked.minor and version > locked]
+        newer = (version for version in same_major if rank_release(version) > rank_release(locked))
+        patches = [version for version in newer if version.minor == locked.minor]
         excluded = [*patches[:1], *same_major[:_MAX_EXCLUDED], *self._excluded[:_MAX_EXCLUDED]]
         return list(
             dict.fromkeys([*self._list_similar_upgrades()[:_MAX_EXCLUDED], *self.allowed[:_MAX_ALLOWED], *excluded])
@@ -255,9 +260,11 @@ def needs_other_release(entry: LockedProvider, audit: Audit, context: ReviewCont
     """Return whether to search for a replacement. This runs for every entry, so it evaluates no hash."""
     if audit.origin is None or audit.origin.versions is None:
         return False
-    if is_broken(entry, audit):
-        return True
-    if any(problem.code in _LEFT_BY_FIX for problem in check_denials(audit, context.policy)):
-        return True
+    is_denied = any(problem.code in _LEFT_BY_FIX for problem in check_denials(audit, context.policy))
+    if not is_denied and is_approved_own_version(entry, audit, context):
+        return False
+    if is_denied or is_broken(entry, audit):
+        # A stranger's signature verifies too, so no hint may name the registry's versions of an in-house provider.
+        return not may_be_in_house(entry, audit, context)
     pins = context.list_pins(entry.address)
     return bool(pins) and pins.isdisjoint(list_signers(audit))

@@ -15,19 +15,26 @@ from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review import version_advice
 from lockwarden.core.review.approved_builds import iter_approved_builds, iter_mismatched_builds
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+    find_package_approval,
+)
 from lockwarden.core.review.broken_releases import list_release_faults, may_be_republished
 from lockwarden.core.review.checks.denials import DENIAL_CODES, check_denied_release, check_denied_signers
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.mismatched_builds import MismatchedBuild
+from lockwarden.core.review.in_house_releases import may_be_in_house
 from lockwarden.core.review.other_releases import ReleaseSearch
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_leftover_hashes
-from lockwarden.core.review.replaced_packages import find_hashes_of_replaced_packages
+from lockwarden.core.review.repair_rules import find_leftover_hashes, find_suspect_hashes
+from lockwarden.core.review.replaced_packages import find_hashes_of_replaced_packages, may_be_wholly_rebuilt
+from lockwarden.core.review.replacements.bans import suggest_ban
 from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import add_bundle_hint, is_origin_failure
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hash, ProblemCode, ProviderAddress
+from lockwarden.core.values.approval_remedies import MAY_BE_OWN_VERSION, ApproveVersion, Route
 from lockwarden.core.values.hints import (
     LOCK_ACTIONS,
     Command,
@@ -56,8 +63,10 @@ from lockwarden.core.values.remedies import (
 
 _Cell = TypeVar("_Cell", Coverage, ChainVerdict)
 POLICY_HASH_CODES: Final = frozenset({ProblemCode.PLATFORM_REQUIRED, ProblemCode.SCHEME_REQUIRED})
+_UNLISTED_CODES: Final = frozenset({ProblemCode.VERSION_WITHDRAWN, ProblemCode.NOT_AT_ORIGIN})
 _SIGNER_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER})
 _NOT_INSTALLABLE: Final = frozenset({ProblemCode.INSTALL_FAILS, ProblemCode.NO_SOURCE})
+_OWN_BUILD_ACTIONS: Final = (Action.FIX, Action.REVIEW_MISMATCH, Action.ADD_TO_MIRROR)
 _UNMET_REQUIREMENTS: Final = frozenset({ProblemCode.VERSION_NOT_ALLOWED, ProblemCode.PROVIDER_NOT_LOCKED})
 _MERGE_PIN: Final = (
     "this change pins the key, but only the base's policy applies. Commit and merge the pin in a pull request of its "
@@ -193,14 +202,21 @@ class _EntryPlanner:
             return approved
         if problem.code in {ProblemCode.OTHER_BYTES, ProblemCode.INSTALL_FAILS} and self._update_for_approval:
             return self._update_for_approval
+        # If the team builds the platform itself, it needs no other version.
+        if problem.code is ProblemCode.INSTALL_FAILS and suggests(offer, Action.FIX, Action.REVIEW_MISMATCH):
+            return self.plan(offer)
+        if problem.code is ProblemCode.PLATFORM_REQUIRED and suggests(offer, *_OWN_BUILD_ACTIONS):
+            return self._skip_tried(offer)
         # 4. The release was not built for a platform. No hash and no mirror can help.
         if other_version := version_advice.explain_missing_platform(problem, provider, self._context):
             return self._skip_tried(other_version)
         # 5. A pin would not make a denied release pass.
         if problem.code in _SIGNER_CODES and self._denial is not None:
             return self.plan(get_offer(self._denial.hint))
-        # 6. The source names a version without verifying it, which the search has done.
-        if problem.code is ProblemCode.VERSION_WITHDRAWN and self.way_out:
+        # 6. The source names a version without verifying it, which the search has done. An own version needs none.
+        if problem.code is ProblemCode.VERSION_WITHDRAWN and self._is_only_on_mirrors:
+            offer = MAY_BE_OWN_VERSION + ApproveVersion(provider.address, provider.entry.version, Route.LOCKED).offer()
+        elif problem.code is ProblemCode.VERSION_WITHDRAWN and self.way_out:
             offer = "check whether the release was withdrawn or comes from another registry"
 
         hint = self.plan(offer)
@@ -209,11 +225,14 @@ class _EntryPlanner:
             faults = {ProblemCode.PINNED_KEY_MISSING, *(fault.code for fault in list_release_faults(audit))}
             if problem.code in {*faults, ProblemCode.VERSION_WITHDRAWN}:
                 hint = self._skip_tried(join_sentences(hint, self.way_out))
+        elif problem.code is ProblemCode.VERSION_WITHDRAWN and self._is_only_on_mirrors:
+            # This names no version. If the newest one may be a stranger's, the write gate refuses it.
+            hint = join_sentences(hint, LockVersion(provider.address).offer_after("To leave a withdrawn release"))
         # 8. If only mirrors responded, the network may be air-gapped.
         if audit is not None and is_origin_failure(problem, audit):
             hint = add_bundle_hint(hint or "check the connection to the registry", audit)
-        # 9. The `source` to edit is often in a nested module.
-        if problem.code is ProblemCode.NOT_AT_ORIGIN:
+        # 9. The `source` to edit is often in a nested module. An address that a mirror serves has no typo.
+        if problem.code is ProblemCode.NOT_AT_ORIGIN and hint and not self._is_only_on_mirrors:
             places = self._context.hints.constraints.list_locations(provider.address)
             hint = join_sentences(hint, places and f"The provider is required at {places}")
         return hint
@@ -231,6 +250,17 @@ class _EntryPlanner:
         if other_version := version_advice.explain_failing_platform(cell.platform, self._provider, self._context):
             return self._skip_tried(other_version)
         return self.plan(cell.hint)
+
+    @cached_property
+    def _is_only_on_mirrors(self) -> bool:
+        audit = self._provider.audit
+        return audit is not None and Evidence(audit).is_only_on_mirrors
+
+    @cached_property
+    def _may_be_own_version(self) -> bool:
+        provider = self._provider
+        is_unlisted = any(problem.code in _UNLISTED_CODES for problem in provider.problems)
+        return is_unlisted and may_be_in_house(provider.entry, provider.audit, self._context)
 
     @cached_property
     def _update_for_approval(self) -> str:
@@ -279,7 +309,9 @@ class _EntryPlanner:
         if is_last and row.hash in find_leftover_hashes(provider):
             return offer + ". If it is left over from an earlier build, " + DropLeftovers().offer()
         # Such a hash is the only record of what was published, so `fix` refuses to remove it.
-        if row.hash in self._replaced_hashes:
+        # If the offer is `fix`, it already covers both an edited version and a rebuilt release.
+        is_unserved = row.is_blocking and not row.observations and not suggests(offer, Action.FIX)
+        if row.hash in self._replaced_hashes or (is_unserved and self._may_be_wholly_rebuilt):
             if not is_last:
                 return ""
             return self._skip_tried(join_sentences(_MAY_BE_REPLACED, self.way_out))
@@ -298,8 +330,15 @@ class _EntryPlanner:
     def _replaced_hashes(self) -> frozenset[Hash]:
         return find_hashes_of_replaced_packages(self._provider, self._context)
 
+    @cached_property
+    def _may_be_wholly_rebuilt(self) -> bool:
+        return may_be_wholly_rebuilt(self._provider, self._context)
+
     def plan(self, offer: str) -> str:
         """Apply the preconditions of the remedy, whichever finding offers it."""
+        # A registry that lacks the version offers its other ones, which may be a downgrade or a stranger's.
+        if find_remedy(offer, LockVersion) and self._may_be_own_version:
+            return "if this version is your own build, install it from your mirror"
         hint = offer
         if suggests(hint, *LOCK_ACTIONS):
             hint = self._plan_lock(hint)
@@ -398,7 +437,13 @@ class _EntryPlanner:
 
     @cached_property
     def way_out(self) -> str:
-        """For a broken or denied release, a sentence on the other versions."""
+        """For a broken or denied release, the advice on how to leave it."""
+        ban = ""
+        if self._replaced_hashes or self._may_be_wholly_rebuilt:
+            ban = suggest_ban(self._provider, self._context, find_suspect_hashes(self._provider), is_locked=True)
+        return join_sentences(ban, self._describe_other_versions())
+
+    def _describe_other_versions(self) -> str:
         if self._search is None:
             return ""
         way_out = self._search.describe()
@@ -439,11 +484,11 @@ def _skip_pin(pin: PinKey, context: ReviewContext) -> str:
     return ""
 
 
-def _skip_approval(builds: Iterable[MismatchedBuild], context: ReviewContext) -> str:
+def _skip_approval(builds: Iterable[DownloadedPackage], context: ReviewContext) -> str:
     """If the branch's target has approved every package that lacks an approval here, return the step that remains."""
-    unapproved = [build for build in builds if not build.is_approved(context.approvals, context.today)]
+    unapproved = [build for build in builds if not find_package_approval(build, context.approvals, context.today)]
     for branch, approvals in context.hints.target_approvals:
-        if unapproved and all(build.is_approved(approvals, context.today) for build in unapproved):
+        if unapproved and all(find_package_approval(build, approvals, context.today) for build in unapproved):
             return UpdateBranch(branch).offer() + ", and try again. That branch has an approval for this package"
     return ""
 

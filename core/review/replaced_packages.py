@@ -8,7 +8,7 @@ from lockwarden.core.review.repair_rules import find_ever_replaced_platforms, fi
 from lockwarden.core.review.rows import Moved
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Hash
+from lockwarden.core.values import Hash, ProblemCode
 
 
 def find_hashes_of_replaced_packages(provider: ProviderReview, context: ReviewContext) -> frozenset[Hash]:
@@ -39,3 +39,21 @@ def find_hashes_of_replaced_packages(provider: ProviderReview, context: ReviewCo
         if is_own_build or is_of_other_version or is_added_by_change:
             explained.add(row.hash)
     return suspects - explained
+
+
+def may_be_wholly_rebuilt(provider: ProviderReview, context: ReviewContext) -> bool:
+    """Return whether the entry matches no published package, and nothing suggests that it was edited."""
+    entry, audit = provider.entry, provider.audit
+    if audit is None or not provider.counts.get(Verdict.DISOWNED) or not may_be_republished(entry, audit):
+        return False
+    if any(row.is_accepted and row.platforms for row in provider.rows):
+        return False
+    if any(problem.code is ProblemCode.HASHES_OF_ANOTHER_VERSION for problem in provider.problems):
+        return False
+    if any(reason.kind is ReasonKind.OTHER_PROVIDER for row in provider.rows for reason in row.reasons):
+        return False
+    if audit.foreign_checksums & entry.hash_set:
+        return False
+    history = (past for past in context.hints.committed_entries if past.address == entry.address)
+    suspects = find_suspect_hashes(provider)
+    return not any(past.version != entry.version and suspects <= past.hash_set for past in history)

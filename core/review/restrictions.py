@@ -14,6 +14,8 @@ class RestrictionKind(StrEnum):
     DENIAL = "denial"
     """The release is denied, or may be signed by a denied key."""
     UNMATCHED_MIRROR = "unmatched-mirror"
+    UNKNOWN_PUBLISHER = "unknown-publisher"
+    """A public registry serves a release under the name of an in-house provider."""
 
 
 class Restriction(Struct, frozen=True):
@@ -22,12 +24,12 @@ class Restriction(Struct, frozen=True):
     kind: RestrictionKind
     reason: str
     advice: str = ""
-    """For a denial, the hint of the problem that reports it."""
+    """The hint for a denial or an unknown publisher."""
 
     @property
     def hint(self) -> str:
         """What the user can do about the restriction."""
-        if self.kind is RestrictionKind.DENIAL:
+        if self.kind in {RestrictionKind.DENIAL, RestrictionKind.UNKNOWN_PUBLISHER}:
             return self.advice
         if self.kind is RestrictionKind.POLICY:
             return (

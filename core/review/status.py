@@ -15,7 +15,6 @@ class ReviewStatus(LabelledEnum):
     FINDINGS = "Do not commit yet", "Failed"
     INCOMPLETE = "Not everything was checked", "Incomplete"
     CHECKING = "Still checking", "Checking"
-    READING = "Reading", "Reading"
     EMPTY = "Locks no provider", "No providers"
     GOOD = "Nothing to object to", "Passed"
 

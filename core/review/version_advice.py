@@ -20,7 +20,7 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Version
-from lockwarden.core.values.candidate_versions import list_candidates
+from lockwarden.core.values.candidate_versions import list_candidates, rank_release
 from lockwarden.core.values.constraint_edits import is_below
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hints import add_roots, join_sentences
@@ -179,10 +179,10 @@ def prefer_locked_major(versions: Sequence[Version], locked: Version) -> list[Ve
 
 def warn_about_downgrade(version: Version, locked: Version, undenied: Iterable[Version]) -> str:
     """Return the sentences that must follow advice to lock an older version, or an empty string."""
-    if version >= locked:
+    if rank_release(version) >= rank_release(locked):
         return ""
     warning = "That is a downgrade, and existing state may need the newer provider"
-    newer = [other for other in undenied if other > locked]
+    newer = [other for other in undenied if rank_release(other) > rank_release(locked)]
     if not newer:
         return warning
     nearest_major = min(newer).major

@@ -6,7 +6,8 @@ Lower layers receive these values as arguments.
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Final
 
@@ -21,6 +22,19 @@ _NO_HOME: Final = "/nonexistent"
 def get_environ() -> Mapping[str, str]:
     """Return a live view of the environment variables."""
     return os.environ
+
+
+@contextmanager
+def replace_environ(variables: Mapping[str, str]) -> Iterator[None]:
+    """Give the whole process only these variables for a while. They also decide the user directories."""
+    original = dict(os.environ)
+    try:
+        os.environ.clear()
+        os.environ.update(variables)
+        yield
+    finally:
+        os.environ.clear()
+        os.environ.update(original)
 
 
 def is_on_path(program: str) -> bool:

@@ -6,7 +6,7 @@ A pull request can replace them with a symlink, a pipe or a directory.
 import errno
 import os
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 
 from lockwarden.core.system.atomic_writing import describe_os_error, stage_file, sync_directory
@@ -100,6 +100,13 @@ def restore_project_file(path: Path, data: bytes | None, *, expected: bytes) -> 
         ) from error
 
 
+def check_all_unchanged(expected: Mapping[Path, bytes | None]) -> None:
+    """Compare files that are written together, before the first write. Raises FileChangedError."""
+    for path, content in expected.items():
+        # A lock file may be a symlink. The write itself decides whether that is allowed.
+        _check_unchanged(path, content, follow_links=True)
+
+
 def _publish_new_file(temporary: Path, path: Path) -> None:
     """Put the file at `path` without overwriting. Raises FileExistsError or another OSError."""
     try:
@@ -113,9 +120,11 @@ def _publish_new_file(temporary: Path, path: Path) -> None:
         temporary.rename(path)
 
 
-def _check_unchanged(path: Path, expected: bytes | None) -> None:
+def _check_unchanged(path: Path, expected: bytes | None, *, follow_links: bool = False) -> None:
     try:
-        actual = read_project_file(path, name=str(path), limit=len(expected or b""), error=PolicyError)
+        actual = read_project_file(
+            path, name=str(path), limit=len(expected or b""), error=PolicyError, follow_links=follow_links
+        )
     except PolicyError as error:
         raise _build_changed_error(path, f"is no longer readable ({error.diagnostics[0].message})") from error
     if actual == expected:

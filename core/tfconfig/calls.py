@@ -57,6 +57,12 @@ class ChildModule:
     def is_computed(self) -> bool:
         return not self.source or self.version is None
 
+    @property
+    def has_expression(self) -> bool:
+        """Whether `source` or `version` is not a string literal, even if its value is known."""
+        arguments = (self.arguments[name] for name in ("source", "version") if name in self.arguments)
+        return any(_get_literal(argument) is None for argument in arguments)
+
 
 def extract_calls(files: Iterable[SourceFile]) -> tuple[ChildModule, ...]:
     """Return the calls in file order. Duplicates are preserved, although `init` rejects them."""

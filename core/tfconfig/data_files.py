@@ -118,9 +118,7 @@ class _YamlReader:
 
     def _iter_children(self) -> Iterator[yaml.NodeEvent]:
         """Yield the first event of each node in a collection. The caller must read that node before the next."""
-        for event in self._events:
-            if not isinstance(event, self._yaml.NodeEvent):
-                return
+        while isinstance(event := next(self._events, None), self._yaml.NodeEvent):
             yield event
 
     def _read_mapping(self) -> Evaluated:

@@ -241,6 +241,7 @@ class ModuleReader:
             path=str(path),
             line_offset=offset,
             is_generated=isinstance(entry, GeneratedFile),
+            is_generated_once=isinstance(entry, GeneratedFile) and not entry.overwrites,
             override=is_override(name),
             test=is_test(name),
         )

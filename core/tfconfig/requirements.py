@@ -63,14 +63,19 @@ class ProviderRequirement(Struct, frozen=True, kw_only=True):
     """Why `init` rejects the constraint, if it does."""
     is_evaluated: bool = False
     """Whether the constraint is the value of an expression, such as a local, rather than a string literal."""
-    is_generated: bool = False
-    """Whether a Terragrunt `generate` block writes the requirement."""
+    is_generated_once: bool = False
+    """Whether a Terragrunt `generate` block with `if_exists = "skip"` writes the requirement."""
     is_remote: bool = False
     """Whether the requirement is in a downloaded or installed module, which the user cannot edit."""
     uses_variable: bool = False
     """Whether the module's caller can set the constraint."""
     default_variables: frozenset[str] = frozenset()
     """The root variables whose defaults set the constraint, or select the module that has it."""
+
+    @property
+    def is_installed(self) -> bool:
+        """Whether the requirement is in a module in `.terraform`."""
+        return self.is_remote and not self.module
 
     @property
     def version_line(self) -> int:
@@ -215,6 +220,8 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     unassigned_constraints: tuple[tuple[str, UnknownConstraint], ...] = ()
     """The constraints of the root's own entries whose `source` is unknown or invalid, by local name."""
     mismatched_providers: tuple[PassedProvider, ...] = ()
+    installed_calls: frozenset[str] = frozenset()
+    """Identifies the calls that were read from `.terraform`, as `UnreadCall.origin` does. Has secrets."""
     floating_copies: tuple[FloatingCopy, ...] = ()
     """The calls to a version range or a branch that were read from an installed copy, which may be outdated."""
     upgrade_arguments: tuple[UpgradeArgument, ...] = ()
@@ -358,6 +365,7 @@ def merge_requirements(roots: Sequence[ConfigurationRequirements]) -> Configurat
         unassigned_constraints=tuple(item for root in roots for item in root.unassigned_constraints),
         mismatched_providers=tuple(dict.fromkeys(item for root in roots for item in root.mismatched_providers)),
         upgrade_arguments=tuple(dict.fromkeys(item for root in roots for item in root.upgrade_arguments)),
+        installed_calls=frozenset(origin for root in roots for origin in root.installed_calls),
         floating_copies=tuple(copy for root in roots for copy in root.floating_copies),
     )
 
@@ -685,5 +693,5 @@ def _build_requirement(source: str, use: _Use, gaps: list[str], *, is_implied: b
         is_evaluated=use.is_evaluated,
         uses_variable=use.uses_variable,
         default_variables=use.default_variables,
-        is_generated=use.file.is_generated,
+        is_generated_once=use.file.is_generated_once,
     )

@@ -84,6 +84,8 @@ class SourceFile(Struct, frozen=True, kw_only=True):
     line_offset: int = 0
     """For generated configuration, the number of lines before it in `path`."""
     is_generated: bool = False
+    is_generated_once: bool = False
+    """Whether Terragrunt keeps the file of an earlier run."""
     override: bool = False
     test: bool = False
     """Whether this is a test file. `init` also installs the providers that tests need."""

@@ -142,6 +142,10 @@ class OwnFileEditError(LockwardenError):
     """An edited policy, approvals or configuration file does not match the request and must not be saved."""
 
 
+class PartlyWrittenError(LockwardenError):
+    """A write of several files failed after some of them had been written."""
+
+
 class FileChangedError(LockwardenError):
     """The file changed on disk after it was read, so nothing was written."""
 
@@ -180,6 +184,7 @@ class SourceError(LockwardenError):
         self.host = ""
         self.status: int | None = None
         self.is_rate_limit = False
+        self.is_resolver_failure = False
         self.server_message = ""
         """The server's own error text, which `message` quotes."""
 

@@ -21,16 +21,19 @@ class Action(Enum):
     ADD_MIRROR_SOURCE = auto()
     ADD_OCI_SOURCE = auto()
     ADD_ORIGIN = auto()
+    ADD_OWN_MIRROR = auto()
     ADD_SOURCE = auto()
     ADD_TO_MIRROR = auto()
     ALLOW_HTTP = auto()
     ALLOW_REMOVAL = auto()
     ALLOW_TOKEN_HOST = auto()
     APPROVE_AND_SIGN = auto()
+    APPROVE_VERSION = auto()
     CHECK_OTHER_CLIENT = auto()
     CHECK_PLATFORM = auto()
     CHOOSE_PLATFORMS = auto()
     COMPARE_REGISTRIES = auto()
+    DENY_VERSION = auto()
     DIFF_MODULE = auto()
     DROP_PLATFORM = auto()
     FETCH_MODULES = auto()
@@ -64,6 +67,8 @@ class Action(Enum):
     REDUCE_JOBS = auto()
     REINSTALL_MODULE = auto()
     RELOCK_MODULE = auto()
+    RENEW_HASH = auto()
+    RENEW_PACKAGE = auto()
     REPAIR_MODULE_LOCK = auto()
     REPLACE_HASHES = auto()
     RESOLVE_CONFLICT = auto()
@@ -165,6 +170,8 @@ class Command(Remedy, frozen=True):
     """The run's own options and the roots. The report adds them."""
     other_roots: tuple[str, ...] = ()
     """Unquoted directories that lack the finding, but that the command must select too."""
+    uses_default_sources: bool = False
+    """Whether the run's `--source` options are the cause of the problem, so that the command must not repeat them."""
 
     def describe(self) -> str:
         platforms = (f"--platform {platform}" for platform in self.platforms)

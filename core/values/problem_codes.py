@@ -39,6 +39,7 @@ class ProblemCode(StrEnum):
     UNCHECKED = "unchecked", Exit.INCOMPLETE, Fix.REVIEW, Ignore.NEVER
     INCOMPLETE = "incomplete", Exit.INCOMPLETE, Fix.REVIEW, Ignore.NEVER
     APPROVED = "approved", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
+    APPROVAL_EXPIRING = "approval-expiring", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     MORE_RESULTS = "more-results", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     # Changes against the base
     CHANGE_HASHES_SWAPPED = "change-hashes-swapped", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
@@ -111,6 +112,7 @@ class ProblemCode(StrEnum):
     KEY_CHANGED = "key-changed", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     PINNED_KEY_MISSING = "pinned-key-missing", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     HASHES_WITHHELD = "hashes-withheld", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
+    MIRROR_NOT_QUERIED = "mirror-not-queried", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     REPLACEMENT_ADDED = "replacement-added", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     REPLACEMENT_UNKNOWN = "replacement-unknown", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     PATTERN_MISSES_HOST = "pattern-misses-host", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED

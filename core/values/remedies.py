@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from typing import Final, Literal
 
 from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.hints import Action, Hint, Remedy, quote_command, suggest_fix
 from lockwarden.core.values.levels import Level
 from lockwarden.core.values.platforms import Platform
@@ -110,6 +111,30 @@ class LeaveRelease(Remedy, frozen=True):
             option = Hint(f"--policy {quote_word(self.old_policy)}")
             return suggest_fix("leave the release that the old path's policy denies", option)
         return suggest_fix("move to a version that is not denied")
+
+
+class DenyVersion(Remedy, frozen=True):
+    """Ban a release that was replaced at the origin registry."""
+
+    address: ProviderAddress
+    version: Version
+    policy_file: str
+    is_locked: bool
+    """Whether the root is known to lock this version. The TUI's key denies only the locked one."""
+    other_causes: str = ""
+    """What else could explain the old hashes, if the replacement is not certain."""
+
+    def describe(self) -> str:
+        name = str(self.address)
+        if self.address.hostname.ascii in DEFAULT_REGISTRIES:
+            name = f"{self.address.namespace}/{self.address.type}"  # Without a host, the rule covers both registries.
+        block = f'deny {{ providers = ["{name}"] versions = "{self.version}" reason = "Replaced release" }}'
+        step = f"add `{block}` to {self.policy_file} and to any other policy, so that no upgrade locks the replacement"
+        if self.is_locked:
+            step = Hint(step, Action.DENY_VERSION, version=self.version)
+        if self.other_causes:
+            return f"Unless {self.other_causes} explains the old hashes, " + step
+        return "Also " + step
 
 
 class DropLeftovers(Remedy, frozen=True):

@@ -322,11 +322,15 @@ class ConfigurationChecker:
 
 
 def summarize_requirements(required: ConfigurationRequirements) -> set[object]:
-    providers = {(requirement.addresses, requirement.constraints) for requirement in required.requirements}
+    # A commit has no installed modules, so their calls are compared instead of their contents.
+    # The exception is a requirement that an input sets, because it can change while the call stays the same.
+    compared = (item for item in required.requirements if not item.is_installed or item.uses_variable)
+    providers = {(requirement.addresses, requirement.constraints) for requirement in compared}
     calls = {unread.origin for unread in required.unread_calls}
     return {
         *providers,
         *calls,
+        *required.installed_calls,
         required.client,
         ("backend", required.backend_host),
         ("upgrade", bool(required.upgrade_arguments)),

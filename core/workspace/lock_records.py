@@ -18,6 +18,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.read import MAX_BYTES, parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.replacements.model import LockRecord, select_package_hashes
+from lockwarden.core.review.replacements.served import select_zh
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError
@@ -46,16 +47,25 @@ class LockRecords:
     def list_records(self, address: ProviderAddress, version: Version) -> tuple[LockRecord, ...]:
         paths: defaultdict[tuple[str, frozenset[Hash]], list[str]] = defaultdict(list)
         recorded: set[str] = set()
+        revisions_by_hash: defaultdict[Hash, set[str]] = defaultdict(set)
         # A committed file counts only if the working tree's has no hashes for the release. Deleting hides nothing.
         for revision, contents in self._contents.items():
             for entry, names in self._find_entries(contents, address, mention=str(version)):
                 hashes = select_package_hashes(entry)
-                unrecorded = set(names) - recorded
-                if entry.version == version and hashes and unrecorded:
+                if entry.version != version or not hashes:
+                    continue
+                for hash_ in select_zh(hashes):
+                    revisions_by_hash[hash_].add(revision)
+                if unrecorded := set(names) - recorded:
                     paths[revision, hashes] += unrecorded
                     recorded |= unrecorded
+
+        # A hook cannot tell which side is newer, so one side may have left the release since.
+        disputed = set()
+        if self._base is not None:
+            disputed = {hash_ for hash_, revisions in revisions_by_hash.items() if revisions != self._contents.keys()}
         return tuple(
-            LockRecord(hashes=hashes, paths=_format_paths(names), revision=revision)
+            LockRecord(hashes=hashes, paths=_format_paths(names), revision=revision, is_current=not hashes & disputed)
             for (revision, hashes), names in paths.items()
         )
 

@@ -130,7 +130,6 @@ def test_lock_file_save_is_atomic(kills: KillRunner, work: str) -> None:
     assert extra_files(survived, LOCK_FILE_NAME, "elsewhere") == []
 
 
-@pytest.mark.integration
 def test_backfill_resumes_after_kill(kills: KillRunner) -> None:
     registry = Registry([target("one"), target("one", platform="darwin_arm64"), target("two")])
     registry.write(kills.before)
@@ -190,7 +189,6 @@ def test_policy_save_is_atomic(kills: KillRunner, work: str) -> None:
     assert extra_files(survived, OWN_FILE) == []
 
 
-@pytest.mark.integration
 def test_cache_stays_correct_after_kill(kills: KillRunner, scene: Scene, parties: Parties) -> None:
     release = parties.release("widget")
     hostile = packages("widget", build="by nobody")["linux_amd64"]

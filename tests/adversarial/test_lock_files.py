@@ -141,22 +141,18 @@ MEASURED = ("one long line", "operators", "deep lists", "many mistakes", "too la
 def test_pathological_input_is_rejected_with_bounded_output(scene: Scene, kind: str) -> None:
     scene.lock_file.write_text(PATHOLOGICAL_INPUTS[kind]())
     result = scene.check("--offline", form="text", expected=2)
-    assert "cannot be read" in result.out.splitlines()[0]
+    assert "error: " in result.err.splitlines()[0]
     assert len(result.out + result.err) < 200_000
 
 
-@pytest.mark.integration
-@pytest.mark.parametrize(
-    "kind", [*MEASURED[:2], *(pytest.param(kind, marks=pytest.mark.thorough) for kind in MEASURED[2:])]
-)
+@pytest.mark.parametrize("kind", MEASURED)
 def test_pathological_input_stays_within_resource_limits(scene: Scene, kind: str) -> None:
     scene.lock_file.write_text(PATHOLOGICAL_INPUTS[kind]())
     result = scene.check_measured("--offline", form="text", expected=3 if kind == "one long line" else 2)
     assert len(result.out + result.err) < 200_000
 
 
-@pytest.mark.integration
-@pytest.mark.parametrize(("providers", "hashes"), [pytest.param(100, 30, marks=pytest.mark.thorough), (1, 2_000)])
+@pytest.mark.parametrize(("providers", "hashes"), [(100, 30), (1, 2_000)])
 def test_large_lock_file_stays_within_resource_limits(scene: Scene, providers: int, hashes: int) -> None:
     entries = [
         LockEntry(

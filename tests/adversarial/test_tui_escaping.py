@@ -93,7 +93,6 @@ def terminal(hostile: Scene, tmp_path_factory: pytest.TempPathFactory) -> Iterat
         tmux.run("kill-server")
 
 
-@pytest.mark.integration
 def test_untrusted_escape_sequences_never_reach_terminal(hostile: Scene, terminal: Tmux) -> None:
     locked = hostile.lock_file.read_bytes()
     terminal.wait_for("Failed")

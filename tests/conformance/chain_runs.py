@@ -63,11 +63,6 @@ class ChainRun:
         return match
 
     @property
-    def parts(self) -> tuple[str, ...]:
-        """The methods, scenario, locked version and flags from the name."""
-        return self._parts.groups()
-
-    @property
     def methods(self) -> tuple[str, ...]:
         """The installation methods (`direct`, `mirror`, `fs`) in configured order."""
         return tuple(self._parts["methods"].split("+"))

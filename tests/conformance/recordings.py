@@ -74,12 +74,6 @@ class Run:
         return self.name.split()[0]
 
     @property
-    def columns(self) -> tuple[str, ...]:
-        """The run's position in the test matrix: client, case, host and variable."""
-        host, _, variable = self.name.partition(" ")
-        return (self.client, self.case, host, variable)
-
-    @property
     def settings(self) -> ClientSettings:
         """The client settings, including the environment variables in the run's name."""
         assignments = (token.partition("=") for token in self.name.split()[1:] if "=" in token)

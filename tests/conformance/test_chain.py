@@ -9,7 +9,6 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from builders.memoizing_verifier import MemoizingVerifier
 from builders.tables import table
-from builders.thorough import enabled_cases
 from conformance.chain_runs import ADDRESS, RUNS, ChainRun, ChainWorld
 
 from lockwarden.core.coverage.chain import ChainVerdict
@@ -20,7 +19,6 @@ from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.packages import build_provider_package
 from lockwarden.demo.releases import Release, sign_release
 
-COMMON = enabled_cases(RUNS, lambda run: run.parts)
 BUILT = datetime(2026, 3, 4, 5, 6, tzinfo=UTC)
 
 
@@ -42,11 +40,11 @@ def world(key_maker: KeyMaker) -> ChainWorld:
 
 @pytest.fixture(scope="module")
 def verdicts(world: ChainWorld, tmp_path_factory: pytest.TempPathFactory) -> Mapping[ChainRun, ChainVerdict]:
-    """Verdicts for the selected runs under OpenTofu's rules."""
-    return world.verdicts(COMMON, Client.OPENTOFU, tmp_path_factory.mktemp("chains"))
+    """Verdicts for the recorded runs under OpenTofu's rules."""
+    return world.verdicts(RUNS, Client.OPENTOFU, tmp_path_factory.mktemp("chains"))
 
 
-@table("run", COMMON, ids=str)
+@table("run", RUNS, ids=str)
 def test_chain_verdict_matches_clients(verdicts: Mapping[ChainRun, ChainVerdict], run: ChainRun) -> None:
     verdict = verdicts[run]
     for client in Client:

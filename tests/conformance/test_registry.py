@@ -10,7 +10,7 @@ import pytest
 from builders.run_results import make_run_result
 from builders.schema import find_schema_errors
 from builders.tables import table
-from builders.thorough import THOROUGH, enabled_cases
+from builders.thorough import THOROUGH
 from conformance.comparison import differences, installable, verdict_difference
 from conformance.deviations import Area, Aspect, dead_entries, expected
 from conformance.differences import DIFFERENCES
@@ -38,8 +38,6 @@ from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.severity import Severity
 
 RUNS = load_runs("registry")
-COMMON = enabled_cases(RUNS, lambda run: run.columns)
-"""Covers each case with both clients and both hosts. One of the four combinations is left to thorough runs."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -80,7 +78,7 @@ def audit_registry(world: AuditRunner, settings: ClientSettings, addresses: set[
 def audits() -> Mapping[ClientSettings, RegistryAudit]:
     """One audit for each recorded combination of client settings."""
     addresses: defaultdict[ClientSettings, set[str]] = defaultdict(set)
-    for run in COMMON:
+    for run in RUNS:
         addresses[run.settings].add(address(run))
     world = make_in_memory_site()
     return {settings: audit_registry(world, settings, providers) for settings, providers in addresses.items()}
@@ -96,7 +94,7 @@ def test_recording_covers_every_case_client_and_host() -> None:
     }
 
 
-@table("run", COMMON, ids=str)
+@table("run", RUNS, ids=str)
 def test_locked_hashes_and_verdicts_match_client(audits: Mapping[ClientSettings, RegistryAudit], run: Run) -> None:
     audit, names = audits[run.settings], get_hash_labels(run.case)
     actual = differences(
@@ -109,7 +107,7 @@ def test_locked_hashes_and_verdicts_match_client(audits: Mapping[ClientSettings,
     assert actual == expected(Area.REGISTRY, run, DIFFERENCES)
 
 
-@table("run", [run for run in COMMON if not run.result.succeeded], ids=str)
+@table("run", [run for run in RUNS if not run.result.succeeded], ids=str)
 def test_rejected_release_reports_problem_and_adds_no_hashes(
     audits: Mapping[ClientSettings, RegistryAudit], run: Run
 ) -> None:
@@ -121,19 +119,19 @@ def test_rejected_release_reports_problem_and_adds_no_hashes(
     assert any(problem.severity is not Severity.NOTE for problem in problems)
 
 
-@table("run", [run for run in COMMON if run.case == "packages-lying"], ids=str)
+@table("run", [run for run in RUNS if run.case == "packages-lying"], ids=str)
 def test_wrong_registry_h1_is_reported(audits: Mapping[ClientSettings, RegistryAudit], run: Run) -> None:
     review = get_provider(audits[run.settings].review, address(run))
     assert "registry-h1-differs" in {problem.code for problem in review.problems}
     assert review.has_failed
 
 
-@pytest.mark.parametrize("client", [Client.OPENTOFU, pytest.param(Client.TERRAFORM, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("client", [Client.OPENTOFU, Client.TERRAFORM])
 def test_results_are_same_over_https_with_host_blocks(
     authority: Authority, audits: Mapping[ClientSettings, RegistryAudit], client: Client
 ) -> None:
     settings = ClientSettings(client=client)
-    client_addresses = sorted({address(run) for run in COMMON if run.settings == settings})
+    client_addresses = sorted({address(run) for run in RUNS if run.settings == settings})
     addresses = set(client_addresses if THOROUGH else client_addresses[::4])
     with serve_site(authority) as world:
         empty = make_lock_file(dict.fromkeys(sorted(addresses), ()), client=client)

@@ -17,9 +17,6 @@ from servers.terraform import Workspace, require_terraform
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.world import Response
 
-pytestmark = pytest.mark.integration
-
-
 REGISTRY = "registry.example.test"
 PLATFORMS = ("darwin_arm64", "linux_amd64")
 

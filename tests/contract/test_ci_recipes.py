@@ -108,8 +108,7 @@ def test_gitlab_examples_chain_no_commands() -> None:
     assert [line for job in jobs for line in (*job["before_script"], *job["script"]) if "&&" in line] == []
 
 
-@pytest.mark.integration
-@pytest.mark.skipif(not ZIZMOR.exists(), reason="needs `make recipe-tools`")
+@pytest.mark.needs(ZIZMOR)
 def test_zizmor_accepts_the_action_and_every_workflow(tmp_path: Path) -> None:
     workflows = [example for example in GITHUB_EXAMPLES if "jobs:" in example]
     assert workflows
@@ -133,3 +132,10 @@ def test_jenkins_stage_skips_branch_builds_and_accepts_an_empty_report() -> None
     (stage,) = re.findall(r"```groovy\n(.*?)```", (ROOT / "docs/ci.md").read_text(encoding="utf-8"), re.DOTALL)
     assert "when { changeRequest() }" in stage
     assert "allowEmptyResults: true" in stage
+
+
+def test_jenkins_stage_gives_the_login_only_to_the_fetch() -> None:
+    page = (ROOT / "docs/ci.md").read_text(encoding="utf-8")
+    (with_login,) = re.findall(r"withCredentials\(\[gitUsernamePassword\(.*\{([^}]*)\}", page)
+    assert "git fetch" in with_login
+    assert "lockwarden" not in with_login

@@ -43,11 +43,7 @@ from lockwarden.core.sources.registry.source import RegistrySource
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.demo.keys import KeyMaker
 
-pytestmark = pytest.mark.integration
-
-
 SETTINGS = ClientSettings(client=Client.TERRAFORM)
-THOROUGHLY = pytest.mark.thorough
 SOURCES = ("registry", "network mirror", "packed", "unpacked")
 INSTALLED = frozenset({CoverageOutcome.ACCEPTED, CoverageOutcome.ACCEPTS_ANYTHING})
 _INSTALLED = re.compile(r"- Installed (\S+) v")
@@ -173,10 +169,7 @@ def test_runtime_prediction_matches_terraform(
     )
 
 
-@pytest.mark.parametrize(
-    "source",
-    [source if source in {"registry", "unpacked"} else pytest.param(source, marks=THOROUGHLY) for source in SOURCES],
-)
+@pytest.mark.parametrize("source", SOURCES)
 def test_writable_init_adds_predicted_h1(
     grid: Grid, source: str, run_terraform: Callable[[str], TerraformResult]
 ) -> None:

@@ -93,7 +93,10 @@ def test_served_files_match_sha256sums(demo_world: DemoWorld) -> None:
     [
         "relay",
         "beacon",
-        *(pytest.param(name, marks=pytest.mark.thorough) for name in ("widget", "compass", "anvil", "ledger")),
+        "widget",
+        "compass",
+        "anvil",
+        "ledger",
     ],
 )
 def test_gpg_verifies_checksums_with_last_key(demo_world: DemoWorld, name: str, tmp_path: Path) -> None:
@@ -131,7 +134,6 @@ def read_locked_hashes(workspace: Workspace, address: str) -> tuple[str, ...]:
     return tuple(hash_.hash.text for hash_ in entry.hashes)
 
 
-@pytest.mark.integration
 def test_terraform_locks_expected_hashes(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
@@ -149,7 +151,6 @@ def test_terraform_locks_expected_hashes(
         assert release.offered[-1].key_id in provider_output, output
 
 
-@pytest.mark.integration
 def test_terraform_fails_on_unavailable_or_unsigned_packages(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
@@ -164,7 +165,6 @@ def test_terraform_fails_on_unavailable_or_unsigned_packages(
     assert "unknown issuer" in run_lock("lantern")
 
 
-@pytest.mark.integration
 def test_terraform_init_rejects_only_two_demo_providers(
     demo_world: DemoWorld, program_environment: MakeEnvironment, tmp_path: Path
 ) -> None:
@@ -257,11 +257,11 @@ def test_new_directory_gets_new_keys_and_same_packages(built_demo: DemoWorld, tm
         }
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "damage",
     [
-        *(pytest.param(text, marks=pytest.mark.thorough) for text in ("", "{}")),
+        "",
+        "{}",
         '{"keys": {"releases": {}}, "signatures": {}}',
         "half",
     ],

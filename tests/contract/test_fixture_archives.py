@@ -18,7 +18,7 @@ def run_script(*arguments: str | Path) -> str:
     return subprocess.run(command, check=True, capture_output=True, text=True).stdout
 
 
-@pytest.mark.parametrize("name", [ARCHIVES[0], pytest.param(ARCHIVES[1], marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("name", [ARCHIVES[0], ARCHIVES[1]])
 def test_unpack_and_pack_round_trip(name: str, tmp_path: Path) -> None:
     archive, directory = ROOT / name, tmp_path / "unpacked"
     assert flaws(archive) == []

@@ -1,7 +1,6 @@
 """The build information reader agrees with `go version -m`, which uses Go's own debug/buildinfo."""
 
 import os
-import shutil
 import subprocess
 import zipfile
 from pathlib import Path
@@ -14,7 +13,7 @@ from msgspec.structs import replace
 from lockwarden.core.archives.go_build_info import read_go_build
 from lockwarden.core.values.go_builds import GoBuild
 
-pytestmark = [pytest.mark.integration, pytest.mark.skipif(shutil.which("go") is None, reason="Go is not installed")]
+pytestmark = pytest.mark.needs("go")
 
 GO_MOD = """\
 module example.test/provider
@@ -113,10 +112,12 @@ def parse_listing(listing: str) -> GoBuild:
         "linux_amd64",
         "darwin_arm64",
         "windows_amd64",
-        *(
-            pytest.param(name, marks=pytest.mark.thorough)
-            for name in ("linux_386", "linux_arm", "linux_arm64", "darwin_amd64", "windows_386", "freebsd_amd64")
-        ),
+        "linux_386",
+        "linux_arm",
+        "linux_arm64",
+        "darwin_amd64",
+        "windows_386",
+        "freebsd_amd64",
     ],
 )
 def test_reader_agrees_with_go(program: Path, platform: str) -> None:

@@ -70,7 +70,6 @@ def test_every_recipe_skips_the_resolver_and_runs_pip_check() -> None:
             assert len(re.findall(r"\bpip\b.* check$", text, re.MULTILINE)) >= len(installs), name
 
 
-@pytest.mark.integration
 def test_newer_release_of_dependency_with_extra_is_ignored(tmp_path: Path) -> None:
     requirements, target = tmp_path / "requirements.txt", tmp_path / "installed"
     requirements.write_text(

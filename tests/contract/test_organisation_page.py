@@ -12,9 +12,6 @@ from servers.chromium import Browser, open_browser
 from lockwarden.cli.commands.organisation import render_organisation_report
 from lockwarden.core.organisation.reports.rows import OrganisationTables
 
-pytestmark = pytest.mark.integration
-
-
 HOSTILE = "<script>window.pwned = 1</script>\u202egnp.exe<img src=https://evil.test/x onerror=pwned=1>"
 CSP_VIOLATION_SCRIPT = """new Promise((done) => {
     const refused = [];

@@ -50,7 +50,6 @@ def test_manifest_names_every_top_level_path() -> None:
     assert {name for name in tracked if not any(fnmatch(name, pattern) for pattern in patterns)} == set()
 
 
-@pytest.mark.integration
 def test_source_archive_matches_the_commit(release_dir: Path) -> None:
     (archive,) = release_dir.glob("*.tar.gz")
     with tarfile.open(archive) as packed:
@@ -63,7 +62,6 @@ def test_source_archive_matches_the_commit(release_dir: Path) -> None:
     assert {(member.uid, member.gid, member.uname, member.gname) for member in members} == {(0, 0, "", "")}
 
 
-@pytest.mark.integration
 def test_wheel_has_the_command_man_page_and_fixed_timestamps(release_dir: Path) -> None:
     (wheel,) = release_dir.glob("*.whl")
     with zipfile.ZipFile(wheel) as packed:
@@ -74,7 +72,6 @@ def test_wheel_has_the_command_man_page_and_fixed_timestamps(release_dir: Path) 
     assert not any(name.startswith("tests/") for name in names)
 
 
-@pytest.mark.integration
 def test_installed_wheel_is_complete_and_runs_outside_the_checkout(release_dir: Path, tmp_path: Path) -> None:
     (wheel,) = release_dir.glob("*.whl")
     environment = tmp_path / "environment"
@@ -99,7 +96,6 @@ def test_installed_wheel_is_complete_and_runs_outside_the_checkout(release_dir: 
     assert "error[disowned]" in demo.stdout
 
 
-@pytest.mark.integration
 def test_checkout_without_symlinks_builds_the_same_wheel(release_dir: Path, tmp_path: Path) -> None:
     """These are the defaults of Git for Windows. A zip archive also has text files in place of the symlinks."""
     clone = tmp_path / "clone"
@@ -119,7 +115,6 @@ def test_checkout_without_symlinks_builds_the_same_wheel(release_dir: Path, tmp_
     assert read_files(tmp_path) == read_files(release_dir)
 
 
-@pytest.mark.integration
 def test_checksums_match_the_files(release_dir: Path) -> None:
     lines = (release_dir / "SHA256SUMS").read_text(encoding="ascii").splitlines()
     checksums = {name: digest for digest, name in (line.split("  ") for line in lines)}

@@ -167,7 +167,6 @@ def load_recording(name: str) -> dict[str, Any]:
     return document
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("case", ["plain", "ed", "subkey", "zip-folders", "sums-twice-right-first"])
 def test_terraform_lock_matches_recording(
     https_server: HttpsServer, program_environment: Callable[..., dict[str, str]], tmp_path: Path, case: str
@@ -193,19 +192,18 @@ def test_terraform_mirror_install_matches_recording(
     assert list(workspace.locked_hashes) == result["hashes"]
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(
     ("stage", "fault"),
     [
         ("versions", "s404"),
-        pytest.param("versions", "trailing", marks=pytest.mark.thorough),
+        ("versions", "trailing"),
         ("metadata", "html"),
         ("metadata", "uppercasekeys"),
         ("sums", "truncated"),
-        pytest.param("sums", "gzip", marks=pytest.mark.thorough),
+        ("sums", "gzip"),
         ("signature", "redirect"),
-        pytest.param("signature", "redirectloop", marks=pytest.mark.thorough),
-        pytest.param("package", "longer", marks=pytest.mark.thorough),
+        ("signature", "redirectloop"),
+        ("package", "longer"),
         ("package", "redirectother"),
         ("package", "reset"),
     ],

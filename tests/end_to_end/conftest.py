@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from builders.three_providers import ThreeProviders
 from end_to_end.cli_config_helpers import OCI_HOST, MakeLockFile
+from end_to_end.company import Company, make_public_releases
 from end_to_end.fix_project import Project, make_releases
 from end_to_end.oci_mirrors import create_locked_project, push_providers
 from end_to_end.registry_runs import RegistryRun, registry_run
@@ -172,3 +173,13 @@ def two_roots(project: Project) -> Team:
     team = Team.create(project, **{"dev": "old", "prod/app": "old"})
     team.merge()
     return team
+
+
+@pytest.fixture(scope="session")
+def public_releases(key_maker: KeyMaker) -> dict[tuple[str, str], Release]:
+    return make_public_releases(key_maker)
+
+
+@pytest.fixture
+def company(project: Project, public_releases) -> Company:
+    return Company(project, public_releases)

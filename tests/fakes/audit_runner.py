@@ -173,6 +173,7 @@ def app_of(
         paths=(Path(disk.path),),
         load=MemoryLoader((Path(disk.path),), disk.load, keeper),
         save=disk.save,
+        check_unchanged=lambda _: None,  # The files are in memory, and `save` can refuse.
         audit=audit or PreparedAudit(world.audits),
         sources=sources,
         platforms=platforms,

@@ -37,6 +37,7 @@ from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Phase
 from lockwarden.tui.state.review_state import ReviewState, Tab
 from lockwarden.tui.state.view import View
+from lockwarden.tui.widgets.notice import Notice
 
 __all__ = ["Driver", "app_of", "drive"]
 
@@ -298,6 +299,14 @@ class Driver:
     def styles(self, text: str) -> list[Style]:
         """Return the styles of all segments that contain the text."""
         return [segment.style for strip in self.drawn for segment in strip if text in segment.text and segment.style]
+
+    @property
+    def message(self) -> str:
+        """The status message as drawn above the footer, on one line. Empty if there is none."""
+        notice = self.screen.query_one(Notice)
+        if not notice.message:
+            return ""
+        return _join_words("\n".join(self.lines[notice.region.y : notice.region.bottom]))
 
     @property
     def lines(self) -> list[str]:

@@ -87,10 +87,14 @@ class FilesOnDisk:
             raise LockFileError(f"there is no lock file at {path}", path=str(path), hint="name another")
         return parse(self.data[path], path=str(path))
 
+    def check_unchanged(self, expected: Mapping[Path, bytes | None]) -> None:
+        for path in expected.keys() & self.data.keys():
+            if self.data[path] != expected[path]:
+                raise LockFileChangedError(f"{path} has changed since it was read", hint="read it again")
+
     def save(self, path: Path, data: bytes, *, expected: bytes) -> None:
         """Save a file unless it changed since it was read."""
-        if self.data[path] != expected:
-            raise LockFileChangedError(f"{path} has changed since it was read", hint="read it again")
+        self.check_unchanged({path: expected})
         self.data[path] = data
         self.saved.append(path)
 
@@ -112,6 +116,7 @@ def files_app(
         paths=paths,
         load=MemoryLoader(paths, disk.load, keeper),
         save=disk.save,
+        check_unchanged=disk.check_unchanged,
         audit=audit or PreparedAudit(AUDITS),
         sources=SOURCES,
         platforms=AUTO,

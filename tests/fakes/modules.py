@@ -89,7 +89,8 @@ class FakeModuleFiles(ModuleFilesOnDisk):
         names = {"GIT_AUTHOR_NAME": "Ada Example", "GIT_AUTHOR_EMAIL": "ada@example.test", "HOME": os.devnull}
         environ = {"PATH": os.environ["PATH"], **names}
         runtime = Runtime(environ=environ, cache_dir=None, now=lambda: NOW)
-        super().__init__(AuditOptions(sources=(), platforms=AUTO), runtime)
+        # Offline, because locking a module would otherwise download its package.
+        super().__init__(AuditOptions(sources=(), platforms=AUTO, offline=True), runtime)
         self.may_read.set()
 
     def read(self, directory: Path, *, base: str) -> RootModuleState:

@@ -278,7 +278,7 @@ def test_approval_unblocks_only_unexplained_hashes_and_keeps_verdicts(
     baseline, approved = build_review(audit, rules, hashes_), build_review(audit, rules, hashes_, (record,))
     (provider,), (before,) = approved.providers, baseline.providers
     assert [(row.hash, row.verdict) for row in provider.rows] == [(row.hash, row.verdict) for row in before.rows]
-    assert [problem for problem in provider.problems if problem.code != "not-signed"] == [
+    assert [problem for problem in provider.problems if problem.code not in {"not-signed", "approval-expiring"}] == [
         problem for problem in before.problems if problem.code != "not-signed"
     ]
     for row, old in zip(provider.rows, before.rows, strict=True):

@@ -27,10 +27,11 @@ from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.listing import RowLayout
-from lockwarden.tui.review.drawing import _render_explanation, _render_text_tab
+from lockwarden.tui.review.drawing import _render_text_tab
 from lockwarden.tui.review.fix_preview import FixPlan, FixScreen
 from lockwarden.tui.review.fixing import _summarize_remaining
 from lockwarden.tui.review.header import build_headline
+from lockwarden.tui.review.pane_content import _render_problems
 from lockwarden.tui.state import review_state
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.listing import RowKind
@@ -248,7 +249,7 @@ def check_explanation(repository):
                 continue
             for tab in (Tab.HASHES, Tab.KEY):
                 view = build_view(start.files, review_state.with_tab(review_state.with_row(start.state, row), tab))
-                marks = {line.plain[0] for line in _render_explanation(view, Situation(), WIDTH, 1)}
+                marks = {line.plain[0] for line in _render_problems(view, Situation(), WIDTH, 1)}
                 assert marks & FAILING_MARKS, (row, tab)
                 assert "✓" not in marks
 

@@ -14,7 +14,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-import pytest
+from tiers import report_missing_tool
 
 _TIMEOUT = 60.0
 _FLAGS = (
@@ -29,7 +29,7 @@ def require_chromium() -> str:
     for name in ("chromium", "chromium-browser", "google-chrome"):
         if (program := shutil.which(name)) is not None:
             return program
-    pytest.skip("chromium is not installed, so the page was NOT tested in a browser")
+    return report_missing_tool("chromium")
 
 
 class Browser:

@@ -24,7 +24,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-import pytest
+from tiers import report_missing_tool
 
 from lockwarden.demo.world import JSON_TYPE, Response
 from servers.https import Respond
@@ -57,7 +57,7 @@ def require_docker_registry() -> str:
     """Return the path to docker-registry. Skip the test if it is not installed."""
     program = shutil.which("docker-registry") or shutil.which("docker-registry", path=_TOOLS)
     if program is None:
-        pytest.skip("docker-registry is not installed, so OCI mirrors were NOT tested against a real registry")
+        report_missing_tool("docker-registry")
     return program
 
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-import pytest
+from tiers import report_missing_tool
 
 LOCK_FILE = ".terraform.lock.hcl"
 _DECORATION = re.compile(r"\x1b\[[0-9;]*m|[╷│╵]")
@@ -20,7 +20,7 @@ def require_terraform(name: str = "terraform") -> str:
     """Return the path to `terraform` or `tofu`. Skip the test if it is not installed."""
     program = shutil.which(name)
     if program is None:
-        pytest.skip(f"the real {name} is not on PATH, so what it does here was NOT tested")
+        report_missing_tool(name)
     return program
 
 

@@ -3,4 +3,3 @@
 from simulation import hint_stories, scope_stories, stories
 
 STORIES = stories.STORIES | hint_stories.STORIES | scope_stories.STORIES
-INTEGRATION_STORIES = (*hint_stories.STORIES, *(story.name for story in scope_stories.VARIATIONS))

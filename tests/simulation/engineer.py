@@ -89,6 +89,7 @@ class Engineer:
             r"If you do not have it yet, run `lockwarden (fix[^`]*)`": self._create_lock_file,
             r"`git ((?:add|mv|restore|rm) [^`]*)`": self._run_git,
             r'add `(signing_key "(\w+)" \{ providers = \["([^"]+)"\] \})` to (the policy|[^,`]*\.hcl)': self._pin,
+            r"add `(deny \{[^`]*)` to (\S+\.hcl) and to any other policy": self._ban,
             r"update this branch(?: from [\w/]+)?(, and try again)?": self._update_branch,
             r"merge the (?:pin|policy|approval).* of (?:its|their) own": self._split_off_rules,
             r"change one of these constraints: `[^`]+` at \S+": self._relax_constraints,
@@ -165,6 +166,18 @@ class Engineer:
             self.merge_separately(add_pins)
         else:
             add_pins()
+
+    def _ban(self, match: re.Match) -> Run | None:
+        """Add the ban on this branch, and go on with the rest of the hint."""
+        block, named = match.groups()
+        tree = self.team.read()
+        paths = [path for path in sorted({named, *tree.policies}) if block not in tree.files.get(path, "")]
+        self._require_progress(named in paths, "a ban")
+        for path in paths:
+            self.team.append(path, f"{block}\n")
+        if step := self._understand(match.string[match.end() :]):
+            return self._take([step])
+        return None
 
     def _split_off_rules(self, match: re.Match) -> None:
         team, tree = self.team, self.team.read()

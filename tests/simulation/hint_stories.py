@@ -51,5 +51,14 @@ _STORIES = (
             Step("bump by constraint", branch="falls behind", behind=2),
         ],
     ),
+    Story(
+        "a bot promotes a republished release",
+        promise=4,
+        setup=SetUp(),
+        steps=[
+            Step("bump by init -upgrade and lock"),
+            Step("promotion", is_replaced=True, command="renovate"),
+        ],
+    ),
 )
 STORIES = {story.name: story for story in _STORIES}

@@ -129,5 +129,4 @@ VARIATIONS = (
         ],
     ),
 )
-"""They run only with the integration tests."""
 STORIES = {story.name: story for story in (*_STORIES, *VARIATIONS)}

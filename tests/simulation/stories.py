@@ -1,4 +1,4 @@
-"""Short, fixed sequences of events that `make test` runs. Paste the story that `make simulate` prints at the end."""
+"""Short, fixed sequences of events that CI runs. Paste the story that `make simulate` prints at the end."""
 
 from collections.abc import Sequence
 from dataclasses import KW_ONLY, dataclass

@@ -129,7 +129,7 @@ def _lock_team_platforms(team: Team, choices: Choices, root: str) -> Run:
 
 
 @change("promotion", weight=12)
-def promote_release(team: Team, choices: Choices) -> Run:
+def promote_release(team: Team, choices: Choices) -> Run | None:
     """Move one root to the newest version that another root locks. Its packages may have changed since."""
     tree, address = team.read(), team.setup.qualify(WIDGET)
     entries = {root: entry for root in tree.roots if (entry := tree.read_entries(root).get(address))}
@@ -141,7 +141,14 @@ def promote_release(team: Team, choices: Choices) -> Run:
         require(not team.is_attacked and team.outside.published[address, version].verifies)
         replace_packages(team, choices, version)
 
-    if choices.pick("command", ("upgrade", "lock")) == "lock":
+    commands = ["upgrade", "lock"]
+    if not team.setup.has_mirror and not team.outside.hosts_down and team.outside.published[address, version].verifies:
+        commands.append("renovate")
+    command = choices.pick("command", commands)
+    if command == "renovate":
+        _lock_as_renovate(team, root, version, entries[root].constraints)
+        return None
+    if command == "lock":
         _replace_entry(team, root, replace(entries[root], version=version, hashes=()))
         return _lock_team_platforms(team, choices, root)
     arguments = ["upgrade", f"{WIDGET}={version}", *team.options, root]
@@ -162,10 +169,15 @@ def upgrade_from_origin(team: Team, choices: Choices) -> None:
     versions = [version for version in team.outside.list_versions(address) if allows(constraint, version)]
     require(versions and team.outside.published[address, versions[-1]].has_files)
     require(versions[-1] != tree.read_entries(root)[address].version)
-    packages = team.outside.published[address, versions[-1]].release.packages
+    _lock_as_renovate(team, root, versions[-1], constraint)
+
+
+def _lock_as_renovate(team: Team, root: str, version: str, constraint: str) -> None:
+    address = team.setup.qualify(WIDGET)
+    packages = team.outside.published[address, version].release.packages
     hashes = [package.zh for package in packages.values()] + [packages[platform].h1 for platform in TEAM_PLATFORMS]
     _replace_entry(
-        team, root, LockEntry(address=address, version=versions[-1], hashes=tuple(hashes), constraints=constraint)
+        team, root, LockEntry(address=address, version=version, hashes=tuple(hashes), constraints=constraint)
     )
 
 

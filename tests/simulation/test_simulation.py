@@ -6,7 +6,7 @@ from dataclasses import asdict
 import pytest
 from servers.terraform import require_terraform
 
-from simulation.all_stories import INTEGRATION_STORIES, STORIES
+from simulation.all_stories import STORIES
 from simulation.expected import EXPECTED_FAILURES
 from simulation.pull_requests import HABITS
 from simulation.reports import Alert, Run
@@ -36,18 +36,11 @@ def tell(story: Story, *, uses_real_client: bool) -> None:
     assert list(map(str, outcome.steps)) == list(map(str, story.steps)), transcript
 
 
-@pytest.mark.parametrize("name", [name for name in STORIES if name not in INTEGRATION_STORIES])
+@pytest.mark.parametrize("name", STORIES)
 def test_promises_hold(name: str) -> None:
     tell(STORIES[name], uses_real_client=False)
 
 
-@pytest.mark.integration
-@pytest.mark.parametrize("name", INTEGRATION_STORIES)
-def test_promises_hold_in_longer_stories(name: str) -> None:
-    tell(STORIES[name], uses_real_client=False)
-
-
-@pytest.mark.integration
 @pytest.mark.parametrize("name", REAL_CLIENT_STORIES)
 def test_model_agrees_with_the_real_client(name: str) -> None:
     require_terraform(STORIES[name].setup.client)

@@ -28,8 +28,8 @@ class Header:
 
     def _is_right(self, *, is_accepted: bool) -> bool:
         # These three headers make no claim about the hook. They must have their reason.
-        if self.text.startswith("Partly staged: git add "):
-            named = self.text.split()[4]
+        if self.text.startswith(("Partly staged: git add ", "Partly staged: add ")):
+            named = self.text.partition(" add ")[2].split()[0]
             return any(path.endswith(named.rpartition("../")[2]) for path in self.unstaged)
         if self.text.startswith("Do not stage yet"):
             return bool(self.unstaged)

@@ -16,8 +16,8 @@ from textual.pilot import Pilot
 from lockwarden.tui.app import LockwardenApp
 
 Compare = Callable[..., bool]
-WIDE = [(120, 40), pytest.param((80, 24), marks=pytest.mark.thorough)]
-SMALL = [pytest.param((120, 40), marks=pytest.mark.thorough), (80, 24)]
+WIDE = [(120, 40), (80, 24)]
+SMALL = [(120, 40), (80, 24)]
 IDS = ["120x40", "80x24"]
 GAUGE, RELAY = OTHERS
 RELAY_UP = release(str(RELAY.address), "3.1.0", platforms=(AMD, ARM), signing=NEW_KEY)

@@ -19,9 +19,7 @@ from lockwarden.tui.state.ports import Appearance
 from lockwarden.tui.theme import DARK
 
 
-@pytest.mark.parametrize(
-    "size", [pytest.param((120, 40), marks=pytest.mark.thorough), (80, 24)], ids=["120x40", "80x24"]
-)
+@pytest.mark.parametrize("size", [(120, 40), (80, 24)], ids=["120x40", "80x24"])
 def test_comparison(
     snap_compare: Callable[..., bool], demo_world: DemoWorld, tmp_path: Path, size: tuple[int, int]
 ) -> None:
@@ -39,7 +37,7 @@ def test_comparison(
         driver = Driver(app, pilot)
         await driver.settle()
         await driver.press("s", "a", "enter")
-        await driver.until_shown("1 different")
+        await driver.until_shown("Packages:")
         await driver.settle()
 
     assert snap_compare(app, terminal_size=size, run_before=compare)

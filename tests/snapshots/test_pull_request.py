@@ -13,8 +13,8 @@ from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 Compare = Callable[..., bool]
-WIDE = [(120, 40), pytest.param((80, 24), marks=pytest.mark.thorough)]
-SMALL = [pytest.param((120, 40), marks=pytest.mark.thorough), (80, 24)]
+WIDE = [(120, 40), (80, 24)]
+SMALL = [(120, 40), (80, 24)]
 IDS = ["120x40", "80x24"]
 
 

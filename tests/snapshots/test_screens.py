@@ -51,8 +51,8 @@ CONFIGURED = (
 )
 OCI_SPEC = SourceSpec(kind=OCI.kind, location=OCI.location)
 Compare = Callable[..., bool]
-WIDE = [(120, 40), pytest.param((80, 24), marks=pytest.mark.thorough)]
-SMALL = [pytest.param((120, 40), marks=pytest.mark.thorough), (80, 24)]
+WIDE = [(120, 40), (80, 24)]
+SMALL = [(120, 40), (80, 24)]
 IDS = ["120x40", "80x24"]
 Before = Callable[[Pilot[int]], Awaitable[None]]
 INVALID_LOCK_FILE = b"""provider "registry.opentofu.org/acme/one" {
@@ -98,7 +98,6 @@ def test_sixteen_colours(snap_compare: Compare, size: tuple[int, int]) -> None:
     assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "l", "x", "j"))
 
 
-@pytest.mark.thorough
 def test_sixteen_colours_light(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-light"))
     assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "l", "x", "j"))
@@ -109,7 +108,6 @@ def test_ascii(snap_compare: Compare) -> None:
     assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "l", "x", "j", "h"))
 
 
-@pytest.mark.thorough
 def test_sources_with_sixteen_colours(snap_compare: Compare) -> None:
     app = app_of(every_verdict(), look=Appearance(theme="ansi-dark"))
     assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s", "tab"))
@@ -129,7 +127,6 @@ def _downgrade(style: Style) -> Style:
     return style + Style(color=foreground, bgcolor=background)
 
 
-@pytest.mark.thorough
 def test_256_colours(snap_compare: Compare, monkeypatch: pytest.MonkeyPatch) -> None:
     original = LockwardenApp.get_line_filters
     monkeypatch.setattr(LockwardenApp, "get_line_filters", lambda app: [*original(app), _EightBitFilter()])
@@ -208,7 +205,6 @@ def test_sources(snap_compare: Compare) -> None:
     assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s"))
 
 
-@pytest.mark.thorough
 def test_oci_repositories(snap_compare: Compare) -> None:
     names = ("acme/widget", *(f"acme/p{number:02}" for number in range(30)))
     listed = tuple(OciRepository("registry.example.test", f"providers/{name}") for name in names)
@@ -230,8 +226,8 @@ def test_diff_before_writing(snap_compare: Compare) -> None:
     [
         (("w",), (120, 40)),
         (("w", "y"), (80, 24)),
-        pytest.param(("w",), (80, 24), marks=pytest.mark.thorough),
-        pytest.param(("w", "y"), (120, 40), marks=pytest.mark.thorough),
+        (("w",), (80, 24)),
+        (("w", "y"), (120, 40)),
     ],
     ids=["difference-120x40", "question-80x24", "difference-80x24", "question-120x40"],
 )
@@ -256,7 +252,6 @@ def test_unsaved_decisions(snap_compare: Compare, size: tuple[int, int]) -> None
     assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "space", "A"))
 
 
-@pytest.mark.thorough
 def test_unapplied_sources_prompt(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
     assert snap_compare(app, terminal_size=(80, 24), run_before=press_keys(app, "s", "x", "q"))

@@ -44,8 +44,8 @@ def press_keys(tui: LockwardenApp, *keys: str) -> Callable[[Pilot[int]], Awaitab
     [
         (("K",), (120, 40)),
         (("K", "j", "j"), (80, 24)),
-        pytest.param(("K",), (80, 24), marks=pytest.mark.thorough),
-        pytest.param(("K", "j", "j"), (120, 40), marks=pytest.mark.thorough),
+        (("K",), (80, 24)),
+        (("K", "j", "j"), (120, 40)),
     ],
     ids=["key-120x40", "identity-80x24", "key-80x24", "identity-120x40"],
 )

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
@@ -74,7 +73,6 @@ def test_narrow_line_omits_least_urgent_items() -> None:
     drive(app_of(every_verdict(), audit=audit, clock=lambda: clock[0]), scenario, size=(100, 36), settled=False)
 
 
-@pytest.mark.integration
 def test_module_query_shows_stalled_host(tmp_path: Path) -> None:
     files, clock = FakeModuleFiles(held=True), [0.0]
     app = modules_app(configuration(tmp_path), files)

@@ -53,7 +53,6 @@ def split_lines(data: bytes) -> list[bytes]:
     return data.splitlines(keepends=True)
 
 
-@pytest.mark.integration
 def test_demo_verdicts_match_and_decisions_are_written(
     app: LockwardenApp, demo_world: DemoWorld, lock_file: Path
 ) -> None:

@@ -30,7 +30,7 @@ from lockwarden.tui.screens.export import ExportScreen
 from lockwarden.tui.screens.links import LinksScreen
 from lockwarden.tui.sources import type_ahead as typing_ahead
 from lockwarden.tui.state.files import Freshness
-from lockwarden.tui.widgets.footer import KeyFooter
+from lockwarden.tui.widgets.notice import Notice
 
 SUSPECT = HashKey.from_hash(EDGE.address, PLANTED)
 
@@ -85,7 +85,6 @@ def without_planted() -> bytes:
     return b"".join(line for line in lines if PLANTED.text.encode() not in line)
 
 
-@pytest.mark.integration
 def test_editor_opens_at_line_and_changes_are_reloaded() -> None:
     programs = FakePrograms(Disk(every_verdict().data), saves=without_planted())
 
@@ -111,12 +110,12 @@ def test_unchanged_file_and_editor_failures_are_reported() -> None:
         before = d.review
         await d.press("e")
         await d.settle()
-        assert "the file was not changed" in d.lines[-1]
+        assert "the file was not changed" in d.message
         programs.code = 3
         await d.press("l", "enter", "e")
         await d.settle()
         assert d.shows(ReviewScreen)
-        assert "the editor exited with status 3" in d.lines[-1]
+        assert "the editor exited with status 3" in d.message
         assert d.review is before
         programs.error = ToolError("no editor is known", hint="set EDITOR to the one that you like")
         await d.press("e")
@@ -126,7 +125,6 @@ def test_unchanged_file_and_editor_failures_are_reported() -> None:
     drive(make_app(programs), scenario)
 
 
-@pytest.mark.integration
 def test_external_change_asks_first_and_reload_keeps_decisions() -> None:
     programs = FakePrograms(Disk(every_verdict().data))
 
@@ -148,7 +146,6 @@ def test_external_change_asks_first_and_reload_keeps_decisions() -> None:
     drive(make_app(programs), scenario)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("error", "message"), [(None, "copied h1:"), (ToolError("none"), "asked the terminal")])
 def test_copy_claims_success_only_if_a_program_took_the_text(error: ToolError | None, message: str) -> None:
     programs = FakePrograms(Disk(every_verdict().data), error=error)
@@ -157,12 +154,11 @@ def test_copy_claims_success_only_if_a_program_took_the_text(error: ToolError | 
         await d.press("y")
         await d.settle()
         assert programs.copied == [d.row.hash.text] == [d.app.clipboard]
-        assert message in d.lines[-1]
+        assert message in d.message
 
     drive(make_app(programs), scenario)
 
 
-@pytest.mark.integration
 def test_url_opens_in_browser_or_falls_back_to_clipboard() -> None:
     programs = FakePrograms(Disk(every_verdict().data))
 
@@ -206,7 +202,7 @@ def test_export_validates_extension_and_writes_report() -> None:
         await d.fill("review.json")
         await d.press("enter")
         await d.settle()
-        assert "wrote review.json" in d.lines[-1]
+        assert "wrote review.json" in d.message
         ((path, data),) = store.new_files.items()
         assert path == Path.cwd() / "review.json"
         report = json.loads(data)
@@ -232,7 +228,6 @@ def test_export_from_list_includes_all_files() -> None:
     drive(files_app(disk, keeper=store, missing=(Path("c/.terraform.lock.hcl"),)), scenario)
 
 
-@pytest.mark.integration
 def test_multiline_paste_uses_first_line() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("s")
@@ -241,7 +236,7 @@ def test_multiline_paste_uses_first_line() -> None:
             await d.handled()
             assert isinstance(d.screen.focused, Input), focus
             assert d.screen.focused.value == "https://one.example.test/"
-            assert "only the first of 3 pasted lines was used" in d.lines[-1]
+            assert "only the first of 3 pasted lines was used" in d.message
             await d.fill("")
             await d.press("i")
             await d.fill("")
@@ -254,13 +249,12 @@ def test_multiline_paste_uses_first_line() -> None:
             await d.handled()
             assert isinstance(d.screen.focused, Input), keys
             assert d.screen.focused.value == "one", keys
-            assert d.review_screen.query_one(KeyFooter).render().plain.startswith("only the first of 2 pasted"), keys
+            assert d.review_screen.query_one(Notice).message.startswith("only the first of 2 pasted"), keys
             await d.press("escape")
 
     drive(app_of(every_verdict()), scenario)
 
 
-@pytest.mark.integration
 def test_rapid_letters_are_text_and_single_letter_is_shortcut(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -280,7 +274,6 @@ def test_rapid_letters_are_text_and_single_letter_is_shortcut(
     drive(app, scenario)
 
 
-@pytest.mark.integration
 def test_text_typed_before_input_has_focus_is_preserved() -> None:
     async def assert_typed(d: Driver, keys: tuple[str, ...], text: str) -> None:
         d.hit(*keys, *text)

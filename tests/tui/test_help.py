@@ -7,7 +7,6 @@ import pkgutil
 from collections.abc import Iterable, Iterator
 from typing import Any, Final
 
-import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 from textual.screen import Screen
@@ -123,7 +122,6 @@ def test_glossary_defines_every_displayed_term() -> None:
     assert [word for word in iter_displayed_terms() if not definitions.get(word)] == []
 
 
-@pytest.mark.integration
 def test_help_navigation_and_search() -> None:
     drive(
         app_of(every_verdict()),

@@ -38,7 +38,7 @@ async def check_initial_state_and_decision_cycle(d: Driver) -> None:
     ):
         await d.press(key)
         assert d.shows(ReviewScreen)
-        assert reason in d.lines[-1]
+        assert reason in d.message
     decisions = [d.decision]
     for _ in range(3):
         await d.press("space")
@@ -126,10 +126,12 @@ async def check_bulk_undo_and_redo(d: Driver) -> None:
 
 
 async def check_range_marking(d: Driver) -> None:
-    await d.press("j", "l", "j", "x", "j", "j", "space")
+    await d.press("j", "l", "j", "x", "j", "j")
+    assert "3 hashes selected" in d.detail
+    await d.press("space")
     keys = [key.hash for key, decision in d.review.decisions.current.items() if decision is Decision.DROP]
     assert keys == [row.hash.text for row in d.visible_hashes[1:4]]
-    assert "3 hashes selected" in d.detail
+    assert d.state.marks
     await d.press("escape")
     assert not d.state.marks
     assert len(d.review.decisions.current) == 3
@@ -151,7 +153,6 @@ async def check_incremental_filter(d: Driver) -> None:
     assert d.row.verdict is Verdict.NEW
 
 
-@pytest.mark.integration
 def test_filter_captures_keys_and_reports_invalid_terms() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("slash")
@@ -247,7 +248,6 @@ def test_rerun_keeps_decisions() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario)
 
 
-@pytest.mark.integration
 def test_page_down_right_after_opening_a_screen() -> None:
     async def scenario(d: Driver) -> None:
         for key in ("s", "b", "i", "E", "question_mark"):
@@ -293,7 +293,7 @@ def test_second_ctrl_q_confirms_quit() -> None:
 
 async def check_palette_runs_actions(d: Driver) -> None:
     await d.run_from_palette("undo the last", "Undo the last decision, or revert the last write")
-    await d.until(lambda: "nothing to undo" in d.lines[-1])
+    await d.until(lambda: "nothing to undo" in d.message)
     await d.run_from_palette("show only new", "Show only new hashes")
     await d.until(lambda: d.state.filter.verdicts == {Verdict.NEW})
 
@@ -344,9 +344,9 @@ def test_status_message_does_not_trigger_reflow(monkeypatch: pytest.MonkeyPatch)
         await d.press("l", "y", "w")
         monkeypatch.setattr(Compositor, "reflow", record_reflow)
         await d.press("y")
-        assert "copy" in d.lines[-1]
+        assert "copy" in d.message
         await d.press("w")
-        assert "no unsaved changes" in d.lines[-1]
+        assert "no unsaved changes" in d.message
         await d.press("x")
         assert "Keep or drop" in d.lines[-1]
         assert reflows == []
@@ -354,7 +354,6 @@ def test_status_message_does_not_trigger_reflow(monkeypatch: pytest.MonkeyPatch)
     drive(app_of(every_verdict()), scenario)
 
 
-@pytest.mark.integration
 def test_message_rewraps_on_resize() -> None:
     message = "a message that is longer than one line of a narrow screen, and shorter than one line of a wide one"
 
@@ -363,7 +362,7 @@ def test_message_rewraps_on_resize() -> None:
         for width, lines in ((120, 1), (60, 2), (110, 1)):
             await d.pilot.resize_terminal(width, 20)
             await d.settle()
-            assert " ".join(" ".join(d.lines[-lines:]).split()) == message
+            assert " ".join(" ".join(d.lines[-lines - 1 : -1]).split()) == message
         await d.press("x")
         assert "Keep or drop" in d.lines[-1]
 
@@ -400,7 +399,6 @@ def test_review_key_bindings() -> None:
     )
 
 
-@pytest.mark.integration
 def test_hash_and_provider_details() -> None:
     drive(
         app_of(every_verdict()),

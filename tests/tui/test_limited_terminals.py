@@ -25,8 +25,7 @@ def find_line(d: Driver, text: str) -> int:
     return next(y for y, line in enumerate(d.lines) if text in line)
 
 
-@pytest.mark.integration
-@pytest.mark.parametrize("theme", ["no colours", pytest.param("ansi-light", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("theme", ["no colours", "ansi-light"])
 def test_cursor_focus_and_marks_do_not_rely_on_colour(theme: str, monkeypatch: pytest.MonkeyPatch) -> None:
     if theme == "no colours":
         monkeypatch.setenv("NO_COLOR", "1")
@@ -51,7 +50,6 @@ def test_cursor_focus_and_marks_do_not_rely_on_colour(theme: str, monkeypatch: p
     drive(app_of(every_verdict()), scenario)
 
 
-@pytest.mark.integration
 def test_ascii_mode_renders_only_ascii() -> None:
     async def scenario(d: Driver) -> None:
         for keys in (

@@ -3,7 +3,6 @@
 import asyncio
 import re
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 from fakes.driver import Driver, drive
@@ -49,7 +48,7 @@ async def compare(driver: Driver, url: str) -> None:
     await driver.press("s", "a")
     await driver.fill(url)
     await driver.press("enter")
-    await driver.until_shown("1 different", "3 identical")
+    await driver.until_shown("1 needs a decision", "3 identical")
 
 
 async def write(driver: Driver) -> None:
@@ -59,12 +58,11 @@ async def write(driver: Driver) -> None:
     await driver.until(lambda: driver.review.context.policy.sources and driver.phase() is Phase.FINISHED)
 
 
-@pytest.mark.integration
 def test_one_key_approves_only_identical_packages(demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
         await compare(driver, demo_world.mirror_url)
         await driver.press("a")
-        await driver.until_shown("1 mismatched package unapproved")
+        await driver.until_shown("Leave out 1 package")
         await write(driver)
         locked = {hash_.text for hash_ in driver.review.providers[0].entry.hash_set}
         assert locked == {*ferry.lock.hashes, *(package.h1 for package in ferry.release.packages.values())}
@@ -74,7 +72,6 @@ def test_one_key_approves_only_identical_packages(demo_world: DemoWorld, ferry: 
     assert not (tmp_path / ".lockwarden").exists()
 
 
-@pytest.mark.integration
 def test_preview_shows_the_evidence_and_every_edited_file(
     demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path
 ) -> None:
@@ -88,7 +85,9 @@ def test_preview_shows_the_evidence_and_every_edited_file(
         # The publisher's key did not sign the package that is approved.
         assert ferry.release.offered[0].fingerprint[-16:] not in driver.prose
         assert driver.prose.startswith("Approve 1 package")
-        assert re.search(r"linux_amd64 EXECUTABLE differs Signer none.* Reason patched build", driver.prose)
+        assert re.search(
+            r"1 has another executable: .*\(linux_amd64\) Signer none.* Reason patched build", driver.prose
+        )
         assert f'✗ + "{ferry.mirrored.packages["linux_amd64"].h1}"' in driver.prose
         for _ in ("evidence", "raw diff"):
             assert driver.prose.count('reason = "patched build"') == 1
@@ -98,7 +97,6 @@ def test_preview_shows_the_evidence_and_every_edited_file(
     drive(open_app(demo_world, tmp_path), scenario, size=(140, 70))
 
 
-@pytest.mark.integration
 def test_comparison_shows_progress_while_a_download_waits(
     demo_world: DemoWorld, ferry: DemoScenario, tmp_path: Path
 ) -> None:
@@ -120,10 +118,12 @@ def test_comparison_shows_progress_while_a_download_waits(
         assert packages is not None
         assert int(packages[1]) >= len(ferry.mirrored.packages)
         finish.set()
-        await driver.until_shown("1 different")
+        await driver.until_shown("1 needs a decision")
         assert "packages read" not in driver.prose
 
-    app.setup = replace(app.setup, mirrors=lambda: SimpleNamespace(audit=audit_then_wait, diff=access.diff))
+    waiting = app.setup.mirrors()
+    waiting.audit = audit_then_wait
+    app.setup = replace(app.setup, mirrors=lambda: waiting)
     drive(app, scenario, size=(80, 24))
 
 

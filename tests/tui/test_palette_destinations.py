@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import RELAY, every_verdict
 from fakes.many_files import EDGE_ENTRY, NULL_ENTRY, files_app, join_entries
@@ -97,7 +96,6 @@ def test_go_to_another_lock_file() -> None:
     drive(files_app(files), scenario)
 
 
-@pytest.mark.integration
 def test_palette_search_and_navigation() -> None:
     drive(
         app_of(every_verdict()),

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from fakes.audit_runner import Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import HEADER, MADE_UP, RELAY, every_verdict
@@ -35,7 +34,7 @@ def test_fixed_lock_file_can_be_reloaded() -> None:
 
     async def scenario(d: Driver) -> None:
         await d.press("w", "space")
-        assert "no lock file is loaded" in d.lines[-1]
+        assert "no lock file is loaded" in d.message
         disk.data = every_verdict().data
         await d.press("r")
         await d.settle()
@@ -141,7 +140,6 @@ def test_write_conflict_preserves_file_and_decisions() -> None:
     assert MADE_UP.text.encode() not in disk.data
 
 
-@pytest.mark.thorough
 def test_save_error_does_not_offer_reload() -> None:
     disk = Disk(every_verdict().data, refusal=SaveError("the disk is full", hint="make room"))
 
@@ -156,7 +154,6 @@ def test_save_error_does_not_offer_reload() -> None:
     drive(app_of(every_verdict(), disk=disk), scenario)
 
 
-@pytest.mark.integration
 def test_read_error_after_write_is_shown() -> None:
     disk = Disk(every_verdict().data)
 
@@ -170,7 +167,6 @@ def test_read_error_after_write_is_shown() -> None:
     drive(app_of(every_verdict(), disk=disk), scenario)
 
 
-@pytest.mark.thorough
 def test_lock_file_with_uppercase_hash_scheme_loads() -> None:
     data = every_verdict().data.replace(b'"zh:', b'"ZH:', 1)
 

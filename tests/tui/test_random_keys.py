@@ -104,22 +104,19 @@ def send_random_keys(
     return counts
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("open_app", APPS[:2])
 def test_random_keys_do_not_crash(open_app: Callable[[], LockwardenApp]) -> None:
     counts = send_random_keys(open_app(), seed=APPS.index(open_app), count=80, size=(80, 24))
     assert counts["during an audit"]
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in (0, *range(2, 16)))])
 def test_random_keys_in_the_palette_and_help_do_not_crash(seed: int) -> None:
     counts = send_random_keys(open_one_file(), seed=seed, count=120, size=(60, 20), keys=DIALOG_KEYS)
     assert counts["ReviewPalette"]
 
 
-@pytest.mark.thorough
-@pytest.mark.parametrize("seed", range(40))
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.thorough) for seed in range(1, 40))])
 def test_many_random_keys_do_not_crash(seed: int) -> None:
     """Sends 20,000 keys in all, to every pair of app and size. Run with `-s` to see where they went."""
     counts = send_random_keys(APPS[seed % len(APPS)](), seed=seed, count=500, size=SIZES[seed % len(SIZES)])

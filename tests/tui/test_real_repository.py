@@ -71,7 +71,6 @@ def make_app(lock_file: Path) -> LockwardenApp:
     return app
 
 
-@pytest.mark.integration
 def test_approval_applies_once_committed_to_base(tmp_path: Path) -> None:
     lock_file = create_repository(tmp_path)
     record = tmp_path / ".lockwarden" / "approvals.hcl"
@@ -145,7 +144,6 @@ def test_trust_key_writes_policy_and_detects_concurrent_edit(tmp_path: Path, mon
     drive(make_app(lock_file), scenario, size=(100, 36))
 
 
-@pytest.mark.integration
 def test_base_revision_determines_client(tmp_path: Path) -> None:
     lock_file = create_repository(tmp_path)
     lock_file.write_bytes(lock_file.read_bytes().replace(b'"tofu init"', b'"terraform init"'))
@@ -178,7 +176,6 @@ def test_base_picker_reports_missing_repository(tmp_path: Path) -> None:
     drive(make_app(lock_file), scenario, size=(80, 24))
 
 
-@pytest.mark.integration
 def test_hashes_of_another_version_are_reported_with_and_without_base(tmp_path: Path) -> None:
     lock_file = create_repository(tmp_path)
     sibling = tmp_path / "beside" / lock_file.name

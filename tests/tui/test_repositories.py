@@ -106,7 +106,6 @@ def test_non_oci_sources_are_not_queried() -> None:
     assert registries.calls == []
 
 
-@pytest.mark.integration
 def test_selected_mirror_is_queried_once() -> None:
     registries = FakeRegistries({MIRROR: REPOSITORIES, OTHER: REPOSITORIES[:1]})
 
@@ -131,7 +130,6 @@ def test_selected_mirror_is_queried_once() -> None:
     assert registries.calls == [MIRROR, OTHER]
 
 
-@pytest.mark.integration
 def test_listing_shows_progress_and_is_cancelled_on_leave() -> None:
     registries = FakeRegistries({MIRROR: REPOSITORIES}, paused=True)
 
@@ -155,7 +153,6 @@ def make_mirror(host: str) -> SourceSpec:
     return SourceSpec(kind=OCI.kind, location=f"oci://{host}.example.test/{{namespace}}/{{type}}")
 
 
-@pytest.mark.integration
 def test_listing_outcomes_and_retry() -> None:
     full, empty, no_catalog, hostile, down, bad = (
         make_mirror(host) for host in ("full", "empty", "silent", "hostile", "down", "bad")
@@ -212,8 +209,7 @@ def test_listing_outcomes_and_retry() -> None:
     drive(make_app(registries, full, empty, no_catalog, hostile, down, bad), scenario, size=(120, 44))
 
 
-@pytest.mark.integration
-@pytest.mark.parametrize(("height", "rows"), [(24, 3), pytest.param(40, 19, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize(("height", "rows"), [(24, 3), (40, 19)])
 def test_long_list_is_truncated_with_count(height: int, rows: int) -> None:
     many = tuple(OciRepository("registry.example.test", f"providers/acme/p{number:05}") for number in range(20_000))
 
@@ -228,7 +224,6 @@ def test_long_list_is_truncated_with_count(height: int, rows: int) -> None:
     drive(make_app(FakeRegistries({MIRROR: many})), scenario, size=(80, height))
 
 
-@pytest.mark.integration
 def test_added_mirror_is_selected_and_queried() -> None:
     registries = FakeRegistries({OTHER: REPOSITORIES[:1]})
 
@@ -255,7 +250,6 @@ def test_source_input_lists_accepted_formats() -> None:
     drive(app_of(every_verdict()), scenario, size=(80, 24))
 
 
-@pytest.mark.integration
 def test_unexpected_exception_is_shown_as_internal_error() -> None:
     async def scenario(d: Driver) -> None:
         d.hit("s")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from functools import partial
 
-import pytest
 from fakes.audit_runner import Disk
 from fakes.conflicts import CONFLICT, PLAIN, ConflictsInMemory, conflict_app
 from fakes.driver import Driver, drive
@@ -18,7 +17,6 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.help import HelpScreen
 
 
-@pytest.mark.integration
 def test_conflict_shows_both_sides_and_writes_after_confirmation() -> None:
     app, disk = conflict_app()
 
@@ -31,7 +29,7 @@ def test_conflict_shows_both_sides_and_writes_after_confirmation() -> None:
         assert "✗ 1 unexplained" in d.prose
         assert "Omitted hashes" in d.prose
         await d.press("space")
-        assert "no version to switch to" in d.lines[-1]
+        assert "no version to switch to" in d.message
         await d.press("j")
         assert "2.3.0, the higher version" in d.prose
         await d.press("question_mark")
@@ -55,7 +53,6 @@ def test_conflict_shows_both_sides_and_writes_after_confirmation() -> None:
     drive(app, scenario, size=(120, 40))
 
 
-@pytest.mark.integration
 def test_version_can_be_selected_per_provider_or_by_side() -> None:
     app, _ = conflict_app()
 
@@ -110,7 +107,7 @@ def test_write_requires_confirmed_hashes() -> None:
         await d.settle()
         assert "cannot write the lock file: acme/gauge, acme/kiln would have no confirmed hashes" in d.prose
         await d.press("w")
-        assert "provider has no hash that may be locked" in d.lines[-1]
+        assert "provider has no hash that may be locked" in d.message
         assert disk.saved == []
 
     drive(app, scenario, size=(120, 40))
@@ -135,7 +132,7 @@ def test_external_changes_during_resolution_are_reported() -> None:
         await d.settle()
         assert "has no merge conflict" in d.prose
         await d.press("w")
-        assert "have not been audited yet" in d.lines[-1]
+        assert "have not been audited yet" in d.message
         disk.data = CONFLICT.replace(b"=======\n", b"")
         await d.press("r")
         await d.settle()

@@ -45,17 +45,17 @@ def test_pending_hash_cannot_be_decided_and_stays_selected() -> None:
     async def scenario(d: Driver) -> None:
         await wait_for_pause(d, audit)
         await d.press("l", "space")
-        assert "not been audited yet" in d.lines[-1]
+        assert "not been audited yet" in d.message
         assert not d.review.decisions.current
         await d.select_hash(TIME.address)
         await d.press("j", "R")
-        assert "not been audited yet" in d.lines[-1]
+        assert "not been audited yet" in d.message
         cursor = (d.state.provider, d.state.hash)
         assert d.state.provider == TIME.address
         audit.gate.set()
         await d.settle()
         assert (d.state.provider, d.state.hash) == cursor
-        assert "not been audited yet" not in d.lines[-1]
+        assert "not been audited yet" not in d.message
         assert d.review_screen.query_one("#table").has_focus
 
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
@@ -99,7 +99,6 @@ def test_escape_cancels_audit_and_keeps_results() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
 
-@pytest.mark.thorough
 def test_cancelled_audit_without_findings_is_incomplete() -> None:
     audit = make_paused_audit(after=1)
 
@@ -140,7 +139,7 @@ def test_changing_sources_restarts_audit() -> None:
         assert audit.runs[-1][0] == SOURCES[:1]
         assert audit.cleaned_up == 2
         assert d.phase() is Phase.FINISHED
-        assert "cancelled the running audit" in d.lines[-1]
+        assert "cancelled the running audit" in d.message
 
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
@@ -162,7 +161,6 @@ def test_restarted_audit_stays_pending_until_new_results() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario, settled=False)
 
 
-@pytest.mark.integration
 def test_added_source_is_validated_and_audited() -> None:
     audit = PreparedAudit(every_verdict().audits)
 
@@ -192,7 +190,6 @@ def test_added_source_is_validated_and_audited() -> None:
     drive(app_of(every_verdict(), audit=audit), scenario)
 
 
-@pytest.mark.integration
 def test_selected_platforms_are_audited() -> None:
     audit = PreparedAudit(every_verdict().audits)
 
@@ -235,8 +232,7 @@ def test_rerun_requires_source_and_platform() -> None:
     assert len(audit.runs) == 1
 
 
-@pytest.mark.integration
-@pytest.mark.parametrize("count", [60, pytest.param(300, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("count", [60, 300])
 def test_large_lock_file_can_be_navigated_and_filtered(count: int) -> None:
     world = many(count, 17)
     app = app_of(world)
@@ -271,7 +267,6 @@ async def check_non_default_host_is_shown(d: Driver) -> None:
     assert "registry.example.test/acme/random 3.6.0" in d.detail
 
 
-@pytest.mark.integration
 def test_layout_fits_width_and_shows_host() -> None:
     drive(
         app_of(every_verdict()),

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from contextvars import copy_context
 
-import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 from msgspec.structs import replace
@@ -33,7 +32,6 @@ def test_custom_keys_and_columns_are_applied() -> None:
     drive(app_of(every_verdict(), look=appearance), scenario, size=(110, 36))
 
 
-@pytest.mark.integration
 def test_hints_and_other_screens_use_custom_keys() -> None:
     async def scenario(d: Driver) -> None:
         assert "Press f2 to drop the selected hash" in d.detail
@@ -51,7 +49,6 @@ def test_hints_and_other_screens_use_custom_keys() -> None:
     copy_context().run(lambda: drive(app_of(every_verdict(), look=replace(DARK, keymap=keys)), scenario, size=(60, 20)))
 
 
-@pytest.mark.integration
 def test_theme_is_saved_only_when_changed() -> None:
     app, saved = app_of(every_verdict()), []
 
@@ -67,22 +64,21 @@ def test_theme_is_saved_only_when_changed() -> None:
             d.app.theme = theme
             await d.settle()
         assert saved == ["lockwarden-light", "lockwarden-dark"]
-        assert "lockwarden-dark: also the next time" in d.lines[-1]
+        assert "lockwarden-dark: also the next time" in d.message
 
     drive(app, scenario)
     assert isinstance(app, LockwardenApp)
 
 
-@pytest.mark.integration
-def test_key_of_a_new_action_stays_with_the_user_and_a_message_gives_way_to_the_key_hints() -> None:
+def test_key_of_a_new_action_stays_with_the_user_and_a_message_expires() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("u")
         assert d.decision is Decision.DROP
-        assert "q Quit" not in d.lines[-1]
+        assert d.message
 
         d.app.message_seconds = 0.01
         await d.press("z")
-        await d.until(lambda: "q Quit" in d.lines[-1])
+        await d.until(lambda: not d.message)
 
     appearance = replace(DARK, keymap=validate_keymap({"review.decide": "u", "review.edit": "X", "keys.trust": "T"}))
     copy_context().run(lambda: drive(app_of(every_verdict(), look=appearance), scenario))

@@ -16,7 +16,7 @@ from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.diff import DiffScreen
 from lockwarden.tui.sources.screen import SourcesScreen
 
-SIZES = [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((120, 40), (80, 24)))]
+SIZES = [(60, 20), (120, 40), (80, 24)]
 KEY_SEQUENCES = [
     (),
     ("l",),

@@ -4,6 +4,7 @@ import asyncio
 import os
 from collections.abc import Callable, Coroutine, Mapping, Sequence
 from functools import partial
+from itertools import starmap
 from pathlib import Path
 from typing import Final, TypeVar
 
@@ -221,15 +222,15 @@ class ConflictController:
         written: list[WrittenFile] = []
         failure = None
         try:
+            await self._app.writer.check_unchanged(starmap(_describe_write, files.items()))
             for path, resolved in files.items():
                 await asyncio.to_thread(self._files.save, resolved)
-                before, after = resolved.resolution.conflict.data, resolved.after or b""
-                written.append(WrittenFile(path=path, before=before, after=after, is_lock_file=True))
+                written.append(_describe_write(path, resolved))
         except LockwardenError as error:
             if not written:
                 self._host.push_screen(build_error_dialog("Nothing was written", error))
                 return
-            failure = add_written_files(error, written, total=len(files))
+            failure = add_written_files(error, written)
 
         if isinstance(self._host.screen, ConflictScreen):
             self._host.screen.dismiss(None)
@@ -239,6 +240,10 @@ class ConflictController:
             return
         count = format_count(len(written), "lock file")
         self._app.show_message(f"{count} written. Run `git add` to mark the conflict as resolved")
+
+
+def _describe_write(path: Path, file: ResolvedFile) -> WrittenFile:
+    return WrittenFile(path=path, before=file.resolution.conflict.data, after=file.after or b"", is_lock_file=True)
 
 
 def _list_versions(providers: Sequence[ResolvedProvider]) -> set[tuple[ProviderAddress, str, Version]]:

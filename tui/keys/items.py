@@ -25,7 +25,7 @@ from lockwarden.tui.keys.render import KeylessRelease, PolicyScope
 from lockwarden.tui.keys.unused_pins import UnusedPin, list_unused_pins
 from lockwarden.tui.render.reasons import format_provider_name
 
-_UNRELATED: Final = 4
+UNRELATED: Final = 4
 
 
 class ListedKey(Struct, frozen=True, kw_only=True):
@@ -98,8 +98,9 @@ def _collect_keys(reviews: Sequence[Review]) -> list[ListedKey]:
         by_policy[review.context.policy, review.context.proposed_policy].append(review)
     scopes: defaultdict[str, list[PolicyScope]] = defaultdict(list)
     for (policy, proposed), governed in by_policy.items():
+        entries = tuple(entry for review in governed for entry in review.lock_file.entries)
         for use in collect_key_uses(map(governed[0].context.merge_keys, _list_audits(governed))):
-            scopes[use.key.fingerprint].append(PolicyScope(policy, use, proposed))
+            scopes[use.key.fingerprint].append(PolicyScope(policy, use, proposed, entries))
 
     keys = []
     for key_scopes in scopes.values():
@@ -122,13 +123,13 @@ def concerns_provider(item: KeyItem, provider: ProviderReview) -> bool:
         pins = (pin for scope in item.scopes for pin in scope.policy.keys_for(provider.address))
         is_pinned = any(pin.fingerprint == item.use.key.fingerprint for pin in pins)
         return is_pinned or any(signing.address == provider.address for signing in item.use.signings)
-    return rank_for_release(item, provider) != _UNRELATED
+    return rank_for_release(item, provider) != UNRELATED
 
 
 def rank_for_release(item: KeyItem, provider: ProviderReview | None) -> int:
     """Rank an item by how much it says about a release. Its signer ranks first, and an unrelated item last."""
     if provider is None or provider.audit is None:
-        return _UNRELATED
+        return UNRELATED
     release = (provider.address, provider.entry.version)
     match item:
         case ListedKey():
@@ -141,4 +142,4 @@ def rank_for_release(item: KeyItem, provider: ProviderReview | None) -> int:
             return 0 if item.signature.counts else 2
         case KeylessRelease() if item.name == _name_release(provider.audit):
             return 3
-    return _UNRELATED
+    return UNRELATED

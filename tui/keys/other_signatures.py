@@ -103,7 +103,9 @@ def _render_detail_lines(signing: OtherSigning, width: int) -> Iterator[Content]
     yield from render_heading("Trust", width)
     yield from _render_trust(signing, width)
     if signing.hashes:
-        yield from render_heading(f"Covers {format_count(len(signing.hashes), 'hash', 'hashes')}", width)
+        yield from render_heading(
+            f"Signs {format_count(len(signing.hashes), 'published hash', 'published hashes')}", width
+        )
         for hash_ in sorted(signing.hashes):
             yield from wrap_hanging(Content(""), render_plain(hash_.text), width)
 

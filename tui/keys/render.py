@@ -8,7 +8,9 @@ from msgspec import Struct
 from textual.content import Content
 
 from lockwarden.core.evidence.source_answers import Outcome, format_source
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
+from lockwarden.core.reports.text.keys import LockedHashes, collect_locked_hashes, describe_signed_hashes
 from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer
 from lockwarden.core.review.signers.trusted_keys import (
     KeyKind,
@@ -18,7 +20,6 @@ from lockwarden.core.review.signers.trusted_keys import (
     is_trusted,
 )
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
-from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import join_hints
 from lockwarden.core.values.signing_keys import KeySeen, KeyState, SignatureState
 from lockwarden.tui.render.hints import render_hint_text
@@ -61,6 +62,8 @@ class PolicyScope(NamedTuple):
     use: KeyUse
     proposed: Policy | None = None
     """The policy once the change is merged, if the change edits it."""
+    entries: tuple[LockedProvider, ...] = ()
+    """The entries of those lock files."""
 
     @property
     def awaits_merge(self) -> bool:
@@ -196,8 +199,9 @@ def _render_key_lines(
     yield from render_heading("Signatures", width)
     if not use.signings:
         yield from wrap_hanging(Content(""), render_plain("none of the audited releases uses this key", QUIET), width)
+    locked = collect_locked_hashes(entry for scope in scopes for entry in scope.entries)
     for signing in use.signings:
-        yield from _render_signature(signing, use, width)
+        yield from _render_signature(signing, use, locked, width)
     yield from _render_hashes(use, width)
 
 
@@ -264,7 +268,7 @@ def _render_trust(scopes: Sequence[PolicyScope], width: int) -> Iterator[Content
         )
 
 
-def _render_signature(signing: SignedByKey, use: KeyUse, width: int) -> Iterator[Content]:
+def _render_signature(signing: SignedByKey, use: KeyUse, locked: LockedHashes, width: int) -> Iterator[Content]:
     release = f"{format_provider_name(signing.address)} {signing.version}"
     document = f"{signing.document} from {format_source(signing.source, signing.address)}"
     if not signing.is_issuer:
@@ -283,12 +287,8 @@ def _render_signature(signing: SignedByKey, use: KeyUse, width: int) -> Iterator
         )
         return
     validity = "key valid at signing time" if signing.valid_when_signed else "key not valid at signing time"
-    details = join_spaced(
-        render_plain(f"signed on {format_date(signing.signed_at)}, {validity}"),
-        render_plain(f"covers {format_count(len(signing.hashes), 'hash', 'hashes')}"),
-        gap=2,
-    )
-    yield from wrap_hanging(Content("  "), details, width)
+    for detail in (f"signed on {format_date(signing.signed_at)}, {validity}", describe_signed_hashes(signing, locked)):
+        yield from wrap_hanging(Content("  "), render_plain(detail), width)
     if signing.signing_fingerprint != use.key.fingerprint:
         subkey = f"signed with subkey {format_fingerprint(signing.signing_fingerprint)}"
         yield from wrap_hanging(Content("  "), render_plain(subkey, QUIET), width)

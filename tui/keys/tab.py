@@ -1,8 +1,7 @@
 """The Key tab, for inspecting, pinning, denying and exporting signing keys."""
 
-from collections.abc import Iterator, Mapping
-from pathlib import Path
-from typing import ClassVar
+from collections.abc import Iterator
+from typing import ClassVar, Final
 
 from textual import on
 from textual.app import ComposeResult
@@ -19,10 +18,12 @@ from lockwarden.core.review.signers.other_signatures import OtherSigning
 from lockwarden.core.review.signers.trusted_keys import AWAITS_MERGE
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.tui.keys import render
-from lockwarden.tui.keys.items import KeyItem, ListedKey, collect_key_items, concerns_provider, rank_for_release
+from lockwarden.tui.keys.items import ListedKey
+from lockwarden.tui.keys.listing import KeyListing, KeyListingBuilder
+from lockwarden.tui.keys.missing_signer import MissingSigner, render_missing_signer_detail, render_missing_signer_row
 from lockwarden.tui.keys.other_signatures import render_signature_detail, render_signature_row
 from lockwarden.tui.keys.render import KeylessRelease
-from lockwarden.tui.keys.rotation import has_new_key, render_rotation
+from lockwarden.tui.keys.rotation import render_rotation
 from lockwarden.tui.keys.unused_pins import UnusedPin, render_pin_detail, render_pin_row
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
@@ -30,10 +31,12 @@ from lockwarden.tui.render.text import join_lines
 from lockwarden.tui.screens.bindings import SIGNING_KEY_BINDINGS
 from lockwarden.tui.screens.confirm import Confirmation, ConfirmScreen
 from lockwarden.tui.screens.review_app import ReviewApp, get_review_app
-from lockwarden.tui.state.files import Files, iter_reviews
-from lockwarden.tui.state.session import Session
+from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.line_list import LineList
 from lockwarden.tui.widgets.prose_view import ProseView
+
+_HEADING_ID: Final = "heading"
+_STILL_AUDITING: Final = "this provider has not been audited yet"
 
 
 class KeyList(LineList[str]):
@@ -51,19 +54,38 @@ class KeyList(LineList[str]):
 
     def __init__(self) -> None:
         super().__init__(id="key-list")
-        self._items: Mapping[str, KeyItem] = {}
+        self._listing = KeyListing()
+        self._rows: dict[tuple[str, int, bool], Content] = {}
 
-    def show(self, items: Mapping[str, KeyItem], selected: str | None) -> None:
-        self._items = items
-        self.show_entries(tuple(items), selected)
+    def show(self, listing: KeyListing, selected: str | None) -> None:
+        self._listing, self._rows = listing, {}
+        item_ids = list(listing.own)
+        if listing.others:
+            item_ids += [_HEADING_ID, *listing.others]
+        self.show_entries(item_ids, selected)
+
+    def can_select(self, key: str) -> bool:
+        return key != _HEADING_ID
 
     @property
     def entry_height(self) -> int:
         return 1
 
     def render_entry(self, key: str, width: int) -> Content:
-        item, width = self._items[key], width - 1
+        inputs = (key, width, key == self.cursor)
+        if inputs not in self._rows:
+            self._rows[inputs] = self._render_row(key, width)
+        return self._rows[inputs]
+
+    def _render_row(self, key: str, width: int) -> Content:
+        item, width = self._listing.find(key), width - 1
         match item:
+            case None if self._listing.own:
+                row = Content.styled("Other keys in this review", QUIET)
+            case None:
+                row = Content.styled("All keys in this review", QUIET)
+            case MissingSigner():
+                row = render_missing_signer_row(item, width)
             case ListedKey():
                 row = render.render_key_row(item.use, item.scopes, width)
             case UnknownIssuer():
@@ -96,11 +118,9 @@ class KeyTab(Vertical):
 
     def __init__(self) -> None:
         super().__init__(id="key-tab")
-        self._collected_from: Mapping[Path, Session] | None = None
-        self._collected: dict[str, KeyItem] = {}
-        self._items: dict[str, KeyItem] = {}
-        """The same items, in display order."""
-        self._drawn_items: dict[str, KeyItem] | None = None
+        self._listings = KeyListingBuilder()
+        self._listing = KeyListing()
+        self._drawn_listing: KeyListing | None = None
         self._review: Review | None = None
         self._provider: ProviderReview | None = None
         self._release: object = None
@@ -116,37 +136,35 @@ class KeyTab(Vertical):
         with VerticalScroll(id="key-detail"):
             yield ProseView()
 
-    def show(self, files: Files, review: Review | None, provider: ProviderReview | None) -> None:
-        self._update_items(files, review, provider)
-        if self._drawn_items is not self._items:
-            self._drawn_items = self._items
+    def show(self, view: View) -> None:
+        self._update_listing(view)
+        if self._drawn_listing is self._listing:
+            return
+        self._drawn_listing = self._listing
+        # Each finished download renews an early listing, and must not interrupt the reader.
+        if not self._listing.is_early or self._selected != self._list.cursor:
             self.query_one(VerticalScroll).scroll_home(animate=False)
-            self._draw()
+        self._draw()
 
-    def find_selection(self, files: Files, review: Review | None, provider: ProviderReview | None) -> str:
+    def find_selection(self, view: View) -> str:
         """Return the ID of the item that `show` selects, or an empty string. A key's ID is its fingerprint."""
-        self._update_items(files, review, provider)
+        self._update_listing(view)
         return self._selected or ""
 
     @property
     def _selected(self) -> str | None:
-        if self._chosen in self._items:
+        if self._listing.find(self._chosen) is not None:
             return self._chosen
-        return next(iter(self._items), None)
+        return next(iter(self._listing.own or self._listing.others), None)
 
-    def _update_items(self, files: Files, review: Review | None, provider: ProviderReview | None) -> None:
-        if self._collected_from is files.sessions and self._review is review and self._provider is provider:
-            return
-        if self._collected_from is not files.sessions:
-            self._collected_from = files.sessions
-            self._collected = collect_key_items(list(iter_reviews(files)))
-        release = provider and (provider.address, provider.entry.version)
-        if release != self._release:
+    def _update_listing(self, view: View) -> None:
+        listing = self._listings.build(view)
+        release = view.entry and (view.entry.key.address, view.entry.key.version)
+        # After a re-run with other sources, the former signer may be listed only for another provider.
+        is_former_signer = self._chosen in self._listing.own and self._chosen not in listing.own
+        if release != self._release or is_former_signer:
             self._release, self._chosen = release, None
-        self._review, self._provider = review, provider
-        self._items = dict(sorted(self._collected.items(), key=lambda pair: rank_for_release(pair[1], provider)))
-        if review is not None and provider is not None and has_new_key(review, provider):
-            self._items = {id_: item for id_, item in self._items.items() if concerns_provider(item, provider)}
+        self._listing, self._review, self._provider = listing, view.review, view.provider
 
     def keep_selection(self) -> None:
         """Stay on the key that the user is looking at, even if a later result puts another key first."""
@@ -154,23 +172,25 @@ class KeyTab(Vertical):
 
     def _draw(self) -> None:
         selected = self._selected
-        self._list.show(self._items, selected)
+        self._list.show(self._listing, selected)
         self.query_one(ProseView).show(lambda width: tuple(self._render_details(selected, width)))
 
     def _render_details(self, item_id: str | None, width: int) -> Iterator[Content]:
-        item = None if item_id is None else self._items.get(item_id)
+        item = self._listing.find(item_id)
         # The policy's pins are listed even if the audit has found no key.
-        if all(isinstance(other, UnusedPin) for other in self._items.values()):
+        if not self._listing.own and all(isinstance(other, UnusedPin) for other in self._listing.others.values()):
             yield from wrap_hanging(Content(""), Content.styled(self._describe_empty_list(), QUIET), width)
         match item:
             case None:
                 return
+            case MissingSigner():
+                details = join_lines(*render_missing_signer_detail(item, width))
             case ListedKey():
                 table = []
                 if self._review is not None and self._provider is not None:
                     table = list(render_rotation(self._review, self._provider, item.use.key, width))
                 yield from table
-                others = [other.use for other in self._collected.values() if isinstance(other, ListedKey)]
+                others = [other.use for other in self._listing.all_keys]
                 details = render.render_key_detail(item.use, others, item.scopes, width, follows_table=bool(table))
             case UnknownIssuer():
                 details = render.render_unknown_issuer_detail(item, width)
@@ -194,14 +214,30 @@ class KeyTab(Vertical):
         self.refresh_bindings()
         self.query_one(VerticalScroll).scroll_home(animate=False)
 
+    @property
+    def _is_early_key(self) -> bool:
+        """The preview of a pin or a denial needs the finished audit to say which releases it affects."""
+        return self._listing.is_early and self._list.cursor in self._listing.own
+
+    def list_actions(self) -> list[str]:
+        """Return the footer's actions for the selected item."""
+        item = self._listing.find(self._list.cursor)
+        if isinstance(item, UnusedPin):
+            return ["copy", "unpin", "deny_key"]
+        if not isinstance(item, ListedKey):
+            return []
+        if self._is_early_key:
+            return ["copy", "export"]
+        return ["copy", "unpin", "deny_key", "export"]
+
     def can_pin(self) -> bool:
         """Return whether a pin of the selected key would change a result."""
-        item = self._items.get(self._list.cursor or "")
-        return isinstance(item, ListedKey) and not item.is_pinned and not item.is_denied
+        item = self._listing.find(self._list.cursor)
+        return isinstance(item, ListedKey) and not item.is_pinned and not item.is_denied and not self._is_early_key
 
     def _require_key(self) -> KeyUse | None:
         """Return the key at the cursor, or tell the user that there is none."""
-        item = self._items.get(self._list.cursor or "")
+        item = self._listing.find(self._list.cursor)
         if isinstance(item, ListedKey):
             return item.use
         if isinstance(item, UnusedPin):
@@ -211,7 +247,7 @@ class KeyTab(Vertical):
         return None
 
     def _require_fingerprint(self) -> str:
-        item = self._items.get(self._list.cursor or "")
+        item = self._listing.find(self._list.cursor)
         if isinstance(item, UnusedPin):
             return item.fingerprint
         if (use := self._require_key()) is not None:
@@ -227,13 +263,17 @@ class KeyTab(Vertical):
             self._app.policy_controller.unpin_key(fingerprint)
 
     def action_deny_key(self) -> None:
-        if fingerprint := self._require_fingerprint():
+        if self._is_early_key:
+            self._app.show_message(_STILL_AUDITING)
+        elif fingerprint := self._require_fingerprint():
             self._app.policy_controller.deny_key(fingerprint)
 
     def action_trust(self) -> None:
         """Pin the selected key in the policy."""
-        item = self._items.get(self._list.cursor or "")
-        if isinstance(item, ListedKey) and item.is_denied:
+        item = self._listing.find(self._list.cursor)
+        if self._is_early_key:
+            self._app.show_message(_STILL_AUDITING)
+        elif isinstance(item, ListedKey) and item.is_denied:
             self._app.show_message("this key is denied, and a pin does not override that")
         elif isinstance(item, ListedKey) and all(scope.awaits_merge for scope in item.scopes):
             self._app.show_message(f"this key is already {AWAITS_MERGE}")

@@ -1,39 +1,109 @@
 """Describe how a mirror's package differs from the origin's, for the list, the dialog and the preview."""
 
-from typing import Final
+from collections.abc import Sequence
+from typing import Final, NamedTuple
 
 from textual.content import Content
 
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.mirrors.differences import summarize_differences
-from lockwarden.core.review.package_diff import PackageDiff
+from lockwarden.core.review.mirrors.groups import ChangedFile, Difference, GroupKind
+from lockwarden.core.review.package_diff import FileChange, PackageDiff
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.render.prose import QUIET
+from lockwarden.tui.render.styles import DASH, ColorRole, Indicator
 from lockwarden.tui.render.text import render_plain
 
 ALARM: Final = "bold $text-error"
 _MAX_NAMED_FILES: Final = 3
+_ERROR: Final = Indicator("✗", ColorRole.ERROR)
+_WARNING: Final = Indicator("▲", ColorRole.WARNING)
+_UNKNOWN: Final = Indicator("?", ColorRole.WARNING)
+_GOOD: Final = Indicator("✓", ColorRole.SUCCESS)
 
 
-def render_difference(package: MirrorPackage, diff: PackageDiff | LockwardenError | None) -> Content:
-    """Render a few words about a package that needs a reason. `diff` is None until the files have been compared."""
-    if package.status is MirrorStatus.REPACKAGED:
-        return Content("same files")
-    if package.status is MirrorStatus.MIRROR_ONLY:
-        return Content("not at the origin")
-    if diff is None:
-        return Content.styled("comparing files…", QUIET)
-    if isinstance(diff, LockwardenError):
-        return Content.styled("files not compared", ALARM)
+class Wording(NamedTuple):
+    indicator: Indicator
+    singular: str
+    plural: str
+    note: str = ""
+    """The short form for a package's row. Empty if the row's status says enough."""
 
-    differences = summarize_differences(diff)
-    if differences.changes_executable:
-        return Content.styled("EXECUTABLE differs", ALARM)
-    count = format_count(differences.differing, "file")
-    if differences.changes_executable is None:
-        return render_plain(f"{count} differ", ALARM)
-    return render_plain(f"{count}, same executable")
+    @property
+    def style(self) -> str:
+        if self.indicator is _ERROR:
+            return ALARM
+        return ""
+
+
+WORDINGS: Final = {
+    GroupKind.REPLACEMENT: Wording(_ERROR, "may be a REPLACEMENT", "may be REPLACEMENTS", "may be a REPLACEMENT"),
+    GroupKind.DENIED: Wording(_ERROR, "is DENIED by the policy", "are DENIED by the policy", "DENIED"),
+    GroupKind.EXECUTABLE: Wording(_ERROR, "has another executable", "have another executable", "EXECUTABLE differs"),
+    GroupKind.UNKNOWN_FILES: Wording(
+        _ERROR, "may have another executable", "may have another executable", "files not compared"
+    ),
+    GroupKind.NOT_AT_ORIGIN: Wording(_ERROR, "is not at the origin", "are not at the origin", "not at the origin"),
+    GroupKind.PENDING: Wording(
+        _UNKNOWN, "differs (files not compared yet)", "differ (files not compared yet)", "comparing files…"
+    ),
+    GroupKind.OTHER_FILES: Wording(_WARNING, "has other files", "have other files"),
+    GroupKind.REPACKAGED: Wording(
+        _WARNING, "has the same files in another zip", "have the same files in another zip", "same files"
+    ),
+    GroupKind.RENEWAL: Wording(
+        _WARNING, "is unchanged and needs renewal", "are unchanged and need renewal", "needs renewal"
+    ),
+    GroupKind.REJECTED: Wording(_ERROR, "is rejected", "are rejected"),
+    GroupKind.UNCHECKED: Wording(_UNKNOWN, "could not be downloaded or checked", "could not be downloaded or checked"),
+    GroupKind.APPROVED: Wording(_GOOD, "approved", "approved"),
+    GroupKind.IDENTICAL: Wording(_GOOD, "identical", "identical"),
+    GroupKind.MISSING: Wording(Indicator(DASH, ColorRole.MUTED), "not mirrored", "not mirrored"),
+}
+_VERBS: Final = {
+    FileChange.ADDED: ("adds", "add"),
+    FileChange.REMOVED: ("removes", "remove"),
+    FileChange.CHANGED: ("changes", "change"),
+    FileChange.MODE_CHANGED: ("changes the mode of", "change the mode of"),
+}
+
+
+def format_platforms(package: MirrorPackage) -> str:
+    if len(package.platforms) == 1:
+        return str(package.platforms[0])
+    return f"{len(package.platforms) or 'all'} platforms"
+
+
+def inflect(count: int, singular: str, plural: str) -> str:
+    if count == 1:
+        return singular
+    return plural
+
+
+def describe_difference(difference: Difference, count: int) -> str:
+    """Return the words that follow a number of packages, such as "add NOTICE.txt"."""
+    if difference.files:
+        return _describe_changes(difference.files, count)
+    wording = WORDINGS[difference.kind]
+    return inflect(count, wording.singular, wording.plural)
+
+
+def _describe_changes(files: Sequence[ChangedFile], count: int) -> str:
+    by_verb: dict[str, list[str]] = {}
+    for file in files[:_MAX_NAMED_FILES]:
+        by_verb.setdefault(inflect(count, *_VERBS[file.change]), []).append(file.path)
+    parts = [f"{verb} {', '.join(paths)}" for verb, paths in by_verb.items()]
+    if rest := files[_MAX_NAMED_FILES:]:
+        parts.append(f"{inflect(count, 'differs', 'differ')} in {format_count(len(rest), 'more file')}")
+    return " and ".join(parts)
+
+
+def render_note(difference: Difference) -> Content:
+    """Render a few words for a package's row."""
+    if difference.files:
+        return render_plain(_describe_changes(difference.files, 1))
+    wording = WORDINGS[difference.kind]
+    return render_plain(wording.note, wording.style)
 
 
 def describe_files(package: MirrorPackage, diff: PackageDiff | LockwardenError | None) -> str:

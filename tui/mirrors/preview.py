@@ -3,32 +3,80 @@
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
+from msgspec.structs import replace
 from textual.content import Content
 
-from lockwarden.core.reports.model.diffs import DiffLine
-from lockwarden.core.review.mirrors.comparison import MirrorPackage
+from lockwarden.core.reports.model.diffs import DiffLine, Sign
+from lockwarden.core.reports.model.hash_results import HashResult
+from lockwarden.core.reports.model.release_groups import RootEntry
+from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
+from lockwarden.core.review.mirrors.groups import count_packages, group_packages, remove_repeats
+from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
-from lockwarden.tui.mirrors.render import render_packages
+from lockwarden.tui.mirrors.groups import render_groups, render_groups_in_full
 from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.render.facts import Fact, render_facts
-from lockwarden.tui.render.prose import render_heading, wrap_hanging
+from lockwarden.tui.render.prose import render_heading, render_message, wrap_hanging
+from lockwarden.tui.render.styles import SEVERITIES
 from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.screens.lock_preview import LockPreviewScreen
+from lockwarden.tui.state.entry_diffs import EntryDiff
 from lockwarden.tui.state.previews import Preview
 
-_SCREEN_LINES_PER_PACKAGE: Final = 4
-"""The packages may fill a quarter of the screen. The others are listed below the diff."""
+_SUMMARY_SHARE: Final = 0.75
+"""The part of the screen's height that the summary may fill, as in `file_diff.tcss`."""
+_APPROVED_SHARE: Final = 0.4
+_LEFT_OUT_SHARE: Final = 0.25
+"""The parts that the groups may fill, if the warnings leave that much."""
+_RESULTS_BY_STATUS: Final = {
+    MirrorStatus.DIFFERENT: HashResult.MISMATCH,
+    MirrorStatus.REPACKAGED: HashResult.MISMATCH,
+    MirrorStatus.MIRROR_ONLY: HashResult.NOT_AT_ORIGIN,
+}
+_VAGUE_RESULTS: Final = frozenset({HashResult.MIRROR_ONLY, HashResult.UNTRUSTED_PACKAGE, HashResult.UNCHECKED})
 
 
 class MirrorApproval(NamedTuple):
     heading: str
     review: MirrorReview
     mismatches: Sequence[MirrorPackage]
-    """The selected packages that the origin registry does not confirm."""
+    """The selected packages that the origin registry does not confirm, or that the policy denies."""
     reason: str
     """Empty if no new approval is recorded."""
     files: str
     """The names of the files to write."""
+
+
+def _index_results(packages: Sequence[MirrorPackage]) -> dict[str, HashResult]:
+    mismatches = (package for package in packages if package.status.needs_reason)
+    return {row.hash.text: _RESULTS_BY_STATUS[package.status] for package in mismatches for row in package.rows}
+
+
+def _mark_mirror_hashes(diff: EntryDiff, results: dict[str, HashResult]) -> EntryDiff:
+    """Describe each hash as the review has described its package."""
+    rows = []
+    for row in diff.rows:
+        known = results.get(row.text.strip(' \t",␍'))
+        if known is not None and row.result in _VAGUE_RESULTS:
+            rows.append(row._replace(result=known))
+        # The comparison does not search the origin's other packages for a new hash. It must not read as "not checked".
+        elif row.sign is Sign.ADDED and row.result is HashResult.UNCHECKED:
+            rows.append(row._replace(result=HashResult.UNCONFIRMED))
+        else:
+            rows.append(row)
+    return replace(diff, rows=tuple(rows), entry=_omit_explained_concerns(diff.entry, results))
+
+
+def _omit_explained_concerns(entry: RootEntry | None, results: dict[str, HashResult]) -> RootEntry | None:
+    """Beside "package differs" in a diff's title, "hashes are only on the mirror" would read as a second problem."""
+    if entry is None or all(concern.code is not ProblemCode.OTHER_BYTES for concern in entry.summary.concerns):
+        return entry
+    concerns = []
+    for concern in entry.summary.concerns:
+        is_about_mismatches = {results.get(hash_.text) for hash_ in concern.hashes} == {HashResult.MISMATCH}
+        if not (concern.code is ProblemCode.UNEXPLAINED and is_about_mismatches):
+            concerns.append(concern)
+    return replace(entry, summary=replace(entry.summary, concerns=tuple(concerns)))
 
 
 class MirrorPreviewScreen(LockPreviewScreen):
@@ -48,20 +96,47 @@ class MirrorPreviewScreen(LockPreviewScreen):
         # The facts of an entry name the release's signer, who did not sign the mirror's package.
         releases = {(item.provider.address, item.provider.entry.version) for item in approval.mismatches}
         entries = [group for group in preview.entries if (group[0].key.address, group[0].key.version) not in releases]
-        super().__init__(preview._replace(entries=entries), raw, notes=notes, rule_edits=rule_edits)
+        results = _index_results(approval.review.packages)
+        diffs = [_mark_mirror_hashes(diff, results) for diff in preview.diffs]
+        super().__init__(preview._replace(entries=entries, diffs=diffs), raw, notes=notes, rule_edits=rule_edits)
         self._approval = approval
+        self._approved = group_packages(approval.mismatches, approval.review.diffs)
+        self._left_out = remove_repeats(group_packages(approval.review.left_out, approval.review.diffs))
 
-    @property
-    def _max_listed(self) -> int:
-        return self.app.size.height // _SCREEN_LINES_PER_PACKAGE
+    def _count_lines(self, share: float) -> int:
+        above_footer = self.app.size.height - 1
+        return int(above_footer * share)
 
     def render_summary(self, width: int) -> Iterator[Content]:
-        heading, review, mismatches, reason, files = self._approval
-        yield from wrap_hanging(Content(""), render_plain(heading, "bold"), width)
-        yield from render_packages(review, mismatches[: self._max_listed], width)
-        if rest := mismatches[self._max_listed :]:
-            yield Content(f"and {format_count(len(rest), 'more package')}, listed below the diff")
-        if mismatches:
+        heading, consequences = list(self._render_title(width)), list(self._render_consequences(width))
+
+        # The groups get the room that the warnings leave. The approved ones choose first.
+        room = self._count_lines(_SUMMARY_SHARE) - len(heading) - len(consequences)
+        reserved = len(list(self._render_left_out(width, 0)))
+        groups = render_groups(self._approved, width, min(room - reserved, self._count_lines(_APPROVED_SHARE)))
+        left_out_height = room - len(groups) - 1  # One line is for their heading.
+        groups += self._render_left_out(width, min(left_out_height, self._count_lines(_LEFT_OUT_SHARE)))
+
+        yield from heading
+        if len(groups) > room:
+            warning = SEVERITIES[Severity.WARNING]
+            yield from render_message(
+                warning, "Scroll down to read all warnings before you write", width, warning.style
+            )
+        yield from groups
+        if self._left_out and len(groups) < room:
+            yield Content("")
+        yield from consequences
+
+    def _render_title(self, width: int) -> Iterator[Content]:
+        title = self._approval.heading
+        if marked := sum(package.needs_own_decision for package in self._approval.mismatches):
+            title += f" ({marked:,} in more than one group)"
+        return wrap_hanging(Content(""), render_plain(title, "bold"), width)
+
+    def _render_consequences(self, width: int) -> Iterator[Content]:
+        _, _, mismatches, reason, files = self._approval
+        if any(package.needs_decision for package in mismatches):
             yield from render_facts(
                 [Fact("Signer", Content("none: the publisher did not sign what you approve"))], width
             )
@@ -70,8 +145,19 @@ class MirrorPreviewScreen(LockPreviewScreen):
         yield from render_facts([Fact("Writes", render_plain(files))], width)
         yield from self.render_notes(width)
 
+    def _render_left_out(self, width: int, height: int) -> Iterator[Content]:
+        if not self._left_out:
+            return
+        heading = f"Leave out {format_count(count_packages(self._approval.review.left_out), 'package')}"
+        lines = render_groups(self._left_out, width, height)
+        names_all = lines == list(render_groups_in_full(self._left_out, width))
+        if not names_all:
+            heading += " (all named below the diff)"
+        yield from wrap_hanging(Content(""), render_plain(heading, "bold"), width)
+        yield from lines
+
     def render_footer(self, width: int) -> Iterator[Content]:
-        if rest := self._approval.mismatches[self._max_listed :]:
-            yield from render_heading("More packages", width)
-            yield from render_packages(self._approval.review, rest, width)
         yield from super().render_footer(width)
+        if self._left_out:
+            yield from render_heading("Left out", width)
+            yield from render_groups_in_full(self._left_out, width)

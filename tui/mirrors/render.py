@@ -1,6 +1,5 @@
 """Render the comparison of a mirror with the origin registry."""
 
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -9,30 +8,32 @@ from textual.content import Content
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
+from lockwarden.core.review.mirrors.groups import Difference, GroupKind, count_packages, find_difference, group_packages
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.tui.mirrors.differences import ALARM, describe_files, render_difference
+from lockwarden.tui.mirrors.differences import (
+    ALARM,
+    WORDINGS,
+    describe_difference,
+    describe_files,
+    format_platforms,
+    inflect,
+    render_note,
+)
+from lockwarden.tui.mirrors.groups import describe_group, render_groups
 from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
-from lockwarden.tui.render.styles import DASH, SEVERITIES, ColorRole, Indicator
+from lockwarden.tui.render.styles import SEVERITIES
 from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten, shorten_hash, shorten_start
 
-_INDICATORS: Final = {
-    MirrorStatus.DIFFERENT: Indicator("✗", ColorRole.ERROR),
-    MirrorStatus.REJECTED: Indicator("✗", ColorRole.ERROR),
-    MirrorStatus.REPACKAGED: Indicator("▲", ColorRole.WARNING),
-    MirrorStatus.MIRROR_ONLY: Indicator("▲", ColorRole.WARNING),
-    MirrorStatus.UNCHECKED: Indicator("?", ColorRole.WARNING),
-    MirrorStatus.IDENTICAL: Indicator("✓", ColorRole.SUCCESS),
-    MirrorStatus.MISSING: Indicator(DASH, ColorRole.MUTED),
-}
-_COUNT_LABELS: Final = {
-    MirrorStatus.IDENTICAL: "identical to the registry's",
-    MirrorStatus.MISSING: "not mirrored (no approval needed)",
-}
+_SETTLED_KINDS: Final = frozenset({GroupKind.APPROVED, GroupKind.IDENTICAL, GroupKind.MISSING})
+_UNVERIFIED_KINDS: Final = frozenset(
+    {GroupKind.EXECUTABLE, GroupKind.UNKNOWN_FILES, GroupKind.NOT_AT_ORIGIN, GroupKind.PENDING}
+)
+"""The packages that are not known to have the publisher's executable."""
 _PLATFORM_WIDTH: Final = 13
 _STATUS_WIDTH: Final = 12
 _MARKS_WIDTH: Final = 19
@@ -60,23 +61,27 @@ def render_error(error: LockwardenError, width: int) -> Iterator[Content]:
 def render_counts(review: MirrorReview, width: int) -> Iterator[Content]:
     if not review.is_complete:
         return render_message(SEVERITIES[Severity.WARNING], "the mirror's other packages were not compared", width)
-    counts = Counter(package.status for package in review.packages for _ in package.platforms or (None,))
-    parts = (
-        Content.styled(
-            f"{_INDICATORS[status].glyph} {count} {_COUNT_LABELS.get(status, status)}", _INDICATORS[status].style
-        )
-        for status, count in counts.items()
-    )
+    parts = []
+    if undecided := sum(package.needs_decision for package in review.packages):
+        parts.append(Content.styled(f"{undecided:,} {inflect(undecided, 'needs', 'need')} a decision", "bold"))
+    for difference, packages in group_packages(review.packages, review.diffs):
+        if difference.kind in _SETTLED_KINDS:
+            indicator, count = WORDINGS[difference.kind].indicator, count_packages(packages)
+            text = f"{indicator.glyph} {count:,} {describe_difference(difference, count)}"
+            parts.append(Content.styled(text, indicator.style))
+    if not parts:
+        parts.append(Content("none can be approved"))
     return wrap_hanging(Content("Packages: "), join_spaced(*parts), width)
+
+
+def render_differences(review: MirrorReview, width: int, height: int) -> list[Content]:
+    """Render the groups that `render_counts` does not."""
+    groups = group_packages(review.packages, review.diffs)
+    return render_groups([group for group in groups if group.difference.kind not in _SETTLED_KINDS], width, height)
 
 
 def format_release(package: MirrorPackage) -> str:
     return f"{format_provider_name(package.provider.address)} {package.provider.entry.version}"
-
-
-def format_platforms(package: MirrorPackage) -> str:
-    platforms = package.platforms
-    return str(platforms[0]) if len(platforms) == 1 else f"{len(platforms) or 'all'} platforms"
 
 
 def _align_names(packages: Sequence[MirrorPackage], width: int) -> Iterator[str]:
@@ -96,7 +101,8 @@ def _align_names(packages: Sequence[MirrorPackage], width: int) -> Iterator[str]
 def render_rows(review: MirrorReview, width: int) -> Iterator[Content]:
     """Render one aligned line per package."""
     for package, name in zip(review.packages, _align_names(review.packages, width - _MARKS_WIDTH), strict=True):
-        indicator = _INDICATORS[package.status]
+        difference = find_difference(package, review.diffs)
+        indicator = WORDINGS[difference.kind].indicator
         box, style = "    ", ""
         if review.is_selected(package):
             box = "[x] "
@@ -108,7 +114,7 @@ def render_rows(review: MirrorReview, width: int) -> Iterator[Content]:
         row = Content.assemble(box, (status, indicator.style), (name, style))
 
         # The first note is the most important. The others are shown only in full.
-        first, *others = [*_list_notes(review, package), _render_lock_state(review, package)]
+        first, *others = [*_list_notes(package, difference), _render_lock_state(review, package)]
         row += first
         for note in others:
             if row.cell_length + 2 + note.cell_length <= width:
@@ -116,22 +122,24 @@ def render_rows(review: MirrorReview, width: int) -> Iterator[Content]:
         yield row.truncate(width, ellipsis=True)
 
 
-def _list_notes(review: MirrorReview, package: MirrorPackage) -> Iterator[Content]:
+def _list_notes(package: MirrorPackage, difference: Difference) -> Iterator[Content]:
+    if package.denial:
+        yield render_note(Difference(GroupKind.DENIED))
     if package.doubt:
-        yield Content.styled("may be a REPLACEMENT", ALARM)
-    if package.approved:
+        yield render_note(Difference(GroupKind.REPLACEMENT))
+    if package.approved and not package.only_renews:
         yield Content.styled("approved", QUIET)
     if package.needs_decision:
-        yield render_difference(package, review.diffs.get(package.identity))
+        yield render_note(difference)
 
 
 def _render_lock_state(review: MirrorReview, package: MirrorPackage) -> Content:
     if package.locked:
         return Content.styled("locked", QUIET)
-    if not review.is_selected(package):
+    if not review.is_selected(package) or package.only_renews or review.is_upgrade:
         return Content("")
     missing = {hash_.scheme for hash_ in package.required_hashes - package.provider.entry.hash_set}
-    text = f"adds {'+'.join(sorted(missing))}"
+    text = f"locks {'+'.join(sorted(missing))}"
     if len(package.uses) > 1:
         text += f" in {format_count(sum(not use.locked for _, use in package.uses), 'root')}"
     return Content.styled(text, QUIET)
@@ -139,9 +147,14 @@ def _render_lock_state(review: MirrorReview, package: MirrorPackage) -> Content:
 
 def render_detail(review: MirrorReview, package: MirrorPackage, width: int, *, names_roots: bool) -> Iterator[Content]:
     """Explain a package's status and what the user can do about it."""
-    indicator = _INDICATORS[package.status]
+    indicator, error = WORDINGS[find_difference(package, review.diffs).kind].indicator, SEVERITIES[Severity.ERROR]
+    if package.denial:
+        yield from render_message(error, package.denial, width, ALARM)
     if package.doubt:
-        yield from render_message(indicator, f"needs its own decision: {package.doubt}", width, ALARM)
+        yield from render_message(error, f"needs its own decision: {package.doubt}", width, ALARM)
+    if (due := package.due) is not None:
+        text = f"approved until {due.expires_on} by {due.by}: {due.reason}"
+        yield from render_message(SEVERITIES[Severity.WARNING], text, width)
     yield from render_message(indicator, describe_files(package, review.diffs.get(package.identity)), width)
     yield from render_hint(_suggest_action(review, package), width, prefix="→ ")
     if names_roots:
@@ -168,6 +181,8 @@ def _suggest_action(review: MirrorReview, package: MirrorPackage) -> str:
 
 
 def _describe_next_step(review: MirrorReview) -> str:
+    if review.wants_all:
+        return "wait for the other packages. You can approve once they are listed"
     if not any(package.can_be_approved for package in review.packages):
         return (
             "nothing to approve: every package is missing, rejected or unchecked. Press ⟨edit mirror⟩ to "
@@ -179,35 +194,44 @@ def _describe_next_step(review: MirrorReview) -> str:
         return "press ⟨select package⟩ to select the packages to approve"
     if unlocked := sum(not package.locked for package in review.selection):
         return f"press ⟨approve mirror⟩ to approve {format_count(unlocked, 'package')}"
+    if review.is_saved:
+        return "every package is locked already"
     return "every package is locked already. Press ⟨approve mirror⟩ to save the mirror in the policy"
 
 
 def _describe_decisions(review: MirrorReview) -> str:
     selected = sum(package.needs_decision for package in review.selection)
-    if selected and not review.is_complete and not review.wants_all:
+    if selected and not review.is_complete:
         return f"the list is incomplete. Press ⟨approve mirror⟩ to approve only {format_count(selected, 'package')}"
-    total = format_count(selected + len(review.unselected), "unconfirmed package")
-    keys = "⟨select package⟩ for one"
+    keys = []
     if selected:
-        keys = "⟨approve mirror⟩ to approve"
+        keys.append("⟨approve mirror⟩ to approve")
     if review.left_for_all:
-        keys += ", ⟨select all packages⟩ to select all"
-    text = f"{selected:,} of {total} selected. Press {keys}"
-    if doubted := sum(bool(package.doubt) for package in review.unselected):
-        text += f". “All” leaves out {format_count(doubted, 'possible replacement')}"
+        keys.append("⟨select all packages⟩ for all")
+    if review.unselected:
+        keys.append("⟨select package⟩ to toggle one")
+    else:
+        keys.append("⟨select package⟩ to leave one out")
+    text = f"{selected:,} of {selected + len(review.unselected):,} selected. Press {', '.join(keys)}"
+    if review.left_for_all and any(package.needs_own_decision for package in review.unselected):
+        text += ". “All” skips rows marked REPLACEMENT or DENIED"
     return text
 
 
 def render_next_step(review: MirrorReview, save_source: bool, width: int) -> Iterator[Content]:
-    option = expand_keys("Save the mirror in the policy for colleagues and CI (⟨save mirror⟩ to toggle)")
-    yield from wrap_hanging(Content("[x] " if save_source else "[ ] "), render_plain(option), width)
     step = render_plain(expand_keys(_describe_next_step(review)), "bold")
     yield from wrap_hanging(Content.styled("→ ", "$text-accent"), step, width)
+    groups = group_packages(review.selection, review.diffs)
+    if unverified := [describe_group(group) for group in groups if group.difference.kind in _UNVERIFIED_KINDS]:
+        yield from render_message(SEVERITIES[Severity.ERROR], f"Selected: {', '.join(unverified)}", width, ALARM)
 
-
-def render_packages(review: MirrorReview, packages: Sequence[MirrorPackage], width: int) -> Iterator[Content]:
-    """List packages that need a decision, each with what differs."""
-    for package, name in zip(packages, _align_names(packages, width - 2), strict=True):
-        indicator = _INDICATORS[package.status]
-        text = Content(name) + Content(", ").join(_list_notes(review, package))
-        yield from wrap_hanging(Content.styled(f"{indicator.glyph} ", indicator.style), text, width)
+    # This line comes last, because a message covers the last line.
+    if review.is_saved:
+        yield from wrap_hanging(
+            Content("  "), Content.styled("The mirror is already saved in the policy", QUIET), width
+        )
+        return
+    option = "Save the mirror in the policy for colleagues and CI (⟨save mirror⟩ to toggle)"
+    if save_source and review.can_only_save:
+        option = "Save the mirror in the policy (⟨approve mirror⟩ to save only that, ⟨save mirror⟩ to toggle)"
+    yield from wrap_hanging(Content("[x] " if save_source else "[ ] "), render_plain(expand_keys(option)), width)

@@ -9,7 +9,7 @@ from typing import ClassVar
 from msgspec.structs import replace
 from textual import on
 from textual.app import ComposeResult
-from textual.binding import BindingType
+from textual.binding import Binding, BindingType
 from textual.containers import Vertical, VerticalScroll
 from textual.content import Content
 from textual.widgets import Input, OptionList
@@ -24,36 +24,47 @@ from lockwarden.core.review.mirrors.comparison import (
     MirrorStatus,
     compare_mirror_for_roots,
 )
+from lockwarden.core.review.mirrors.saving import is_fully_saved
 from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform
-from lockwarden.core.values.amounts import format_count
-from lockwarden.core.values.errors import InputError, LockwardenError
+from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.errors import FileChangedError, InputError, LockwardenError
 from lockwarden.tui.mirrors import render
+from lockwarden.tui.mirrors.differences import format_platforms
+from lockwarden.tui.mirrors.package_list import PackageList
 from lockwarden.tui.mirrors.progress import ComparisonProgress
+from lockwarden.tui.mirrors.reason import MirrorReasonScreen
 from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.mirrors.subject import MirrorSubject
-from lockwarden.tui.mirrors.writing import approve_mirror, is_shareable
+from lockwarden.tui.mirrors.upgrading import MirrorUpgrade, check_selection, confirm_upgrade, list_assumed_approvals
+from lockwarden.tui.mirrors.writing import CompareFiles, approve_mirror, is_shareable, prepare_rules
+from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.package_diff import build_package_diff, summarize_package_diff
 from lockwarden.tui.render.prose import render_message
 from lockwarden.tui.render.styles import WAITING
 from lockwarden.tui.render.text import render_plain
+from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalForm
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import MIRROR_BINDINGS
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.screens.workers import find_expected_error
+from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.ports import MirrorAccess
 from lockwarden.tui.state.source_choice import MIRROR_KINDS
 from lockwarden.tui.widgets.activity_line import ActivityLine
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.line_input import LineInput
 from lockwarden.tui.widgets.notice import Notice
-from lockwarden.tui.widgets.picker import VimList
 from lockwarden.tui.widgets.prose_view import ProseView
 
 _EXAMPLES = "https://mirror/, oci://registry/{namespace}/{type} or a directory"
 _PROGRESS_SECONDS = 0.2
+_GROUPS_SHARE = 0.4
+"""The part of the screen's height that the groups may fill."""
+_MIN_ROOMY_HEIGHT = 21
+"""If the groups leave fewer lines, the URL loses its frame."""
 _COMPARISON, _ACTION = "download", "write"
 """The worker groups."""
 _COMPARING_FILES = "comparing the files with the origin's"
@@ -64,7 +75,11 @@ class MirrorScreen(BaseScreen):
 
     CSS_PATH = "screen.tcss"
     AUTO_FOCUS = ""
-    BINDINGS: ClassVar[list[BindingType]] = list(MIRROR_BINDINGS)
+    BINDINGS: ClassVar[list[BindingType]] = [
+        *MIRROR_BINDINGS,
+        Binding("g", "first", "Top", show=False),
+        Binding("G", "last", "Bottom", show=False),
+    ]
 
     def __init__(
         self,
@@ -76,10 +91,12 @@ class MirrorScreen(BaseScreen):
         *,
         subject: MirrorSubject | None = None,
         subject_roots: frozenset[str] = frozenset(),
+        upgrade: MirrorUpgrade | None = None,
     ) -> None:
         """With automatic `platforms`, every package on the mirror is compared.
 
         With a `subject`, the comparison starts at once, and its packages are selected for the `subject_roots`.
+        With an `upgrade`, it also starts at once, and `reviews` are the drafts of the new releases.
         """
         super().__init__()
         self._access, self._reviews, self._mirror, self._on_written = access, reviews, suggested, on_written
@@ -87,7 +104,8 @@ class MirrorScreen(BaseScreen):
         self._platforms = PlatformChoice(requested=requested, all_platforms=True) if platforms.explain else platforms
         if subject is not None:
             self._platforms = replace(self._platforms, requested=self._platforms.requested | subject.platforms)
-        self.compared = MirrorReview(subject=subject, subject_roots=subject_roots)
+        self.compared = MirrorReview(subject=subject, subject_roots=subject_roots, is_upgrade=upgrade is not None)
+        self._upgrade = upgrade
         self._save_source = True
         self._tracker: ProgressTracker | None = None
         """Set while packages are being downloaded."""
@@ -97,14 +115,20 @@ class MirrorScreen(BaseScreen):
         """What the user's last key is waiting for."""
         self._error: LockwardenError | None = None
         self._diff_lock = asyncio.Lock()
+        self._has_new_diffs = False
+        """The timer draws them. Drawing every row after each diff would be slow for a large mirror."""
+        self._form = ApprovalForm()
+        self._is_stale = False
+        """Whether a write has failed because a file changed on disk."""
 
     def compose(self) -> ComposeResult:
         with Vertical(id="mirror-box", classes="box"):
             yield LineInput(id="mirror-url", placeholder=_EXAMPLES, compact=True)
         yield ProseView(id="mirror-status")
         yield ActivityLine(self._get_progress)
+        yield ProseView(id="mirror-groups")
         with Vertical(id="mirror-results"):
-            yield VimList(id="mirror-packages", classes="box", markup=False)
+            yield PackageList(id="mirror-packages", classes="box", markup=False)
             with VerticalScroll(id="mirror-detail", classes="box"):
                 yield ProseView()
             yield ProseView(id="mirror-next")
@@ -120,17 +144,22 @@ class MirrorScreen(BaseScreen):
         subject = (
             format_count(len(self._reviews), "lock file") if files.has_multiple else self.lockwarden.lock_file_title
         )
-        self.query_one("#mirror-box").border_title = render_plain(f"Approve a mirror for {subject}")
-        self.query_one(VimList).border_title = Content("Compared with the origin registry")
+        title = f"Approve a mirror for {subject}"
+        if self._upgrade is not None:
+            title = f"Approve the mirror's build of {summarize_names(self._upgrade.releases, 1)} to lock it"
+        self.query_one("#mirror-box").border_title = render_plain(title)
+        self.query_one(PackageList).border_title = Content("Compared with the origin registry")
+        self._draw_groups()
         self._draw()
         self._show_summary()
         self.set_interval(_PROGRESS_SECONDS, self._show_progress)
-        if self.compared.subject is None:
+        if self.compared.subject is None and self._upgrade is None:
             self.set_focus(field)
         else:
             self._start_comparison(field.value)
 
     def on_resize(self) -> None:
+        self._draw_groups()
         self._draw()
 
     def _show(self, selector: str, lines: Callable[[int], Iterable[Content]]) -> None:
@@ -151,29 +180,49 @@ class MirrorScreen(BaseScreen):
     def _show_progress(self) -> None:
         if self._comparison is not None and self.is_on_top:
             self._show_summary()
+        if self._has_new_diffs:
+            self._update_results(self.compared)
 
     def _update(self, compared: MirrorReview) -> None:
         self.compared = compared
         if self.is_on_stack:
             self._draw()
 
+    def _update_results(self, compared: MirrorReview) -> None:
+        """Show new packages or diffs. The cursor stays on its package."""
+        if not self.is_on_stack:
+            return
+        before, self._has_new_diffs = self._highlighted, False
+        self._update(compared)
+        self._draw_groups()
+        identities = [package.identity for package in compared.packages]
+        if before is not None and before.identity in identities:
+            self.query_one(PackageList).highlighted = identities.index(before.identity)
+        for screen in self.app.screen_stack:
+            if isinstance(screen, MirrorReasonScreen):
+                screen.show_diffs(compared.diffs)
+
+    def _draw_groups(self) -> None:
+        width, height = self.app.size
+        view = self.query_one("#mirror-groups", ProseView)
+        lines = render.render_differences(self.compared, width - view.gutter.width, int(height * _GROUPS_SHARE))
+        view.display = bool(lines)
+        view.show(lambda _: tuple(lines))
+        self.query_one("#mirror-box").set_class(height - len(lines) < _MIN_ROOMY_HEIGHT, "-compact")
+
     def _draw(self) -> None:
         self.query_one("#mirror-results").display = bool(self.compared.packages)
-        options = self.query_one(VimList)
-        rows = list(render.render_rows(self.compared, self.app.size.width - 5))
-        if len(rows) == options.option_count:
-            for index, row in enumerate(rows):
-                options.replace_option_prompt_at_index(index, row)
-        else:
-            options.set_options(rows).highlighted = 0
+        self.query_one(PackageList).show(list(render.render_rows(self.compared, self.app.size.width - 5)))
         self._show("#mirror-next", partial(render.render_next_step, self.compared, self._save_source))
         self._draw_detail()
 
     @on(OptionList.OptionHighlighted)
     def _draw_detail(self) -> None:
         if (package := self._highlighted) is not None:
-            title = f"{package.provider.address} ({render.format_platforms(package)})"
+            title = f"{package.provider.address} ({format_platforms(package)})"
             self.query_one("#mirror-detail").border_title = render_plain(title)
+            options = self.query_one(PackageList)
+            options.border_subtitle = Content(f"row {(options.highlighted or 0) + 1:,} of {options.option_count:,}")
             names_roots = self.lockwarden.files.has_multiple
             detail = partial(render.render_detail, self.compared, package, names_roots=names_roots)
             self._show("#mirror-detail ProseView", detail)
@@ -183,7 +232,7 @@ class MirrorScreen(BaseScreen):
     def _highlighted(self) -> MirrorPackage | None:
         if not self.compared.packages:
             return None
-        return self.compared.packages[self.query_one(VimList).highlighted or 0]
+        return self.compared.packages[self.query_one(PackageList).highlighted or 0]
 
     def _get_progress(self) -> ProgressSnapshot | None:
         return None if self._tracker is None else self._tracker.take_snapshot(self.lockwarden.setup.clock())
@@ -199,7 +248,8 @@ class MirrorScreen(BaseScreen):
         self._error, self._activity = None, ""
         self._show_summary()
         self.refresh_bindings()
-        self.run_worker(task, group=group, exclusive=True, exit_on_error=False)
+        # The default description is the task's `repr`, which takes many seconds for a large review.
+        self.run_worker(task, group=group, description=group, exclusive=True, exit_on_error=False)
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         if event.state not in {WorkerState.SUCCESS, WorkerState.ERROR} or not self.is_on_stack:
@@ -208,6 +258,9 @@ class MirrorScreen(BaseScreen):
             self._error = find_expected_error(error)
             if self._error is None:
                 self.lockwarden.show_internal_error(error)
+            elif isinstance(self._error, FileChangedError):
+                hint = expand_keys("press ⟨approve mirror⟩ to reload the files. Your selection and reason are kept")
+                self._error, self._is_stale = FileChangedError(self._error.message, hint=hint), True
         if event.worker.group == _COMPARISON:
             self._end_comparison()
         else:
@@ -223,25 +276,33 @@ class MirrorScreen(BaseScreen):
     def _submit_location(self, event: Input.Submitted) -> None:
         if location := event.value.strip():
             self.workers.cancel_node(self)
-            self._update(MirrorReview())
+            self._update_results(MirrorReview(is_upgrade=self.compared.is_upgrade))
             self._start_comparison(location)
 
-    def _start_comparison(self, location: str) -> None:
+    def _start_comparison(self, location: str, *, keeps_saving: bool = False) -> None:
         releases = {(entry.address, entry.version) for item in self._reviews for entry in item.lock_file.entries}
         self._comparison = ComparisonProgress(len(releases))
         self._tracker = ProgressTracker(begun=self.lockwarden.setup.clock())
-        self._start(partial(self._compare, location, len(releases)), _COMPARISON)
+        self._start(partial(self._compare, location, len(releases), keeps_saving=keeps_saving), _COMPARISON)
 
     def _end_comparison(self) -> None:
         self._tracker = self._comparison = None
+        # After a cancelled or failed comparison, no more packages will arrive.
+        self._update(replace(self.compared, wants_all=False))
         if self.is_on_stack:
             self.query_one(ActivityLine).poll()
             self._show_summary()
             self.refresh_bindings()
 
-    async def _compare(self, location: str, release_count: int) -> None:
+    async def _compare(self, location: str, release_count: int, *, keeps_saving: bool) -> None:
         mirror = self._mirror = self._parse_mirror(location)
-        self._save_source = await asyncio.to_thread(is_shareable, self.lockwarden.setup.store, mirror, self._reviews)
+        if self._is_stale:
+            await self._reload_reviews()
+        if not keeps_saving:
+            store = self.lockwarden.setup.store
+            self._save_source = await asyncio.to_thread(is_shareable, store, mirror, self._reviews)
+        proxied_hosts = await asyncio.to_thread(self._access.list_proxied_hosts, self._reviews)
+        self.compared = replace(self.compared, proxied_hosts=proxied_hosts)
 
         # 1. A whole mirror can take minutes. The problem's own packages can be approved in the meantime.
         if (subject := self.compared.subject) is not None:
@@ -254,16 +315,46 @@ class MirrorScreen(BaseScreen):
 
         # 2. List every package.
         reviews = await self._access.audit(self._reviews, mirror, self._platforms, self._record_event)
-        self._show_packages(await asyncio.to_thread(compare_mirror_for_roots, reviews), is_complete=True)
+        packages = await asyncio.to_thread(compare_mirror_for_roots, reviews, is_gated=self.compared.is_upgrade)
+        is_saved = await asyncio.to_thread(is_fully_saved, mirror.location, packages, proxied_hosts)
+        self.compared = replace(self.compared, is_saved=is_saved)
+        self._show_packages(packages, is_complete=True)
         self._end_comparison()
         if subject is not None and not any(map(self.compared.is_subject, self.compared.packages)):
             self.show_message("the package is unavailable, or the mirror has replaced it since the audit")
 
-        # 3. Find out which files differ.
+        # 3. Find out which files differ. The rows move only once, so that the user can work in the meantime.
         await self._compare_files(mirror, self.compared.packages)
+        self._sort_rows()
+
+    async def _reload_reviews(self) -> None:
+        # A cancelled load would leave the main screen waiting for it.
+        await asyncio.shield(self.lockwarden.loader.reload_now())
+        current = {review.lock_file.path: review for review in iter_reviews(self.lockwarden.files)}
+        paths = [review.lock_file.path for review in self._reviews]
+        if lost := [path for path in paths if path not in current]:
+            raise InputError(f"cannot load {summarize_names(lost, 1)}", hint="go back to the main screen to see why")
+        self._reviews, self._is_stale = [current[path] for path in paths], False
+
+    def _sort_rows(self) -> None:
+        if not self.is_on_stack:
+            return
+        options = self.query_one(PackageList)
+        is_untouched = self.is_on_top and not options.highlighted and not self.compared.choices
+        self._update_results(self.compared.sort_packages())
+        if is_untouched and self.compared.subject is None:
+            options.action_first()
+        # Show the most serious rows too, if they fit above the cursor.
+        options.scroll_to(y=0, animate=False, immediate=True)
+        options.scroll_to_highlight()
 
     def _parse_mirror(self, location: str) -> SourceSpec:
         mirror = self._mirror
+        if self._upgrade is not None and location != self._upgrade.pending.mirror.location:
+            raise InputError(
+                f"this upgrade uses {self._upgrade.pending.mirror.location}",
+                hint="to use another mirror, go back and add it to the sources",
+            )
         if mirror is None or mirror.location != location:
             mirror = self.lockwarden.setup.parse_source(location)
         elif mirror.saved:
@@ -273,19 +364,17 @@ class MirrorScreen(BaseScreen):
         return mirror
 
     def _show_packages(self, packages: Sequence[MirrorPackage], *, is_complete: bool) -> None:
-        """The cursor stays on its package. It starts on the problem's package."""
+        """The cursor starts on the problem's package."""
         if not self.is_on_stack:
             return
         self._remember_hashes(packages)
-        before, options = self._highlighted, self.query_one(VimList)
-        self._update(self.compared.with_packages(packages, is_complete=is_complete))
-        if before is None:
+        was_empty = not self.compared.packages
+        self._update_results(self.compared.with_packages(packages, is_complete=is_complete))
+        if was_empty and self.compared.packages:
+            options = self.query_one(PackageList)
             matches = list(map(self.compared.is_subject, self.compared.packages))
-        else:
-            matches = [package.identity == before.identity for package in self.compared.packages]
-        if any(matches):
-            options.highlighted = matches.index(True)
-        if before is None and self.compared.packages:
+            if any(matches):
+                options.highlighted = matches.index(True)
             options.focus()
 
     def _remember_hashes(self, packages: Sequence[MirrorPackage]) -> None:
@@ -303,6 +392,7 @@ class MirrorScreen(BaseScreen):
             if package.status is MirrorStatus.DIFFERENT and package.needs_decision:
                 with suppress(LockwardenError):  # The package's row shows it.
                     await self._load_diff(mirror, package)
+        self._update_results(self.compared)
         return self.compared
 
     async def _load_diff(self, mirror: SourceSpec, package: MirrorPackage) -> PackageDiff:
@@ -316,17 +406,23 @@ class MirrorScreen(BaseScreen):
             try:
                 diff = await self._access.diff(package.uses[0][0], mirror, package, self._record_event)
             except LockwardenError as error:
-                self._update(self.compared.with_diff(package, error))
+                self._add_diff(package, error)
                 raise
             finally:
                 if self._comparison is None:
                     self._tracker = None
-            self._update(self.compared.with_diff(package, diff))
+            self._add_diff(package, diff)
             return diff
+
+    def _add_diff(self, package: MirrorPackage, diff: PackageDiff | LockwardenError) -> None:
+        self.compared = self.compared.with_diff(package, diff)
+        self._has_new_diffs = True
 
     # Keys
 
     def explain_disabled(self, action: str) -> str:
+        if action == "save_source" and self.compared.is_saved:
+            return "the mirror is already saved in the policy"
         if action not in {"approve", "select_package", "select_repackaged", "diff", "save_source"}:
             return ""
         package = self._highlighted
@@ -338,6 +434,8 @@ class MirrorScreen(BaseScreen):
         if package is None:
             return "type the mirror's URL and press enter first"
         match action:
+            case "approve" if self._save_source and self.compared.can_only_save:
+                return ""
             case "approve" if not self.compared.selection:
                 return "select at least one package (press ⟨select package⟩)"
             case "select_package" if not package.can_be_approved:
@@ -345,7 +443,7 @@ class MirrorScreen(BaseScreen):
             case "select_repackaged" if not self.compared.unselected:
                 return "no other package needs a decision"
             case "select_repackaged" if not self.compared.left_for_all:
-                return "a possible replacement needs its own decision (press ⟨select package⟩ on it)"
+                return "each remaining package needs its own decision (press ⟨select package⟩ on it)"
             case "diff" if package.at_origin is None:
                 return "select a package that differs from the origin first"
             case _:
@@ -365,9 +463,15 @@ class MirrorScreen(BaseScreen):
             self._update(self.compared.toggle(package))
 
     def action_select_repackaged(self) -> None:
-        self._update(self.compared.select_all())
+        self._update(replace(self.compared.select_all(), wants_all=self._comparison is not None))
         if self._comparison is not None:
             self.show_message("the other packages will be selected once they have been compared")
+
+    def action_first(self) -> None:
+        self.query_one(PackageList).action_first()
+
+    def action_last(self) -> None:
+        self.query_one(PackageList).action_last()
 
     def action_save_source(self) -> None:
         self._save_source = not self._save_source
@@ -380,7 +484,7 @@ class MirrorScreen(BaseScreen):
     async def _diff(self, mirror: SourceSpec, package: MirrorPackage) -> None:
         self._show_activity(_COMPARING_FILES)
         diff = await self._load_diff(mirror, package)
-        title = f"{render.format_release(package)} ({render.format_platforms(package)})"
+        title = f"{render.format_release(package)} ({format_platforms(package)})"
         if not diff.files:
             self.show_message("both packages have the same file names, contents and permissions")
             return
@@ -389,7 +493,12 @@ class MirrorScreen(BaseScreen):
         self.app.push_screen(FileDiffScreen(build_package_diff(diff), title=title, notes=notes, writing=False))
 
     def action_approve(self) -> None:
-        if self._mirror is not None:
+        if self._mirror is None:
+            return
+        if self._is_stale:
+            self._update_results(replace(self.compared, packages=(), is_complete=False, is_saved=False))
+            self._start_comparison(self._mirror.location, keeps_saving=True)
+        else:
             self._start(partial(self._approve, self._mirror, self.compared), _ACTION)
 
     async def _approve(self, mirror: SourceSpec, compared: MirrorReview) -> None:
@@ -399,8 +508,16 @@ class MirrorScreen(BaseScreen):
             self._show_activity("")
             return with_diffs
 
+        if self._upgrade is not None:
+            await self._approve_upgrade(self._upgrade, mirror, compared, compare_files)
+            return
         message = await approve_mirror(
-            self, mirror, compared, save_source=self._save_source, compare_files=compare_files
+            self,
+            mirror,
+            compared,
+            save_source=self._save_source,
+            ask_reason=self._ask_reason,
+            compare_files=compare_files,
         )
         if message:
             app = self.lockwarden
@@ -408,6 +525,35 @@ class MirrorScreen(BaseScreen):
             if self._on_written is not None:
                 self._on_written()
             app.show_message(message)
+
+    async def _approve_upgrade(
+        self, upgrade: MirrorUpgrade, mirror: SourceSpec, compared: MirrorReview, compare_files: CompareFiles
+    ) -> None:
+        setup, pending = self.lockwarden.setup, upgrade.pending
+        rules = await prepare_rules(setup, mirror, compared, self._ask_reason, save_source=self._save_source)
+        if rules is None:
+            return
+        self._show_activity("checking the upgrade with these approvals")
+        plan = await upgrade.plan(list_assumed_approvals(compared, rules.draft, setup.now()))
+        check_selection(plan, pending, compared)
+
+        # No approval lifts a ban or accepts a new signer. Then nothing is written.
+        if not any(map(pending.select_fixes, plan.files)):
+            self.dismiss(None)
+            upgrade.show_refusals(plan.result)
+        elif await confirm_upgrade(
+            self, mirror, compared, pending=pending, plan=plan, rules=rules, compare_files=compare_files
+        ):
+            self.dismiss(None)
+            upgrade.save(plan.files, (*rules.approvals, *rules.policies))
+
+    async def _ask_reason(self, packages: Sequence[MirrorPackage]) -> ApprovalDraft | None:
+        review, _ = packages[0].uses[0]
+        get_identity = partial(self.lockwarden.setup.store.get_identity, review.lock_file)
+        dialog = MirrorReasonScreen(
+            packages, self.compared.diffs, today=review.context.today, get_identity=get_identity, form=self._form
+        )
+        return await self.app.push_screen_wait(dialog)
 
     def action_edit(self) -> None:
         self.set_focus(self.query_one(Input))
@@ -424,6 +570,8 @@ class MirrorScreen(BaseScreen):
             self.workers.cancel_group(self, _COMPARISON)
             self._end_comparison()
         elif self.compared.packages and isinstance(self.focused, Input):
-            self.query_one(VimList).focus()
+            self.query_one(PackageList).focus()
         else:
             self.dismiss(None)
+            if self._upgrade is not None:
+                self._upgrade.cancel()

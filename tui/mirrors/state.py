@@ -1,38 +1,66 @@
 """The packages of a mirror's review, and which of them are selected."""
 
 from collections.abc import Mapping, Sequence
+from functools import cached_property
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, PackageIdentity, merge_uses
+from lockwarden.core.review.mirrors.groups import PackageDiffs, group_packages
 from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.mirrors.subject import MirrorSubject
 
 
-class MirrorReview(Struct, frozen=True, kw_only=True):
+class MirrorReview(Struct, frozen=True, kw_only=True, dict=True):
     subject: MirrorSubject | None = None
     """The problem from which the review was opened."""
     subject_roots: frozenset[str] = frozenset()
     """The lock files that have that problem."""
+    is_upgrade: bool = False
+    """Whether the releases are not locked yet. `fix` then decides which hashes the lock files get."""
     packages: tuple[MirrorPackage, ...] = ()
     is_complete: bool = False
     """False while only the subject's packages have been compared."""
     wants_all: bool = False
-    """Whether the user has selected all before the list was complete."""
+    """Whether the user has selected all while the comparison is still running."""
     choices: Mapping[PackageIdentity, bool] = {}
     """What the user has selected or deselected. A choice does not carry over to a package with other hashes."""
-    diffs: Mapping[PackageIdentity, PackageDiff | LockwardenError] = {}
+    diffs: PackageDiffs = {}
+    is_saved: bool = False
+    """Whether the policy has the mirror for all of its providers."""
+    proxied_hosts: frozenset[str] = frozenset()
+    """The public registries whose proxy `init` installs from."""
 
     def with_packages(self, packages: Sequence[MirrorPackage], *, is_complete: bool) -> "MirrorReview":
         limited = filter(None, map(self._limit_roots, packages))
-        listed = replace(self, packages=tuple(limited), is_complete=is_complete)
-        if not self.wants_all:
-            return listed
-        # A package that the user has deselected in the meantime stays so.
-        selected = listed.select_all()
-        return replace(selected, choices={**selected.choices, **self.choices})
+        listed = replace(self, packages=tuple(limited), is_complete=is_complete).sort_packages()
+        # A selection does not cover a mark that the package has gained since.
+        newly_marked = listed._list_marked() - self._list_marked()
+        choices = {identity: choice for identity, choice in self.choices.items() if identity not in newly_marked}
+        listed = replace(listed, choices=choices)
+        if self.wants_all:
+            return listed.select_all()
+        return listed
+
+    def _list_marked(self) -> set[PackageIdentity]:
+        return {package.identity for package in self.packages if package.needs_own_decision}
+
+    @property
+    def can_only_save(self) -> bool:
+        """Whether nothing is selected, but the mirror can be saved so that `check` keeps comparing its packages."""
+        if self.selection or self.is_saved or self.is_upgrade:
+            return False
+        serves_packages = any(package.on_mirror is not None for package in self.packages)
+        return serves_packages and self.is_complete
+
+    def sort_packages(self) -> "MirrorReview":
+        """List the packages in the order of their groups. The problem's packages come first in each group."""
+        subject_first = sorted(self.packages, key=lambda package: not self.is_subject(package))
+        groups = group_packages(subject_first, self.diffs)
+        distinct = {package.identity: package for group in groups for package in group.packages}
+        return replace(self, packages=tuple(distinct.values()))
 
     def _limit_roots(self, package: MirrorPackage) -> MirrorPackage | None:
         """Solving one root's problem must not add the hash to roots that do not need it."""
@@ -58,31 +86,53 @@ class MirrorReview(Struct, frozen=True, kw_only=True):
     def is_selected(self, package: MirrorPackage) -> bool:
         if package.identity in self.choices:
             return self.choices[package.identity]
+        # This also applies to the package whose problem led here.
+        if package.needs_own_decision:
+            return False
+        if self.is_upgrade and package.approved:
+            return True
         if self.subject is None:
             return package.status is MirrorStatus.IDENTICAL
-        # A possible replacement needs its own decision, even if it led here.
-        return self.is_subject(package) and package.can_be_approved and not package.doubt
+        return self.is_subject(package) and package.can_be_approved
 
-    @property
+    def _is_refused(self, package: MirrorPackage) -> bool:
+        return self.choices.get(package.identity) is False
+
+    @cached_property
     def selection(self) -> tuple[MirrorPackage, ...]:
         return tuple(filter(self.is_selected, self.packages))
 
-    @property
+    @cached_property
     def unselected(self) -> tuple[MirrorPackage, ...]:
         """The packages that need a decision and are not selected."""
         return tuple(package for package in self.packages if package.needs_decision and not self.is_selected(package))
 
-    @property
+    @cached_property
     def left_for_all(self) -> tuple[MirrorPackage, ...]:
-        """The packages that `select_all` would add."""
-        return tuple(package for package in self.unselected if not package.doubt)
+        """The packages that `select_all` would add. A package that the user has deselected stays so."""
+        return tuple(
+            package for package in self.unselected if not package.needs_own_decision and not self._is_refused(package)
+        )
+
+    @cached_property
+    def left_out(self) -> tuple[MirrorPackage, ...]:
+        """The packages that were refused, are undecided or cannot be approved."""
+        return tuple(filter(self._is_left_out, self.packages))
+
+    def _is_left_out(self, package: MirrorPackage) -> bool:
+        if self.is_selected(package):
+            return False
+        if package.needs_decision or package.status in {MirrorStatus.REJECTED, MirrorStatus.UNCHECKED}:
+            return True
+        # Deselecting a locked package does not remove its hash.
+        return bool(package.denial) or (self._is_refused(package) and not package.locked)
 
     def toggle(self, package: MirrorPackage) -> "MirrorReview":
         return replace(self, choices={**self.choices, package.identity: not self.is_selected(package)})
 
     def select_all(self) -> "MirrorReview":
         added = {package.identity: True for package in self.left_for_all}
-        return replace(self, choices={**self.choices, **added}, wants_all=not self.is_complete)
+        return replace(self, choices={**self.choices, **added})
 
     def with_diff(self, package: MirrorPackage, diff: PackageDiff | LockwardenError) -> "MirrorReview":
         return replace(self, diffs={**self.diffs, package.identity: diff})

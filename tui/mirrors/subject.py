@@ -4,12 +4,15 @@ from collections.abc import Iterator, Sequence
 from collections.abc import Set as AbstractSet
 from typing import NamedTuple
 
+from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.reports.model.concerns import Concern
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
+from lockwarden.core.values.approval_remedies import RenewApproval
 from lockwarden.core.values.hints import find_remedy
+from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.remedies import ReviewMismatch
 
 
@@ -32,6 +35,8 @@ class _Offer(NamedTuple):
 
 def find_concern_subject(concern: Concern, provider: ProviderReview) -> MirrorSubject | None:
     """A concern names its package by a hash, by a mirror and a platform, or by a platform alone."""
+    if renewal := _find_renewal(concern, provider):
+        return renewal
     if concern.hashes:
         return find_hash_subject(concern.hashes, provider)
     offers = _iter_offers(provider)
@@ -40,6 +45,22 @@ def find_concern_subject(concern: Concern, provider: ProviderReview) -> MirrorSu
     else:
         meant = [offer for offer in offers if str(offer.platform) == concern.subject]
     return _build_subject(meant, provider)
+
+
+def _find_renewal(concern: Concern, provider: ProviderReview) -> MirrorSubject | None:
+    """An expired approval causes a problem for each package. One renewal solves them all."""
+    for problem in provider.problems:
+        renewal = find_remedy(problem.hint, RenewApproval)
+        if renewal is None:
+            continue
+        offers = (offer for offer in _iter_offers(provider) if offer.mirror.id == renewal.source)
+        due = [offer for offer in offers if offer.platform in renewal.platforms]
+        mismatches = {ReviewMismatch(renewal.source, platform) for platform in renewal.platforms}
+        is_about_hashes = bool(concern.hashes) and concern.hashes <= {offer.hash for offer in due}
+        is_about_package = find_remedy(concern.hint, ReviewMismatch) in mismatches
+        if is_about_hashes or is_about_package or find_remedy(concern.hint, RenewApproval) == renewal:
+            return _build_subject(due, provider)
+    return None
 
 
 def find_hash_subject(hashes: AbstractSet[Hash], provider: ProviderReview) -> MirrorSubject | None:
@@ -56,6 +77,15 @@ def uses_mirror(review: Review, mirror: SourceRef) -> bool:
     """Return whether the mirror is a source for one of the lock file's providers."""
     audits = (provider.audit for provider in review.providers if provider.audit is not None)
     return any(result.source.location == mirror.location for audit in audits for result in audit.source_answers)
+
+
+def find_mirror_spec(sources: Sequence[SourceSpec], mirror: SourceRef, address: ProviderAddress) -> SourceSpec:
+    """A configured or saved mirror keeps its settings, which decide the credentials that it gets."""
+    for source in sources:
+        if source.location == mirror.location:
+            return source
+    # For example an implied mirror, or one that only the base's policy names. It gets the limits of a saved mirror.
+    return SourceSpec(kind=mirror.kind, location=mirror.location, saved_for=(ProviderPattern.parse(str(address)),))
 
 
 def _iter_offers(provider: ProviderReview) -> Iterator[_Offer]:

@@ -2,22 +2,24 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from datetime import date
 from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from lockwarden.core.approvals.model import DEFAULT_VALIDITY
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
-from lockwarden.core.policy.edit import with_sources
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.reports.model.diffs import Sign
-from lockwarden.core.reports.model.hash_results import HashResult
+from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.gate.by_hand import permit_by_hand
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
+from lockwarden.core.review.mirrors.saving import OriginCheck, save_mirror, select_saved_providers
 from lockwarden.core.review.review import Review
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 from lockwarden.tui.file_edits import (
     FileEdit,
@@ -29,16 +31,48 @@ from lockwarden.tui.file_edits import (
     name_edits,
 )
 from lockwarden.tui.mirrors.preview import MirrorApproval, MirrorPreviewScreen
-from lockwarden.tui.mirrors.render import format_platforms, format_release, render_packages
 from lockwarden.tui.mirrors.state import MirrorReview
-from lockwarden.tui.screens.approval import ApprovalDraft, ApprovalScreen
+from lockwarden.tui.screens.approval import ApprovalDraft
 from lockwarden.tui.screens.base_screen import BaseScreen
-from lockwarden.tui.state.entry_diffs import EntryDiff
 from lockwarden.tui.state.history import ApprovedHash
 from lockwarden.tui.state.ports import ContextStore, ReviewSetup
 from lockwarden.tui.state.previews import ProposedFile, build_preview
 
+_MAX_NAMED_PROVIDERS = 2
+_ORIGIN_WARNINGS = {
+    OriginCheck.ON_WITH_TOKEN: (
+        "Sets `with_origin` for {names}, whose registry received your token. CI needs one too, or `check` may exit 3"
+    ),
+    OriginCheck.OFF_FOR_TOKEN: (
+        "Sets no `with_origin` for {names}, whose registry received your token. If CI has a token, add that setting "
+        "to detect swapped packages"
+    ),
+    OriginCheck.OFF_FOR_PROXY: (
+        "Sets no `with_origin` for {names}, because `check` would skip the proxy in your `host` block. If CI installs "
+        "only from the mirror, a swapped package can pass. In that case, add `with_origin = true` to the saved block"
+    ),
+    OriginCheck.OFF_WITHOUT_REGISTRY: (
+        "Sets no `with_origin` for {names}, whose registry did not respond. If that registry exists, add the setting "
+        "to detect swapped packages"
+    ),
+}
+AskReason = Callable[[Sequence[MirrorPackage]], Awaitable[ApprovalDraft | None]]
+CompareFiles = Callable[[Sequence[MirrorPackage]], Awaitable[MirrorReview]]
+"""Returns the review once it has the diffs of the given packages."""
 _PackagesByFile = dict[str, tuple[Review, list[MirrorPackage]]]
+
+
+class RuleEdits(NamedTuple):
+    draft: ApprovalDraft | None
+    """None if no package needs a new record."""
+    approvals: Sequence[FileEdit]
+    policies: Sequence[FileEdit]
+
+    def describe_reason(self, today: date) -> str:
+        if self.draft is None:
+            return ""
+        last_day = self.draft.until or today + DEFAULT_VALIDITY
+        return f"{self.draft.reason} (valid until {last_day})"
 
 
 def is_shareable(store: ContextStore, mirror: SourceSpec, reviews: Iterable[Review]) -> bool:
@@ -55,60 +89,80 @@ async def approve_mirror(
     compared: MirrorReview,
     *,
     save_source: bool,
-    compare_files: Callable[[Sequence[MirrorPackage]], Awaitable[MirrorReview]],
+    ask_reason: AskReason,
+    compare_files: CompareFiles,
 ) -> str:
     """Ask for a reason if one is needed, preview the edits to every affected root and write them.
 
-    `compare_files` returns the review once it has the diffs of the given packages.
     Must run in a worker. Returns a message for the user, or an empty string if they cancelled. Raises LockwardenError.
     """
     setup, selected = screen.lockwarden.setup, compared.selection
-    by_file = _group_by_lock_file(selected)
-    reviews = [lock_packages(review, own) for review, own in by_file.values()]
-    edits = await asyncio.to_thread(lambda: [_edit_lock_file(setup, review) for review in reviews])
-    reason = ""
-    if mismatches := [package for package in selected if _needs_record(package)]:
-        get_identity = partial(setup.store.get_identity, reviews[0].lock_file)
-        draft: ApprovalDraft | None = await screen.app.push_screen_wait(
-            ApprovalScreen(
-                partial(render_packages, compared, mismatches),
-                today=reviews[0].context.today,
-                get_identity=get_identity,
-                title=f"Approve {format_count(len(mismatches), 'package')}",
-            )
-        )
-        if draft is None:
-            return ""
-        reason = f"{draft.reason} (valid for one year)"
-        if draft.until is not None:
-            reason = f"{draft.reason} (valid until {draft.until})"
-        # Written first, so that a failure cannot leave a mismatch locked without its reason.
-        edits = [*await asyncio.to_thread(_edit_approvals, setup, mismatches, draft), *edits]
-    if save_source:
-        policies = await asyncio.to_thread(edit_policies, setup.store, reviews, partial(_add_source, mirror, by_file))
-        edits += policies
-        save_source = any(edit.before != edit.after for edit in policies)  # The mirror may be saved already.
-    edits = [edit for edit in edits if (edit.before or b"") != edit.after]
+    rules = await prepare_rules(setup, mirror, compared, ask_reason, save_source=save_source)
+    if rules is None:
+        return ""
+    to_lock = {package.identity for package in selected if not package.only_renews}
+    reviews = [
+        lock_packages(review, (package for package in own if package.identity in to_lock))
+        for review, own in _group_by_lock_file(selected).values()
+    ]
+    lock_files = await asyncio.to_thread(lambda: [_edit_lock_file(setup, review) for review in reviews])
+    # The approvals are written first, so that a failure cannot leave a mismatch locked without its reason.
+    edits = [*rules.approvals, *(edit for edit in lock_files if edit.before != edit.after), *rules.policies]
+    if not edits and not selected:
+        screen.show_message("the mirror is already saved, and no package is selected")
+        return ""
     if not edits:
         return "nothing to write: these packages are already approved"
 
-    # An identical package needs no approval, so it is counted only if there is nothing else.
-    exceptions = [package for package in selected if package.needs_decision]
-    heading = f"Approve {format_count(len(exceptions or selected), 'package')} from {name_sources((mirror,))[0].id}"
-    approval = MirrorApproval(heading, await compare_files(exceptions), exceptions, reason, name_edits(edits))
-    notes = tuple(_list_consequences(reviews, compared, save_source=save_source))
+    approval = await describe_approval(mirror, compared, rules, name_edits(edits), compare_files)
+    notes = (_describe_additions(reviews, selected), *list_consequences(reviews, compared, rules))
     if not await _confirm_edits(screen, approval, reviews, edits, notes):
         return ""
-    await screen.lockwarden.writer.save("the approval of the mirror's packages", edits, _find_first_hash(exceptions))
+    first_hash = _find_first_hash(approval)
+    await screen.lockwarden.writer.save("the approval of the mirror's packages", edits, first_hash)
     return f"wrote {name_edits(edits)}"
 
 
-def _find_first_hash(packages: Sequence[MirrorPackage]) -> ApprovedHash | None:
+async def prepare_rules(
+    setup: ReviewSetup, mirror: SourceSpec, compared: MirrorReview, ask_reason: AskReason, *, save_source: bool
+) -> RuleEdits | None:
+    """Return None if the user does not give the reason."""
+    draft, approvals, policies = None, [], []
+    if mismatches := [package for package in compared.selection if package.needs_record]:
+        draft = await ask_reason(mismatches)
+        if draft is None:
+            return None
+        approvals = await asyncio.to_thread(_edit_approvals, setup, mismatches, draft)
+    if save_source:
+        policies = await asyncio.to_thread(_edit_sources, setup.store, mirror, compared)
+    # The mirror may be saved already.
+    return RuleEdits(draft, approvals, [edit for edit in policies if (edit.before or b"") != edit.after])
+
+
+async def describe_approval(
+    mirror: SourceSpec, compared: MirrorReview, rules: RuleEdits, files: str, compare_files: CompareFiles
+) -> MirrorApproval:
+    # An identical package needs no approval, so it is counted only if there is nothing else.
+    selected = compared.selection
+    exceptions = [package for package in selected if package.needs_decision or package.denial]
+    name = name_sources((mirror,))[0].id
+    heading = f"Approve {format_count(len(exceptions or selected), 'package')} from {name}"
+    if not selected:
+        heading = f"Save {name} without approving any package"
+    # The preview describes the selection that is written, even if the user changes it while the files are compared.
+    compared = replace(compared, diffs=(await compare_files(exceptions)).diffs)
+    review, _ = compared.packages[0].uses[0]
+    return MirrorApproval(heading, compared, exceptions, rules.describe_reason(review.context.today), files)
+
+
+def _find_first_hash(approval: MirrorApproval) -> ApprovedHash | None:
+    packages = [package for package in approval.mismatches if not package.only_renews]
     if not packages:
         return None
     package = packages[0]
     lock_files = tuple(Path(review.lock_file.path) for review, _ in package.uses)
-    return ApprovedHash(lock_files, package.provider.address, min(package.required_hashes))
+    is_partial = bool(approval.review.left_out)
+    return ApprovedHash(lock_files, package.provider.address, min(package.required_hashes), is_partial)
 
 
 async def _confirm_edits(
@@ -128,31 +182,15 @@ async def _confirm_edits(
             proposed.append(ProposedFile(review.lock_file, edit.after, review))
 
     preview = await asyncio.to_thread(build_preview, proposed, app.files, app.setup.second_reader)
-    preview = preview._replace(diffs=list(map(_mark_unconfirmed_additions, preview.diffs)))
     rule_edits = diff_with_names(edit for edit in edits if not edit.is_lock_file)
     dialog = MirrorPreviewScreen(approval, preview, diff_edits(edits), notes=notes, rule_edits=rule_edits)
     return await screen.app.push_screen_wait(dialog)
-
-
-def _mark_unconfirmed_additions(diff: EntryDiff) -> EntryDiff:
-    """The comparison does not search the origin's other packages for a mismatch. It must not read as "not checked"."""
-    rows = []
-    for row in diff.rows:
-        if row.sign is Sign.ADDED and row.result is HashResult.UNCHECKED:
-            rows.append(row._replace(result=HashResult.UNCONFIRMED))
-        else:
-            rows.append(row)
-    return replace(diff, rows=tuple(rows))
 
 
 def _would_fail(package: MirrorPackage) -> bool:
     is_mismatch = package.status in {MirrorStatus.DIFFERENT, MirrorStatus.REPACKAGED, MirrorStatus.REJECTED}
     is_locked_own_build = package.status is MirrorStatus.MIRROR_ONLY and package.locked
     return (is_mismatch or is_locked_own_build) and not package.approved
-
-
-def _needs_record(package: MirrorPackage) -> bool:
-    return package.status.needs_reason and not package.approved
 
 
 def _group_by_lock_file(packages: Iterable[MirrorPackage]) -> _PackagesByFile:
@@ -190,35 +228,62 @@ def _edit_approvals(setup: ReviewSetup, packages: Sequence[MirrorPackage], draft
     return edits
 
 
-def _add_source(
-    mirror: SourceSpec, by_file: _PackagesByFile, policy: Policy, path: Path, reviews: Sequence[Review]
-) -> bytes:
-    location, directory = mirror.location, path.parent.resolve()
-    if Path(location).is_relative_to(directory):  # A relative path also works in other clones.
-        location = f"./{Path(location).relative_to(directory).as_posix()}"
-    packages = (package for review in reviews for package in by_file[review.lock_file.path][1])
-    addresses = sorted({str(package.provider.address) for package in packages})
-    return with_sources(policy, [location], map(ProviderPattern.parse, addresses), with_origin=True)
+def _edit_sources(store: ContextStore, mirror: SourceSpec, compared: MirrorReview) -> list[FileEdit]:
+    """Save the mirror in each policy, for the providers of that policy's roots."""
+    by_file = _group_by_lock_file(compared.packages)
+    checks = _select_providers(compared)
+
+    def edit(policy: Policy, path: Path, reviews: Sequence[Review]) -> bytes:
+        own = [package for review in reviews for package in by_file[review.lock_file.path][1]]
+        served = [package.provider.address for package in own if package.on_mirror is not None]
+        providers = {address: checks[address] for address in served}
+        return save_mirror(policy, path.parent.resolve(), mirror.location, providers)
+
+    return edit_policies(store, (review for review, _ in by_file.values()), edit)
 
 
-def _list_consequences(reviews: Sequence[Review], compared: MirrorReview, *, save_source: bool) -> Iterator[str]:
-    packages, selected = compared.packages, compared.selection
+def _select_providers(compared: MirrorReview) -> dict[ProviderAddress, OriginCheck]:
+    return select_saved_providers(compared.packages, compared.selection, compared.proxied_hosts)
+
+
+def _describe_saving(compared: MirrorReview) -> Iterator[str]:
+    providers = _select_providers(compared)
+    yield f"· Saves the mirror in the policy, so `check` queries it for {format_count(len(providers), 'provider')}"
+
+    # Nothing changes for a provider that already has `with_origin`.
+    unset = abbreviate_addresses(package.provider.address for package in compared.packages if _lacks_origin(package))
+    for check, warning in _ORIGIN_WARNINGS.items():
+        if names := [name for address, name in unset.items() if providers.get(address) is check]:
+            yield "▲ " + warning.format(names=summarize_names(names, _MAX_NAMED_PROVIDERS))
+
+
+def _lacks_origin(package: MirrorPackage) -> bool:
+    contexts = (review.context.proposed or review.context for review, _ in package.uses)
+    return not all(context.policy.adds_origin(package.provider.address) for context in contexts)
+
+
+def _describe_additions(reviews: Sequence[Review], selected: Sequence[MirrorPackage]) -> str:
+    if not selected:
+        return "· No lock file changes"
     additions = [review.changes.values() for review in reviews if review.changes]
     added = {hash_ for changes in additions for change in changes for hash_ in change.add}
     target = "the lock file" if len(reviews) == 1 else format_count(len(additions), "lock file")
     if added:
-        yield f"· Adds {format_count(len(added), 'hash', 'hashes')} to {target}"
-    else:
-        yield "· The hashes that `init` needs are already locked"
-    recorded = sum(map(_needs_record, selected))
+        return f"· Adds {format_count(len(added), 'hash', 'hashes')} to {target}"
+    if any(package.only_renews for package in selected):
+        return "· Renews the approvals for the same hashes. No lock file changes"
+    return "· The hashes that `init` needs are already locked"
+
+
+def list_consequences(reviews: Sequence[Review], compared: MirrorReview, rules: RuleEdits) -> Iterator[str]:
+    packages, selected = compared.packages, compared.selection
+    recorded, save_source = bool(rules.approvals), bool(rules.policies)
     if save_source:
-        yield "· Saves the mirror in the policy, so that `check` compares it with the origin"
-    if left := [package for package in packages if _would_fail(package) and not compared.is_selected(package)]:
-        names = summarize_names((f"{format_release(package)} ({format_platforms(package)})" for package in left), 2)
-        yield (
-            f"▲ Leaves {format_count(len(left), 'mismatched package')} unapproved: {names}. "
-            "`check` and your commit may fail until the mirror serves the origin's"
-        )
+        yield from _describe_saving(compared)
+    if any(map(_would_fail, compared.left_out)):
+        yield "▲ `check` and your commit may fail because of the packages that are left out"
+    if any(package.denial for package in selected):
+        yield "▲ `check` fails for a denied release, even with an approval"
     if not compared.is_complete:
         yield "▲ The mirror's other packages had not been compared when you made this selection"
     gaps = [
@@ -234,7 +299,11 @@ def _list_consequences(reviews: Sequence[Review], compared: MirrorReview, *, sav
         for review, _ in package.uses
         for requirement in review.context.policy.requirements_for(package.provider.address)
     )
-    if recorded and (needs_signature or any(review.context.rules.editable_approvals.serial for review in reviews)):
+    will_be_signed = needs_signature or any(review.context.rules.editable_approvals.serial for review in reviews)
+    if recorded and will_be_signed:
         yield "▲ Sign the approvals afterwards with the `approve-sign` command"
-    if recorded or (save_source and any(review.context.has_base for review in reviews)):
+    only_renews = not compared.is_upgrade and all(package.only_renews for package in selected if package.needs_record)
+    if recorded and only_renews:
+        yield "▲ CI uses the base's approvals, so merge the renewal promptly"
+    elif recorded or (save_source and any(review.context.has_base for review in reviews)):
         yield "▲ CI uses the base's policy and approvals. Merge them before the lock files"

@@ -40,6 +40,8 @@ _HEADERS: Final = {
 }
 
 _PLATFORM: Final = Column(ColumnName.PLATFORM, 13)
+_KEY_ID_VIA_ZH: Final = Column(ColumnName.SIGNED_BY, 23)
+"""Has room for a whole key ID in the row of an h1 too."""
 _KEY_ID: Final = Column(ColumnName.SIGNED_BY, 17)
 _SHORT_KEY_ID: Final = Column(ColumnName.SIGNED_BY, 10)
 _FLAGS: Final = (Column(ColumnName.REGISTRY, 6), Column(ColumnName.LOCAL, 9))
@@ -51,6 +53,7 @@ _READABLE_HASH_WIDTH: Final = 24
 _MAX_HASH_WIDTH: Final = 67
 
 _LAYOUTS: Final = (
+    (Column(ColumnName.HASH, 12), _PLATFORM, _KEY_ID_VIA_ZH, *_SHORT_FLAGS, _NOTE),
     (Column(ColumnName.HASH, 11), _PLATFORM, _KEY_ID, *_FLAGS, _NOTE),
     (Column(ColumnName.HASH, 10), _PLATFORM, _KEY_ID, *_FLAGS, _SHORT_NOTE),
     (Column(ColumnName.HASH, 7), Column(ColumnName.PLATFORM, 11), _SHORT_KEY_ID, *_SHORT_FLAGS, _SHORT_NOTE),

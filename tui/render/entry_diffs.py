@@ -19,7 +19,7 @@ from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.root_names import name_root
 from lockwarden.tui.render.styles import ATTENTION, get_result_indicator
-from lockwarden.tui.render.text import render_plain, shorten_hash
+from lockwarden.tui.render.text import join_spaced, render_plain, shorten_hash
 from lockwarden.tui.state.entry_diffs import DiffRow, EntryDiff
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.session import Session
@@ -81,6 +81,22 @@ def render_proposed_diffs(
         yield from _render_rows(diff.rows, width, is_unfolded=is_unfolded)
 
 
+def render_inline_diffs(
+    diffs: Sequence[EntryDiff], width: int, max_lines: int, *, with_context: bool
+) -> tuple[Content, ...]:
+    """Render one entry's diffs for the space below its hashes, or nothing if they need more than `max_lines`."""
+    lines = []
+    for diff in diffs:
+        title = Content.styled("Diff", _HEADING) + render_plain(f" since {diff.base} ", QUIET)
+        lines.append((title + Content.styled("─" * width, "$border-blurred")).truncate(width))
+        rows = [row for row in diff.rows if with_context or row.sign is not Sign.SAME]
+        for line in _render_rows(rows, width, is_unfolded=False, is_below_table=True):
+            if len(lines) >= max_lines:
+                return ()
+            lines.append(line)
+    return tuple(lines)
+
+
 def render_edit(edit: EditedFile, width: int) -> Iterator[Content]:
     """Render the plain diff of a deleted lock file, a policy, an approvals file or a module lock."""
     title = render_plain(edit.path, "bold") + render_plain(f", since {edit.base}", QUIET)
@@ -108,7 +124,9 @@ def _render_title(overview: Overview, diff: EntryDiff, width: int) -> Iterator[C
     return wrap_hanging(Content.styled(f"{indicator.glyph} ", indicator.style), title, width)
 
 
-def _render_rows(rows: Sequence[DiffRow], width: int, *, is_unfolded: bool) -> Iterator[Content]:
+def _render_rows(
+    rows: Sequence[DiffRow], width: int, *, is_unfolded: bool, is_below_table: bool = False
+) -> Iterator[Content]:
     for _, same_kind in groupby(rows, key=lambda row: (row.sign, row.is_foldable, row.result, row.old_version)):
         run = list(same_kind)
         if run[0].is_foldable and len(run) >= _MIN_FOLDED and not is_unfolded:
@@ -118,7 +136,7 @@ def _render_rows(rows: Sequence[DiffRow], width: int, *, is_unfolded: bool) -> I
             )
         else:
             for row in run:
-                yield from _render_row(row, width)
+                yield from _render_row(row, width, is_below_table=is_below_table)
 
 
 def _describe_run(row: DiffRow) -> str:
@@ -144,7 +162,7 @@ def _is_problem(result: HashResult) -> bool:
     return result.attention is not None and result.attention.is_problem
 
 
-def _render_row(row: DiffRow, width: int) -> Iterator[Content]:
+def _render_row(row: DiffRow, width: int, *, is_below_table: bool = False) -> Iterator[Content]:
     gutter = _render_gutter(row)
     text_style = _SIGN_STYLES.get(row.sign, QUIET)
     note, note_style = "", QUIET
@@ -159,15 +177,18 @@ def _render_row(row: DiffRow, width: int) -> Iterator[Content]:
     if not note:
         return wrap_hanging(gutter, render_plain(row.text, text_style), width)
 
+    note_width = max(_NOTE_WIDTH, len(note) + 2)
+    # The table has the result and the platform of each locked hash, which leaves more room for the hash here.
+    if is_below_table and row.sign is not Sign.REMOVED:
+        note, note_width = "", 0
+
     # Shorten a line only if it has nothing but a hash, because anything else could hide a change.
     text = row.text
     if text.count('"') == 2 and text.lstrip().startswith('"') and text.rstrip(",␍ ").endswith('"'):
         indent = text[: len(text) - len(text.lstrip())]
-        available = width - gutter.cell_length - len(indent) - max(_NOTE_WIDTH, len(note) + 2)
+        available = width - gutter.cell_length - len(indent) - note_width
         text = indent + shorten_hash(text.lstrip(), max(_MIN_HASH_WIDTH, available))
-    return wrap_hanging(
-        gutter, Content("  ").join((render_plain(text, text_style), render_plain(note, note_style))), width
-    )
+    return wrap_hanging(gutter, join_spaced(render_plain(text, text_style), render_plain(note, note_style)), width)
 
 
 def render_unsaved_edits(sessions: Mapping[Path, Session], width: int) -> Iterator[Content]:

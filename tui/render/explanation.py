@@ -1,13 +1,15 @@
 """Render the top of the detail pane: what is wrong, why it matters, and the key that solves it."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from msgspec import Struct
+from msgspec.structs import replace
 from textual.content import Content
 
-from lockwarden.core.reports.model.concerns import Concern, list_phrases
-from lockwarden.core.values import Severity
+from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import format_sentence, wrap_hanging
 from lockwarden.tui.render.styles import ATTENTION, SEVERITIES, STYLES, ColorRole, Indicator
@@ -41,6 +43,34 @@ class Situation(Struct, frozen=True, kw_only=True):
     """Whether the selected lock file is deleted, and the base has it."""
     activity: str = ""
     """Work other than the audit that the user is waiting for."""
+
+
+def _is_approved_mismatch(concern: Concern) -> bool:
+    """Every other mismatch is an error, has a remedy, or would fail under other rules."""
+    is_settled = concern.attention is Attention.WARNING and not concern.hint and not concern.consequence
+    return concern.code is ProblemCode.OTHER_BYTES and is_settled
+
+
+def fold_mismatches(steps: Mapping[Concern, str]) -> dict[Concern, str]:
+    """State a mirror's mismatch once, and not for each platform. `steps` has the next step for each problem."""
+    groups: dict[object, list[Concern]] = {}
+    for concern in steps:
+        if concern.code is ProblemCode.OTHER_BYTES:
+            groups.setdefault((concern.attention, concern.phrase, concern.consequence), []).append(concern)
+        else:
+            groups[concern] = [concern]
+
+    folded = {}
+    for first, *others in groups.values():
+        sentence, step = first.sentence, steps[first]
+        if _is_approved_mismatch(first):
+            # The line below the table says who approved the selected hash, and why.
+            sentence = f"{first.phrase} for {format_count(1 + len(others), 'package')}"
+            step = expand_keys("press ⟨about⟩ for details")
+        elif others:
+            sentence += f". Also affects {format_count(len(others), 'other package')}"
+        folded[replace(first, sentence=sentence)] = step
+    return folded
 
 
 def render_concerns(concerns: Sequence[Concern], steps: Sequence[str], width: int, max_lines: int) -> list[Content]:

@@ -3,6 +3,7 @@
 import sys
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
+from enum import Enum, auto
 from typing import Final, NamedTuple
 
 from textual.content import Content
@@ -25,6 +26,7 @@ from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.signers.trusted_keys import KeyKind, get_key_standing
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.candidate_versions import rank_release
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.links import render_link
 from lockwarden.tui.render.prose import QUIET, format_sentence, wrap_hanging
@@ -59,15 +61,25 @@ _SHOWN_AS_FACTS: Final = frozenset(
 )
 
 
+class Place(Enum):
+    """Another part of the review screen that can state a fact."""
+
+    RELEASE_ROW = auto()
+    DIFF = auto()
+    HASH_TABLE = auto()
+
+
 class Fact(NamedTuple):
     label: str
     value: Content
+    also_in: tuple[Place, ...] = ()
+    """The review screen leaves the fact out while it shows one of these."""
 
 
 def render_facts(facts: Iterable[Fact], width: int, max_lines: int = sys.maxsize) -> list[Content]:
     """Render each fact that still fits in full."""
     lines: list[Content] = []
-    for label, value in facts:
+    for label, value, _ in facts:
         if len(lines) >= max_lines:
             break
         block = list(wrap_hanging(Content.styled(f"{label:<{_LABEL_WIDTH}}", QUIET), value, width))
@@ -82,7 +94,7 @@ def list_facts(review: Review, entry: RootEntry, upgrade: Upgrade | None) -> Ite
     if provider is None:
         return
     if provider.audit is not None:
-        yield Fact("Hashes", _describe_hashes(provider, entry.summary))
+        yield _count_hashes(provider, entry.summary)
         yield Fact("Signer", render_plain(_describe_signers(review, provider)))
     if upgrade is not None:
         yield _describe_step(upgrade)
@@ -94,7 +106,7 @@ def list_facts(review: Review, entry: RootEntry, upgrade: Upgrade | None) -> Ite
             and change.severity is Severity.NOTE
             and change.kind.code not in _SHOWN_AS_FACTS
         ):
-            yield Fact("Edited", render_plain(change.message))
+            yield Fact("Edited", render_plain(change.message), also_in=(Place.DIFF,))
     if new := len(review.list_suggestions([provider])):
         yield Fact("Not locked", Content(f"{format_count(new, 'verified hash', 'verified hashes')} that you can add"))
     if release := _describe_release(describe_age(provider.audit, review.context.now), upgrade):
@@ -114,7 +126,7 @@ def list_proposed_facts(entry: RootEntry, name: str, edit: str, roots: str) -> I
         return
     if entry.key.edit is Edit.VERSION:
         (group,) = group_entries([entry])
-        label, step = _describe_step(summarize_upgrade(group, index_locked_versions([entry.review.lock_file])))
+        label, step, _ = _describe_step(summarize_upgrade(group, index_locked_versions([entry.review.lock_file])))
         yield Fact(label, join_spaced(render_plain(f"{name} ", "bold") + step, render_plain(edit), place))
     elif entry.key.edit is Edit.ADDED:
         yield Fact("Add", join_spaced(release, render_plain(edit), place))
@@ -147,6 +159,14 @@ def list_notes(review: Review, entry: RootEntry) -> Iterator[Fact]:
     for warning in review.lock_file.warnings:
         if warning.severity is not Severity.NOTE:
             yield Fact("Note", render_plain(format_sentence(str(warning))))
+
+
+def _count_hashes(provider: ProviderReview, summary: EntrySummary) -> Fact:
+    counts, text = summary.counts, _describe_hashes(provider, summary)
+    # The list counts the approved hashes, and the table marks each one.
+    if counts.approved and counts.confirmed + counts.approved == counts.total:
+        return Fact("Hashes", text, also_in=(Place.HASH_TABLE,))
+    return Fact("Hashes", text)
 
 
 def _describe_hashes(provider: ProviderReview, summary: EntrySummary) -> Content:
@@ -211,13 +231,15 @@ def _describe_signers(review: Review, provider: ProviderReview) -> str:
 
 
 def _describe_step(upgrade: Upgrade) -> Fact:
-    label = "Upgrade"
-    if all(old > upgrade.version for old in upgrade.old_versions):
-        label = "Downgrade"
     step = render_plain(f"{', '.join(map(str, upgrade.old_versions))} → {upgrade.version}")
     if upgrade.is_major:
         step += Content.assemble("  ", (MAJOR, MAJOR_STYLE))
-    return Fact(label, step)
+    # A downgrade and a major upgrade are easy to miss in two version numbers, so they are always stated.
+    if all(rank_release(old) > rank_release(upgrade.version) for old in upgrade.old_versions):
+        return Fact("Downgrade", step)
+    if upgrade.is_major:
+        return Fact("Upgrade", step)
+    return Fact("Upgrade", step, also_in=(Place.RELEASE_ROW, Place.DIFF))
 
 
 def _describe_release(age: str, upgrade: Upgrade | None) -> str:
@@ -232,7 +254,7 @@ def _list_constraint_changes(review: Review, provider: ProviderReview) -> Iterat
     previous = (side.get_previous_entry(provider.address) for side in review.context.sides)
     for old in dict.fromkeys(entry.constraints for entry in previous if entry is not None):
         if old != new:
-            yield Fact("Constraint", render_plain(f"{old or 'none'} → {new or 'none'}"))
+            yield Fact("Constraint", render_plain(f"{old or 'none'} → {new or 'none'}"), also_in=(Place.DIFF,))
 
 
 def _list_upgrade_facts(upgrade: Upgrade) -> Iterator[Fact]:

@@ -5,7 +5,7 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.commands.commit_verdict import Answer
+from lockwarden.core.commands.commit_verdict import Answer, CommitVerdict
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import summarize_names
@@ -19,6 +19,10 @@ _MAX_COMMAND_LINES: Final = 4
 _MAX_SHOWN_FILES: Final = 2
 _MAX_PRINTED_FILES: Final = 20
 _CONTINUATION: Final = " \\"
+_STAGING_INTRODUCTIONS: Final = {
+    Answer.UNMERGED: "When none of these files has a conflict left, run:",
+    Answer.PARTLY_STAGED: "To stage the rest, run:",
+}
 
 
 def render_finish(overview: Overview, width: int) -> Iterator[Content]:
@@ -41,9 +45,18 @@ def list_printed_steps(overview: Overview) -> tuple[str, ...]:
     """Return the lines to print after quitting. They must not be wrapped."""
     finish = overview.finish
     if finish is None:
-        return ()
+        return _list_staging_steps(overview.verdict)
     lines = (f"  {' '.join(words)}" for words in finish.commands)
     return *_note_left_out(finish, _MAX_PRINTED_FILES), _introduce(overview), *lines
+
+
+def _list_staging_steps(verdict: CommitVerdict | None) -> tuple[str, ...]:
+    """The result line has the command only for a single file."""
+    if verdict is None or verdict.answer not in _STAGING_INTRODUCTIONS or len(verdict.subjects) == 1:
+        return ()
+    from lockwarden.core.commands.commit_steps import format_git_add  # Not needed for the first screen.
+
+    return _STAGING_INTRODUCTIONS[verdict.answer], f"  {format_git_add(verdict.subjects)}"
 
 
 def _introduce(overview: Overview) -> str:

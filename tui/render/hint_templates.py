@@ -19,6 +19,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ to add {url} as a source",
     Action.ADD_OCI_SOURCE: "press ⟨sources⟩ to add the provider's OCI repository as oci://REGISTRY/REPOSITORY",
     Action.ADD_ORIGIN: "press ⟨with origin⟩ to check the origin registry too",
+    Action.ADD_OWN_MIRROR: "press ⟨sources⟩ to add the mirror that has your build of version {version}, and try again",
     Action.ADD_SOURCE: "press ⟨sources⟩ to add a source to check against, such as `direct` (the origin registry)",
     Action.ADD_TO_MIRROR: "add the package to the mirror",
     Action.ALLOW_HTTP: (
@@ -27,11 +28,13 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ALLOW_REMOVAL: "restart with `--allow-removal {provider}`",
     Action.ALLOW_TOKEN_HOST: "to send the credentials to {host}, restart with `--token-host {host}`",
     Action.APPROVE_AND_SIGN: "approve the hashes, then sign the approvals with `lockwarden approve-sign`",
+    Action.APPROVE_VERSION: "press ⟨approve package⟩ to review and approve the mirror's packages of version {version}",
     Action.CHECK_OTHER_CLIENT: (
         "if you now use {client_name}, restart with `--client {client}` and review again. Terraform and "
         "OpenTofu differ in how they check signatures and resolve hashicorp/* providers"
     ),
     Action.CHECK_PLATFORM: "press ⟨sources⟩ to add {platform} to the check",
+    Action.DENY_VERSION: "press ⟨deny version⟩ to deny {version} first, so that no upgrade returns to it",
     Action.DIFF_MODULE: (
         "press ⟨module diff⟩ to review the module's changes. If they are expected, a maintainer must merge "
         "despite the failing CI check"
@@ -78,6 +81,8 @@ TEMPLATES: Final[Mapping[Action, str]] = {
         ".lockwarden/modules.hcl"
     ),
     Action.RELOCK_MODULE: "press ⟨accept module⟩ to lock the module in its current state",
+    Action.RENEW_HASH: "select the approved hash in the Hashes tab, and press ⟨record⟩ to renew its approval",
+    Action.RENEW_PACKAGE: "press ⟨approve package⟩ to renew the approval",
     Action.REPAIR_MODULE_LOCK: (
         "remove this `module` block from the module lock file, then press ⟨accept module⟩ to lock the module again"
     ),

@@ -37,6 +37,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "versions": ("review.versions", "u"),
         "restore": ("review.restore", "U"),
         "deny key": ("keys.deny", "X"),
+        "deny version": ("review.deny", "X"),
         "record": ("review.record", "R"),
         "next": ("review.finding", "n"),
         "modules": ("review.modules", "M"),
@@ -84,7 +85,7 @@ _WAYS_TO_SCREENS: Final = {
     "modules": "open the list of modules",
     "resolving": "open the merge conflict",
 }
-_NEED_SUBJECT: Final = frozenset({Action.PIN_KEY, Action.UPGRADE})
+_NEED_SUBJECT: Final = frozenset({Action.DENY_VERSION, Action.PIN_KEY, Action.UPGRADE})
 """On another screen, the same key could act on another signing key or version."""
 
 

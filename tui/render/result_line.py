@@ -1,9 +1,10 @@
 """The result in the header, which is also printed on quitting."""
 
 from lockwarden.core.commands.commit_verdict import Answer, CommitVerdict
-from lockwarden.core.reports.model.concerns import Attention, list_phrases
+from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
 from lockwarden.core.reports.model.summary import Summary
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.shell_words import quote_word
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.sections import Section
 
@@ -24,13 +25,18 @@ def describe_older_problems(overview: Overview) -> str:
     """Return the text that follows a favourable verdict, such as ", 1 older problem"."""
     if not overview.can_commit:
         return ""
-    problems = overview.summarize_section(Section.OTHER).problems
+    problems = _list_older_problems(overview)
     if not problems:
         return ""
     # An outage is no problem of an earlier commit.
-    if any(problem.concern.attention is Attention.INCOMPLETE for problem in problems):
+    if any(problem.attention is Attention.INCOMPLETE for problem in problems):
         return f", {format_count(len(problems), 'other problem')}"
     return f", {format_count(len(problems), 'older problem')}"
+
+
+def _list_older_problems(overview: Overview) -> list[Concern]:
+    concerns = (problem.concern for problem in overview.summarize_section(Section.OTHER).problems)
+    return [concern for concern in concerns if not concern.is_approved]
 
 
 def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
@@ -46,6 +52,8 @@ def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
         if overview.finish is None or not overview.finish.is_solved:
             return _state_objection(verdict)
         label = "All solved"
+        if _list_older_problems(overview):
+            label = "Change solved"
     elif verdict is not None:
         label = "Ready to commit"
         if overview.unstaged_roots:
@@ -85,11 +93,12 @@ def _state_objection(verdict: CommitVerdict) -> tuple[str, ...]:
         case Answer.OTHER_CLIENT:
             return "Cannot tell: the hook uses the client that HEAD names", "Cannot tell: client changed"
         case Answer.UNSTAGED_ERROR:
-            return f"Do not stage yet: {subject}", "Do not stage yet"
+            return _state_rejection("Do not stage yet", subject, verdict.mismatch)
         case Answer.UNMERGED:
-            return f"Finish the merge: git add {subject}", "Finish the merge with git add"
+            return f"Finish the merge: {_ask_to_add(verdict.subjects)}", "Finish the merge with git add"
         case Answer.PARTLY_STAGED:
-            return f"Partly staged: git add {subject}", f"Partly staged: {format_count(count, 'file')} to add"
+            files = format_count(count, "file")
+            return f"Partly staged: {_ask_to_add(verdict.subjects)}", f"Partly staged: {files} to add"
         case Answer.PARTLY_REVIEWED:
             roots = format_count(count, "other root")
             return (
@@ -98,7 +107,20 @@ def _state_objection(verdict: CommitVerdict) -> tuple[str, ...]:
                 f"Not reviewed: {roots}",
             )
         case _:
-            return f"Cannot commit: {subject}", "Cannot commit"
+            return _state_rejection("Cannot commit", subject, verdict.mismatch)
+
+
+def _state_rejection(label: str, problem: str, mismatch: str) -> tuple[str, ...]:
+    if not mismatch:
+        return f"{label}: {problem}", label
+    return f"{label}: {problem} ({mismatch})", f"{label}: mismatch in {mismatch}", f"{label}: package mismatch", label
+
+
+def _ask_to_add(paths: tuple[str, ...]) -> str:
+    """A shortened list must not look like a command. The whole command is printed on quitting."""
+    if len(paths) == 1:
+        return f"git add {quote_word(paths[0])}"
+    return f"add {summarize_names(paths, 1)}"
 
 
 def _describe_other_problems(summary: Summary) -> tuple[str, ...]:

@@ -112,7 +112,9 @@ def explain_disabled(action: str, view: View, setup: ReviewSetup) -> str:
             return ""
 
 
-def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fix: bool) -> list[str]:
+def order_footer(
+    view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fix: bool, key_actions: Sequence[str] = ()
+) -> list[str]:
     """Return the footer's actions, starting with what there is to do. The tabs show their own keys."""
     state = view.state
     is_in_tab = state.pane is Pane.DETAIL and state.tab is not Tab.HASHES
@@ -121,7 +123,7 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
         return not explain_disabled(action, view, setup)
 
     offered = {
-        "copy": state.tab is Tab.KEY,
+        "copy": state.tab is Tab.KEY and "copy" in key_actions,
         "resolve": is_enabled("resolve"),
         "open_roots": is_enabled("open_roots"),
         "write": is_enabled("write"),
@@ -131,19 +133,20 @@ def order_footer(view: View, setup: ReviewSetup, shown: Sequence[str], *, can_fi
         "finding(1)": is_enabled("finding"),
         "decide": is_enabled("decide"),
         "accept": is_enabled("accept"),
-        "builds": is_enabled("builds"),
-        "browse": view.upgrade is not None and bool(view.upgrade.release_notes) and not state.is_hash_focused,
         "open": state.pane is Pane.LIST and view.row is not None and view.row.is_foldable,
         "record": state.is_hash_focused and is_enabled("record"),
         "detail": state.is_hash_focused,
         "screen.detail": is_in_tab and state.tab is Tab.DIFF,
+        "ask_again": True,
+        "builds": is_enabled("builds"),
+        "browse": view.upgrade is not None and bool(view.upgrade.release_notes) and not state.is_hash_focused,
     }
     if is_in_tab and state.tab is Tab.KEY:
         next_steps = [action for action in ("undo", "fix") if offered[action] and view.files.history]
-        return [*next_steps, "close", "copy", "unpin", "deny_key", "export", "finding(1)", "app.help", "leave"]
+        return [*next_steps, "close", *key_actions, "finding(1)", "app.help", "leave"]
     actions = [action for action, is_offered in offered.items() if is_offered]
     actions += filter(is_enabled, ("versions", "deny"))
-    actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "ask_again", "modules"]
+    actions += ["sources", "filter", *(["files"] if view.files.has_multiple else []), "base", "modules"]
     actions = _put_retry_first(actions, view)
     if is_in_tab:
         return ["back", *actions, "help", "leave"]

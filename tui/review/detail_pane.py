@@ -17,6 +17,7 @@ from lockwarden.tui.keys.tab import KeyList, KeyTab
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.text import shorten_middle
 from lockwarden.tui.review.hash_table import HashTable
+from lockwarden.tui.review.pane_content import PaneContent
 from lockwarden.tui.state.review_state import Tab
 from lockwarden.tui.widgets.painting import FrameMixin
 from lockwarden.tui.widgets.prose_view import Prose, ProseView
@@ -72,6 +73,7 @@ class DetailPane(FrameMixin, Vertical):
     explanation = query_one("#explanation", ProseView)
     table = query_one(HashTable)
     reason = query_one("#reason", ProseView)
+    inline_diff = query_one("#inline-diff", ProseView)
     text = query_one("#text-tab", TextTab)
     diff = query_one("#diff-tab", TextTab)
     """Separate from `text`, so that a long diff is not rendered again after a look at another tab."""
@@ -86,6 +88,7 @@ class DetailPane(FrameMixin, Vertical):
         yield ProseView(id="explanation")
         yield HashTable(self._columns)
         yield ProseView(id="reason")
+        yield ProseView(id="inline-diff")
         yield TextTab(id="text-tab")
         yield TextTab(id="diff-tab")
         yield KeyTab()
@@ -94,6 +97,14 @@ class DetailPane(FrameMixin, Vertical):
         """Show one of `table`, `text`, `diff` and `keys`."""
         for widget in (self.table, self.text, self.diff, self.keys):
             widget.display = widget is body
+
+    def show_inline_diff(self, content: PaneContent) -> None:
+        """Put the diff directly below the hashes. Without a diff, the table fills the pane."""
+        if not content.diff:
+            self.table.limit_height(None)
+            return
+        self.inline_diff.show(lambda _: content.diff)
+        self.table.limit_height(self.table.virtual_size.height)
 
     def follow_focus(self, focused: Widget | None) -> None:
         """Highlight the border. With `:focus-within`, each change of tab would restyle all tabs."""

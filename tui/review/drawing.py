@@ -1,38 +1,33 @@
 """Update the review screen's widgets from the results and the view state."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from functools import partial
-from itertools import islice
-from pathlib import Path
 from typing import Final
 
 from textual.content import Content
 from textual.screen import Screen
 from textual.widgets import Static
 
-from lockwarden.core.reports.model.concerns import Attention
-from lockwarden.core.reports.model.entry_concerns import KEY_CODES
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
-from lockwarden.tui.render import explanation
 from lockwarden.tui.render.entry_diffs import render_diffs, render_edit, render_unsaved_edits
 from lockwarden.tui.render.explanation import Situation
-from lockwarden.tui.render.facts import Fact, list_facts, list_notes, render_facts
-from lockwarden.tui.render.hints import expand_keys
+from lockwarden.tui.render.hints import expand_keys, use_keys_of
 from lockwarden.tui.render.platforms import render_platforms
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.reasons import render_main_reason
 from lockwarden.tui.render.review import render_banner, render_placeholder
-from lockwarden.tui.render.root_names import RootNames, name_root
+from lockwarden.tui.render.root_names import RootNames
 from lockwarden.tui.render.rule_review import render_rule_problems
-from lockwarden.tui.render.styles import ATTENTION, REMOVED, UNWRITTEN
+from lockwarden.tui.render.styles import UNWRITTEN
 from lockwarden.tui.render.text import join_spaced, render_plain, shorten_middle
 from lockwarden.tui.review.detail_pane import DetailPane
 from lockwarden.tui.review.hash_table import add_early_facts, build_hash_lines
 from lockwarden.tui.review.header import Header, build_headline
+from lockwarden.tui.review.pane_content import PaneContent, lay_out_pane, measure_essentials
 from lockwarden.tui.review.review_list import ReviewList
 from lockwarden.tui.review.steps import choose_steps
 from lockwarden.tui.screens.review_app import get_review_app
@@ -41,22 +36,21 @@ from lockwarden.tui.state.early_facts import EarlyRows, add_mirror_download
 from lockwarden.tui.state.entry_diffs import list_entry_diffs
 from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.filters import explain_unmatched_value
-from lockwarden.tui.state.listing import Row, RowKind
+from lockwarden.tui.state.listing import Row
 from lockwarden.tui.state.review_state import Pane, Tab
-from lockwarden.tui.state.sections import Section
 from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.drawing import update_if_changed
 from lockwarden.tui.widgets.filter_line import FilterLine
 from lockwarden.tui.widgets.titles import retitle
 
-_MAX_NAMED_ROOTS: Final = 3
-_MIN_EXPLANATION_LINES: Final = 4
-_MIN_TAB_LINES: Final = 3
-"""The hash table's header and its first two hashes."""
-_TABLE_LINES: Final = 5
-"""Facts leave room for a blank line, the table's header and three hashes."""
-_FOCUSED_TABLE_LINES: Final = 12
-_MIN_FACT_LINES: Final = 2
+_MIN_PANE_LINES: Final = 11
+"""Enough for most problems and six hashes, so that the list rarely changes its height as the cursor moves."""
+_MIN_LIST_HEIGHT: Final = 4
+_SHORT_LIST_HEIGHT: Final = 5
+_TEXT_MARGIN: Final = 4
+"""The pane's border and the padding of its text."""
+_TITLE_SEPARATOR: Final = Content(" ── ")
+_MAX_CACHED_PANES: Final = 200
 _MIN_HEIGHT_FOR_BOTH: Final = 30
 """On a shorter terminal, the list shrinks while the hash table has the focus."""
 
@@ -66,6 +60,8 @@ class ReviewRenderer:
         self._screen = screen
         self._root_names = RootNames(())
         self._early_rows = EarlyRows()
+        self._cached_listing: object = None
+        self._contents: dict[object, PaneContent] = {}
 
     def draw(self, view: View, situation: Situation) -> None:
         self._draw_frame(view, situation)
@@ -76,10 +72,41 @@ class ReviewRenderer:
         pane.set_titles(partial(self._name_selection, view), view.state.tab, _describe_selection(view))
         has_placeholder = view.session.placeholder is not None and view.row is not None
         pane.explanation.display = view.row is not None and not has_placeholder
-        pane_height = pane.size.height or self._screen.app.size.height // 2
-        limit = max(_MIN_EXPLANATION_LINES, pane_height - _MIN_TAB_LINES)
-        pane.explanation.show(lambda width: _cut(_render_explanation(view, situation, width, pane_height), limit))
-        self._draw_tab(pane, view)
+        with use_keys_of(self._screen):
+            self._limit_list_height(pane, view, situation)
+            content = self._lay_out_pane(pane, view, situation)
+        pane.explanation.show(lambda _: content.explanation)
+        self._draw_tab(pane, view, content)
+
+    def _limit_list_height(self, pane: DetailPane, view: View, situation: Situation) -> None:
+        """Above the pane, the list gets only the lines that the problem and the first hashes leave."""
+        review_list, terminal = self._screen.query_one(ReviewList), self._screen.app.size
+        if self._screen.has_class("-beside"):
+            review_list.limit_height(None)
+            return
+        total = self._screen.query_one("#panes").size.height or terminal.height
+        needed = max(_MIN_PANE_LINES, measure_essentials(view, situation, terminal.width - _TEXT_MARGIN))
+        limit = min(total // 2, total - needed - pane.gutter.height)
+        needs_room = view.state.tab is not Tab.HASHES or terminal.height < _MIN_HEIGHT_FOR_BOTH
+        if view.state.pane is Pane.DETAIL and needs_room:
+            limit = min(limit, _SHORT_LIST_HEIGHT)
+        review_list.limit_height(max(_MIN_LIST_HEIGHT, limit))
+
+    def _lay_out_pane(self, pane: DetailPane, view: View, situation: Situation) -> PaneContent:
+        terminal, state = self._screen.app.size, view.state
+        width = max(1, (pane.outer_size.width or terminal.width) - _TEXT_MARGIN)
+        height = pane.size.height or terminal.height // 2
+        # Progress and the keys in a hint can change without a new listing.
+        if view.provider is None or view.provider.is_pending:
+            return lay_out_pane(view, situation, width, height)
+        steps = tuple(step.text for step in choose_steps(view, situation).values())
+
+        if self._cached_listing is not view.listing or len(self._contents) > _MAX_CACHED_PANES:
+            self._cached_listing, self._contents = view.listing, {}
+        key = (state.row, state.root, state.provider, state.tab, state.pane, steps, width, height)
+        if key not in self._contents:
+            self._contents[key] = lay_out_pane(view, situation, width, height)
+        return self._contents[key]
 
     def _draw_frame(self, view: View, situation: Situation) -> None:
         setup, state = get_review_app(self._screen).setup, view.state
@@ -90,9 +117,6 @@ class ReviewRenderer:
         content = render_banner(view, situation.activity, self._screen.app.size.width - banner.gutter.width)
         update_if_changed(banner, content)
         banner.display = bool(content)
-        needs_room = state.tab is not Tab.HASHES or self._screen.app.size.height < _MIN_HEIGHT_FOR_BOTH
-        is_stacked = not self._screen.has_class("-beside")
-        self._screen.query_one(ReviewList).set_class(is_stacked and state.pane is Pane.DETAIL and needs_room, "-short")
 
         problem = state.filter.problem
         if state.filter.active and not view.listing.rows and not problem:
@@ -103,14 +127,20 @@ class ReviewRenderer:
 
     def draw_list_titles(self, view: View) -> None:
         review_list = self._screen.query_one(ReviewList)
-        notes = []
+        titles = [Content("Review by root" if view.state.options.by_root else "Review")]
         if unsaved := view.overview.unsaved:
-            notes.append(Content.styled(f"{UNWRITTEN.glyph} {format_count(unsaved, 'unsaved edit')}", UNWRITTEN.style))
+            titles.append(Content.styled(f"{UNWRITTEN.glyph} {format_count(unsaved, 'unsaved edit')}", UNWRITTEN.style))
+        notes = []
         for count, place in zip(review_list.count_hidden_problems(), ("above", "below"), strict=True):
             if count:
                 notes.append(Content.styled(f"{format_count(count, 'problem')} {place}", "$text-warning"))
-        title = "Review by root" if view.state.options.by_root else "Review"
-        retitle(review_list, Content(title), join_spaced(*notes))
+        # Above the pane, the list has no bottom border.
+        if not self._screen.has_class("-beside"):
+            titles, notes = titles + notes, []
+        title = _TITLE_SEPARATOR.join(titles)
+        if len(titles) > 1 and title.cell_length > review_list.size.width - _TEXT_MARGIN:
+            title = join_spaced(*titles[1:])  # The counts say more than the name.
+        retitle(review_list, title, join_spaced(*notes))
 
     def _name_selection(self, view: View, width: int) -> str:
         if view.row is None or view.overview.roots[view.files.current].is_stopped:
@@ -123,18 +153,23 @@ class ReviewRenderer:
             return ""
         return shorten_middle(view.overview.name_provider(view.entry.key.address), width)
 
-    def _draw_tab(self, pane: DetailPane, view: View) -> None:
+    def _draw_tab(self, pane: DetailPane, view: View, content: PaneContent) -> None:
         state, review, provider = view.state, view.review, view.provider
         hash_row = None if review is None else transitions.get_selected_row(state, review)
         pane.reason.display = state.is_hash_focused and hash_row is not None
+        pane.inline_diff.display = bool(content.diff) and provider is not None
         if state.tab is Tab.KEY:
             pane.show_body(pane.keys)
-            pane.keys.show(view.files, review, provider)
+            pane.keys.show(view)
         elif state.tab is Tab.HASHES and review is not None and provider is not None:
             pane.show_body(pane.table)
             self._draw_hashes(pane, view, review, provider)
+            pane.show_inline_diff(content)
             if hash_row is not None and state.is_hash_focused:
                 pane.reason.show(lambda width: tuple(render_main_reason(provider, hash_row, width)))
+        elif content.diff:  # A removed provider has no hashes, so its diff takes their place.
+            pane.show_body(pane.text)
+            pane.text.show((state.row, state.root, state.provider), (content,), lambda _: content.diff)
         else:
             body = pane.diff if state.tab is Tab.DIFF else pane.text
             pane.show_body(body)
@@ -154,14 +189,6 @@ class ReviewRenderer:
         pane.table.show(lines, state.hash, compared=review.context.change.can_compare)
 
 
-def _cut(lines: Iterable[Content], limit: int) -> tuple[Content, ...]:
-    """Keep a long message from pushing the tab out of the pane."""
-    rendered = tuple(lines)
-    if len(rendered) <= limit:
-        return rendered
-    return (*rendered[: limit - 1], Content.styled(expand_keys("  … press ⟨about⟩ for the rest"), QUIET))
-
-
 def _describe_selection(view: View) -> str:
     """Name the release in the pane, and count its hashes."""
     entry, provider, review = view.entry, view.provider, view.review
@@ -176,77 +203,6 @@ def _describe_selection(view: View) -> str:
         shown = len(transitions.get_visible_rows(view.state, provider))
         return f"{release}, {shown} of {format_count(len(provider.rows), 'hash', 'hashes')} shown"
     return f"{release}, {format_count(entry.summary.counts.total, 'locked hash', 'locked hashes')}"
-
-
-def _render_explanation(view: View, situation: Situation, width: int, pane_height: int) -> list[Content]:
-    """Render the problems as sentences, and then as many facts as leave room for the hash table."""
-    provider, concerns = view.provider, view.concerns
-    if view.state.tab is Tab.KEY:
-        concerns = tuple(sorted(concerns, key=lambda concern: concern.code not in KEY_CODES))
-    chosen = choose_steps(view, situation)
-    steps = [chosen[concern].text for concern in concerns]
-
-    is_above_table = provider is not None and view.state.tab is Tab.HASHES
-    max_lines = 1
-    if provider is None:
-        max_lines = pane_height // 2
-    elif is_above_table and view.state.pane is Pane.LIST:
-        max_lines = max(_MIN_FACT_LINES, pane_height - _TABLE_LINES)
-    elif is_above_table:
-        max_lines = max(_MIN_FACT_LINES, pane_height - _FOCUSED_TABLE_LINES)
-
-    lines = list(_render_status(view, width))
-    lines += explanation.render_concerns(concerns, steps, width, max_lines - len(lines))
-    lines += render_facts(_list_facts(view), width, max_lines - len(lines))
-    has_room_for_gap = len(lines) <= pane_height - _TABLE_LINES
-    if is_above_table and has_room_for_gap:
-        lines.append(Content(""))
-    return lines
-
-
-def _render_status(view: View, width: int) -> Iterator[Content]:
-    """Say why an entry has no facts about its hashes."""
-    entry, provider = view.entry, view.provider
-    if entry is None:
-        return
-    if provider is None and not view.concerns:
-        yield from explanation.render_status(REMOVED, "This change removes the provider.", "", width)
-    elif provider is not None and provider.is_pending and view.overview.is_stopped:
-        step = expand_keys("press ⟨rerun⟩ to run the audit again")
-        yield from explanation.render_status(ATTENTION[Attention.INCOMPLETE], "Not checked.", step, width)
-    elif provider is not None and provider.is_pending:
-        activity = view.session.progress.get_provider(provider.address).summary or "waiting"
-        yield from explanation.render_status(ATTENTION[Attention.PENDING], f"Checking: {activity}", "", width)
-
-
-def _list_facts(view: View) -> Iterator[Fact]:
-    review, entry, row = view.review, view.entry, view.row
-    is_folded = row is not None and row.is_foldable and row.key not in view.state.options.expanded
-    has_several_releases = row is not None and row.kind in {RowKind.RELEASES, RowKind.LOCK_FILE}
-    # The other facts would otherwise read as those of the whole row.
-    if row is not None and entry is not None and is_folded and has_several_releases:
-        release = f"{view.overview.name_provider(entry.key.address)} {entry.key.version}"
-        count = len({member.key for member in row.entries})
-        yield Fact("Showing", render_plain(f"{release}, 1 of the {format_count(count, 'release')} in this row"))
-    is_older_error = view.section is Section.OTHER and row is not None and row.attention is Attention.FAILED
-    if is_older_error and view.overview.verdict is not None:
-        yield Fact("Older", Content("does not stop this commit, but fails a check of all roots"))
-    if review is not None and entry is not None:
-        yield from list_facts(review, entry, view.upgrade)
-    if row is not None and is_folded and not has_several_releases:
-        yield Fact("Also in", render_plain(_name_other_roots(row, view.files.current)))
-    if review is not None and entry is not None:
-        yield from list_notes(review, entry)
-
-
-def _name_other_roots(row: Row, selected: Path) -> str:
-    """A row can have thousands of roots, so only those that are shown get a name."""
-    others = (name_root(path) for path in row.paths if path != selected)
-    text = ", ".join(islice(others, _MAX_NAMED_ROOTS))
-    omitted = len(row.paths) - 1 - _MAX_NAMED_ROOTS
-    if omitted > 0:
-        text += f" and {format_count(omitted, 'more root')}"
-    return text
 
 
 def _render_text_tab(view: View, width: int) -> Iterator[Content]:

@@ -18,6 +18,7 @@ from lockwarden.core.reports.text.hold_rows import describe_constraint_edits
 from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
+from lockwarden.core.values.candidate_versions import rank_release
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.hints import expand_keys
@@ -189,7 +190,9 @@ class FixScreen(LockPreviewScreen):
 
 def only_upgrades(files: Sequence[FixedFile]) -> bool:
     fixes = [fix for file in files for fix in file.fixes]
-    return bool(fixes) and all(fix.before is not None and fix.before.version < fix.after.version for fix in fixes)
+    return bool(fixes) and all(
+        fix.before is not None and rank_release(fix.before.version) < rank_release(fix.after.version) for fix in fixes
+    )
 
 
 def _only_removes_hashes(fix: EntryFix) -> bool:

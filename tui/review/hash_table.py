@@ -40,7 +40,7 @@ _SHORT_NOTES: Final = {
     HashResult.NOT_LOCKED: "not locked",
 }
 """For a narrow note column. The explanation above the table describes the bad hashes."""
-_SHORT_KEY_ID_WIDTH: Final = 8
+_SHORT_KEY_ID_WIDTH: Final = 9
 _LONGEST_RESULT: Final = max(len(result.text) for result in HashResult)
 
 
@@ -218,10 +218,12 @@ def _build_platform_cell(row: HashRow, width: int) -> _Cell:
 
 def _build_archive_signer_cell(key_id: str, width: int) -> _Cell:
     """An h1 is never signed itself. It was computed from a package whose zh is."""
-    suffix = " (via zh)"
+    suffix = " via zh"
     if width < _SHORT_KEY_ID_WIDTH + len(suffix):
         return "via its zh", _MUTED
-    return shorten(key_id, _SHORT_KEY_ID_WIDTH) + suffix, _MUTED
+    if width < len(key_id) + len(suffix):
+        key_id = shorten(key_id, _SHORT_KEY_ID_WIDTH)
+    return key_id + suffix, _MUTED
 
 
 def _build_signers_cell(row: HashRow, width: int) -> _Cell:

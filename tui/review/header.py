@@ -39,7 +39,8 @@ class Headline(Struct, frozen=True, kw_only=True):
     results: tuple[str, ...] = ("",)
     """Ways to state the result, longest first."""
     remark: str = ""
-    """Follows the result in a quiet colour, if there is room."""
+    """Follows the result at any width, since it counts the problems that the result leaves out."""
+    remark_style: str = QUIET
     attention: Attention = Attention.PENDING
     is_verdict: bool = False
     """Whether the result says if the change can be committed."""
@@ -71,6 +72,10 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
     if files.has_multiple and overview.changed:
         short_scope = f"{format_count(overview.changed, 'root')} changed"
 
+    remark_style = QUIET
+    if overview.summary.attention <= Attention.INCOMPLETE:
+        remark_style = ATTENTION[overview.summary.attention].style
+
     progress = files.progress
     return Headline(
         scope=scope,
@@ -79,6 +84,7 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
         short_comparison=short_comparison + note,
         results=list_results(overview, progress.summary if progress.running else ""),
         remark=describe_older_problems(overview),
+        remark_style=remark_style,
         attention=rate_result(overview),
         is_verdict=overview.verdict is not None,
         done=progress.done / max(1, progress.total) if progress.running else None,
@@ -119,11 +125,12 @@ class Header(Widget):
         wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH)
         if not headline.is_verdict:
             wanted += measure_width(comparison)
-        fitting = (text for text in headline.results if measure_width(text) + wanted <= available)
+        fitting = (text for text in headline.results if measure_width(text + headline.remark) + wanted <= available)
         text = next(fitting, headline.results[-1])
+        if headline.remark:
+            text = shorten(text, max(1, width - measure_width(headline.remark) - 3))
         result = render_plain(text, f"bold {ATTENTION[headline.attention].style}")
-        if result.cell_length + measure_width(headline.remark) + wanted <= available:
-            result += render_plain(headline.remark, QUIET)
+        result += render_plain(headline.remark, headline.remark_style)
         if result.cell_length > available:
             available += brand.cell_length
             brand = Content("")

@@ -7,16 +7,14 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.audit.added_sources import add_saved_sources
-from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Action
 from lockwarden.core.values.hints import suggests
-from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.remedies import PinKey
 from lockwarden.tui.keys.items import ListedKey, collect_key_items
 from lockwarden.tui.keys.rotation import render_comparison
 from lockwarden.tui.keys.tab import KeyTab
-from lockwarden.tui.mirrors.subject import MirrorSubject, find_hash_subject, has_mismatch, uses_mirror
+from lockwarden.tui.mirrors.subject import MirrorSubject, find_hash_subject, find_mirror_spec, has_mismatch, uses_mirror
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.review.availability import order_footer
@@ -40,7 +38,7 @@ class Remedies:
     def describe_situation(self, view: View) -> Situation:
         key_at_cursor = None
         if view.state.tab is Tab.KEY and view.state.pane is Pane.DETAIL:
-            key_at_cursor = self._key_tab.find_selection(view.files, view.review, view.provider)
+            key_at_cursor = self._key_tab.find_selection(view)
         return replace(self._fixer.describe_situation(view), key_at_cursor=key_at_cursor, explain_key=self._explain_key)
 
     def _explain_key(self, key: str) -> str:
@@ -60,7 +58,10 @@ class Remedies:
         if view.state.tab is Tab.KEY and self._key_tab.can_pin():
             named.append("trust")
         setup = self._screen.lockwarden.setup
-        others = order_footer(view, setup, shown, can_fix=self._fixer.has_repairs(view))
+        key_actions = []
+        if view.state.tab is Tab.KEY:
+            key_actions = self._key_tab.list_actions()
+        others = order_footer(view, setup, shown, can_fix=self._fixer.has_repairs(view), key_actions=key_actions)
         # Of two ways to approve, offer the one that checks the package.
         if "approve_package" in named and "record" in others:
             others.remove("record")
@@ -107,7 +108,7 @@ class Remedies:
         else:
             users = [review for review in reviews if uses_mirror(review, subject.mirror)]
             roots = frozenset(review.lock_file.path for review in _list_affected_reviews(view, subject))
-            mirror = _find_spec(mirrors, subject)
+            mirror = find_mirror_spec(mirrors, subject.mirror, subject.address)
             screen = MirrorScreen(access(), users, mirror, platforms, subject=subject, subject_roots=roots)
         self._screen.app.push_screen(screen)
 
@@ -138,13 +139,3 @@ def _list_affected_reviews(view: View, subject: MirrorSubject) -> list[Review]:
             if is_same_release and (Path(review.lock_file.path) in in_row or has_mismatch(provider, subject)):
                 reviews.append(review)
     return reviews
-
-
-def _find_spec(mirrors: Sequence[SourceSpec], subject: MirrorSubject) -> SourceSpec:
-    """A configured or saved mirror keeps its settings, which decide the credentials that it gets."""
-    for mirror in mirrors:
-        if mirror.location == subject.mirror.location:
-            return mirror
-    # For example an implied mirror, or one that only the base's policy names. It gets the limits of a saved mirror.
-    pattern = ProviderPattern.parse(str(subject.address))
-    return SourceSpec(kind=subject.mirror.kind, location=subject.mirror.location, saved_for=(pattern,))

@@ -16,16 +16,18 @@ from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.repair_rules import FIXED_BY_VERSION, find_unfixable_error
+from lockwarden.core.review.replaced_packages import may_be_wholly_rebuilt
 from lockwarden.core.review.rows import Moved
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import Action, ProblemCode
 from lockwarden.core.values.hashes import H1
-from lockwarden.core.values.hints import LOCK_ACTIONS, find_remedy, suggests
-from lockwarden.core.values.remedies import LockVersion, PinKey, UpdateBranch
+from lockwarden.core.values.hints import LOCK_ACTIONS, find_remedy, join_sentences, suggests
+from lockwarden.core.values.remedies import REPLACEMENT_HINT, LockVersion, PinKey, UpdateBranch
 from lockwarden.tui.mirrors.subject import MirrorSubject, find_concern_subject
 from lockwarden.tui.render.explanation import Situation
 from lockwarden.tui.render.hints import expand_keys, list_hint_keys, list_keys, render_hint_text
 from lockwarden.tui.render.prose import format_sentence
+from lockwarden.tui.state.review_state import Pane, Tab
 from lockwarden.tui.state.view import View
 
 _KEY_ID_DIGITS: Final = 16
@@ -34,7 +36,7 @@ _KEY_ID_DIGITS: Final = 16
 class Step(Struct, frozen=True):
     text: str = ""
     keys: tuple[str, ...] = ()
-    """The placeholders of the keys that the text names. A second key is an alternative to the first."""
+    """The placeholders of the keys that the text names. A second key is an alternative, or the next step."""
     pin: PinKey | None = None
     version: LockVersion | None = None
     mirror: MirrorSubject | None = None
@@ -77,6 +79,11 @@ def _choose_step(concern: Concern, view: View, situation: Situation) -> Step:
         leave = _press(f"the selected key is not the new one ({key_id}). Press ⟨close key tab⟩ to go back")
         return replace(leave, pin=step.pin)
 
+    # There, the key that denies would ban the signing key instead of the version.
+    is_in_key_tab = view.state.tab is Tab.KEY and view.state.pane is Pane.DETAIL
+    if is_in_key_tab and "deny version" in step.keys:
+        return _press("press ⟨close key tab⟩ to go back, and deny the version there")
+
     reason = next(filter(None, map(situation.explain_key, step.keys)), "")
     if not reason:
         return step
@@ -99,7 +106,7 @@ def _choose_remedy(concern: Concern, view: View, situation: Situation) -> Step:
         return _pin_signer(concern, view)
     if suggests(concern.hint, Action.FIX, *LOCK_ACTIONS):
         return _repair(concern, view, situation)
-    if suggests(concern.hint, Action.COMPARE_MIRROR, Action.REVIEW_MISMATCH):
+    if suggests(concern.hint, Action.COMPARE_MIRROR, Action.REVIEW_MISMATCH, Action.RENEW_PACKAGE):
         return _approve_package(concern, view)
     if concern.hint:
         return _follow_hint(concern.hint)
@@ -137,12 +144,23 @@ def _approve_package(concern: Concern, view: View) -> Step:
     if subject is None:
         return _follow_hint(concern.hint)
     step = _press("press ⟨approve package⟩ to review and approve")
+    if suggests(concern.hint, Action.RENEW_PACKAGE):
+        step = _press("press ⟨approve package⟩ to renew the approval of")
+    elif subject.mirror.kind.traits.is_content_addressed:
+        # An OCI mirror may have to be trusted before an approval. The review says so.
+        step = _press("press ⟨approve package⟩ to review")
     text = f"{step.text} {subject.mirror.id}'s build for {name_platforms(subject.platforms)}"
     return replace(step, text=text, mirror=subject)
 
 
 def _repair(concern: Concern, view: View, situation: Situation) -> Step:
     """Fixing is offered only where it is expected to work."""
+    review, provider = view.review, view.provider
+    # These hashes are the only record of what was published, so they must not be dropped by hand either.
+    if review and provider and _is_bad_hash(concern) and may_be_wholly_rebuilt(provider, review.context):
+        return _follow_hint(
+            join_sentences("the release may have been replaced, so " + REPLACEMENT_HINT, provider.way_out)
+        )
     if not situation.can_fix or _has_lost_only_zh(concern, view):
         if view.overview.unsaved and not _is_bad_hash(concern):
             return _press("press ⟨write⟩ to write your edits first")

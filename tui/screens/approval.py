@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from datetime import date
 from typing import ClassVar, Final
 
@@ -39,6 +40,15 @@ class ApprovalDraft(Struct, frozen=True, kw_only=True):
     """The approver, from Git's configuration or as entered."""
 
 
+@dataclass(slots=True)
+class ApprovalForm:
+    """The text of each field, valid or not. The caller keeps it, so that going back loses nothing."""
+
+    by: str = ""
+    reason: str = ""
+    until: str = ""
+
+
 class ApprovalScreen(GuardedDialog[ApprovalDraft]):
     """Returns the draft, or None if cancelled."""
 
@@ -56,6 +66,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
         today: date | None,
         get_identity: Callable[[], str],
         title: str = "Record an approval",
+        form: ApprovalForm | None = None,
     ) -> None:
         """`today` (UTC) is the earliest valid expiry date, or None if the approval cannot expire.
 
@@ -65,6 +76,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
         self._render_body = render_body
         self._today = today
         self._title = title
+        self._form = form or ApprovalForm()
         self._get_identity = get_identity
         self._approver: str | None = None
         """None while Git is being queried. The dialog opens first so that early typing cannot trigger shortcuts."""
@@ -78,13 +90,15 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
             yield Static(render_plain(_NO_IDENTITY_WARNING, "$text-warning"), id="no-identity", markup=False)
             with Horizontal(id="name", classes="line"):
                 yield Label("Your name")
-                yield LineInput(id="by", placeholder="Name <mail@example.org>", compact=True)
+                yield LineInput(self._form.by, id="by", placeholder="Name <mail@example.org>", compact=True)
             with Horizontal(classes="line"):
                 yield Label("Reason")
-                yield LineInput(id="reason", placeholder="why you trust these hashes", compact=True)
+                yield LineInput(self._form.reason, id="reason", placeholder="why you trust these hashes", compact=True)
             with Horizontal(id="expiry", classes="line"):
                 yield Label("Until")
-                yield LineInput(id="until", placeholder="in one year (press tab to type YYYY-MM-DD)", compact=True)
+                yield LineInput(
+                    self._form.until, id="until", placeholder="in one year (press tab to type YYYY-MM-DD)", compact=True
+                )
             yield Static(id="problem", markup=False)
             with Horizontal(id="answers"):
                 yield Button("Cancel (esc)", id="cancel")
@@ -98,7 +112,17 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
             self.query_one(hidden).display = False
         self.query_one("#expiry").display = self._today is not None
         self._load_identity()
-        self.query_one(ProseView).show(lambda width: join_lines(*self._render_body(width)))
+        self.redraw()
+
+    def redraw(self) -> None:
+        for view in self.query(ProseView):  # There is none while the dialog opens or closes.
+            view.show(lambda width: join_lines(*self._render_body(width)))
+
+    def _close(self, draft: ApprovalDraft | None) -> None:
+        self._form.by = self.query_one("#by", Input).value
+        self._form.reason = self.query_one("#reason", Input).value
+        self._form.until = self.query_one("#until", Input).value
+        self.dismiss(draft)
 
     @work(group="who", exit_on_error=False)
     async def _load_identity(self) -> None:
@@ -123,7 +147,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
         if event.button.id == "look":
             self._finish()
         else:
-            self.dismiss(None)
+            self._close(None)
 
     def _finish(self) -> None:
         self._submit_pending = self._approver is None
@@ -142,7 +166,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
         elif until is not None and self._today is not None and until < self._today:
             self._show_error(f"the expiry date is in the past (today is {self._today} in UTC)", "#until")
         else:
-            self.dismiss(ApprovalDraft(reason=reason, until=until, by=by))
+            self._close(ApprovalDraft(reason=reason, until=until, by=by))
 
     def _show_error(self, problem: str, selector: str) -> None:
         widget = self.query_one("#problem", Static)
@@ -151,7 +175,7 @@ class ApprovalScreen(GuardedDialog[ApprovalDraft]):
         self.query_one(selector, Input).focus()
 
     def action_cancel(self) -> None:
-        self.dismiss(None)
+        self._close(None)
 
 
 def _parse_date(text: str) -> date | None:

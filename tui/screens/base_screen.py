@@ -85,7 +85,7 @@ class BaseScreen(GuardedScreen[None]):
             self.hide_message()
 
     def show_message(self, message: str) -> None:
-        """Show a message in the footer for a few seconds. Ignored while the screen is opening or closing."""
+        """Show a message above the footer for a few seconds. Ignored while the screen is opening or closing."""
         self._disabled_notice = ("", "")
         with use_keys_of(self):
             text = render_hint_text(message)
@@ -100,8 +100,3 @@ class BaseScreen(GuardedScreen[None]):
         self._disabled_notice = ("", "")
         for line in self.query_children(Notice):
             line.hide()
-
-    def on_resize(self) -> None:
-        """Fit the current message to the new width."""
-        for line in self.query_children(Notice):
-            line.fit()

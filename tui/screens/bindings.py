@@ -143,7 +143,9 @@ MIRROR_BINDINGS: Final = [
     ),
     _bind_mirror("d", "diff", "Diff", "Compare this package's files with the origin registry's copy"),
     # Stored keymaps name this action by its ID, which is why it mentions only repackaged packages.
-    _bind_mirror("A", "select_repackaged", "All", "Select all that need a decision, except possible replacements"),
+    _bind_mirror(
+        "A", "select_repackaged", "All", "Select all, even changed executables. Skips rows marked REPLACEMENT or DENIED"
+    ),
     _bind_mirror("i", "edit", "URL", "Enter a mirror URL to compare with the origin registry"),
     _bind_mirror("p", "save_source", "Policy", "Toggle saving this mirror in the policy as a source to check"),
     _bind_mirror("question_mark,f1", "help", "Help", "Show keyboard shortcuts and the glossary"),

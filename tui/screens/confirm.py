@@ -10,12 +10,13 @@ from textual.containers import Horizontal, Vertical, VerticalScroll
 from textual.content import Content
 from textual.widgets import Button
 
-from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.errors import LockwardenError, PartlyWrittenError
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.prose import render_hint, wrap_hanging
 from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedDialog
+from lockwarden.tui.widgets.paging import scroll_page
 from lockwarden.tui.widgets.prose_view import ProseView
 
 
@@ -40,6 +41,8 @@ class ConfirmScreen(GuardedDialog[bool]):
         Binding("y", "confirm", "Confirm", show=False, id="confirm.confirm"),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="confirm.previous"),
         Binding("right,l", "app.focus_next", "Next", show=False, id="confirm.next"),
+        Binding("pagedown", "page(1)", "Page down", show=False),
+        Binding("pageup", "page(-1)", "Page up", show=False),
     ]
 
     def __init__(self, dialog: Confirmation) -> None:
@@ -69,6 +72,9 @@ class ConfirmScreen(GuardedDialog[bool]):
     def _handle_button(self, event: Button.Pressed) -> None:
         self.dismiss(event.button.id == "risky")
 
+    def action_page(self, direction: int) -> None:
+        scroll_page(self.query_one(VerticalScroll), direction)
+
     def action_confirm(self) -> None:
         if self._dialog.risky:
             self.dismiss(True)
@@ -79,3 +85,9 @@ class ConfirmScreen(GuardedDialog[bool]):
 
 def build_error_dialog(title: str, error: LockwardenError) -> ConfirmScreen:
     return ConfirmScreen(Confirmation(title=title, rows=((error.message, error.hint),), safe="Back"))
+
+
+def build_write_error_dialog(error: LockwardenError) -> ConfirmScreen:
+    if isinstance(error, PartlyWrittenError):
+        return build_error_dialog("Not every file was written", error)
+    return build_error_dialog("Nothing was written", error)

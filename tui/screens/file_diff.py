@@ -20,6 +20,7 @@ from lockwarden.tui.render.text import join_lines, render_plain
 from lockwarden.tui.screens.bindings import bind_help
 from lockwarden.tui.screens.lifecycle import GuardedScreen
 from lockwarden.tui.widgets.footer import KeyFooter
+from lockwarden.tui.widgets.paging import scroll_page
 from lockwarden.tui.widgets.prose_view import ProseView
 
 _STYLES: Final = {
@@ -43,8 +44,8 @@ class FileDiffScreen(GuardedScreen[bool]):
         Binding("k", "scroll(-1)", "Up", show=False, id="diff.up"),
         Binding("down", "scroll(1)", "Down", show=False, id="diff.down"),
         Binding("up", "scroll(-1)", "Up", show=False, id="diff.up"),
-        Binding("pagedown", "scroll(10)", "Down", show=False, id="diff.page_down"),
-        Binding("pageup", "scroll(-10)", "Up", show=False, id="diff.page_up"),
+        Binding("pagedown", "page(1)", "Down", show=False, id="diff.page_down"),
+        Binding("pageup", "page(-1)", "Up", show=False, id="diff.page_up"),
         Binding("home", "jump(False)", "Top", show=False),
         Binding("end", "jump(True)", "Bottom", show=False),
         Binding("left,h", "app.focus_previous", "Previous", show=False, id="diff.previous"),
@@ -134,12 +135,24 @@ class FileDiffScreen(GuardedScreen[bool]):
         self.dismiss(event.button.id == "write")
 
     def action_jump(self, to_end: bool) -> None:
-        diff = self.query_one("#diff")
-        diff.scroll_to(y=diff.max_scroll_y if to_end else 0, animate=False)
+        for pane in self.query(VerticalScroll):
+            pane.scroll_to(y=pane.max_scroll_y if to_end else 0, animate=False)
 
     def action_scroll(self, step: int) -> None:
-        """Scroll the diff regardless of which widget has the focus."""
-        self.query_one("#diff", VerticalScroll).scroll_relative(y=step, animate=False)
+        """Scroll regardless of which widget has the focus."""
+        self._choose_pane(step).scroll_relative(y=step, animate=False, immediate=True)
+
+    def action_page(self, direction: int) -> None:
+        scroll_page(self._choose_pane(direction), direction)
+
+    def _choose_pane(self, direction: int) -> VerticalScroll:
+        """Scroll in reading order, so that the keys also reach the end of a summary that does not fit."""
+        summary, diff = self.query_one("#summary", VerticalScroll), self.query_one("#diff", VerticalScroll)
+        if direction > 0 and summary.scroll_y < summary.max_scroll_y:
+            return summary
+        if direction < 0 and diff.scroll_y == 0:
+            return summary
+        return diff
 
     def action_confirm(self) -> None:
         if self._writing:

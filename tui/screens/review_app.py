@@ -24,7 +24,7 @@ from lockwarden.core.values.signing_keys import KeySeen
 from lockwarden.tui.file_edits import FileEdit, Proposal
 from lockwarden.tui.state.file_changes import PendingChange
 from lockwarden.tui.state.files import Files
-from lockwarden.tui.state.history import ApprovedHash, Write
+from lockwarden.tui.state.history import ApprovedHash, Write, WrittenFile
 from lockwarden.tui.state.modules import ModulesState
 from lockwarden.tui.state.ports import ReviewSetup
 from lockwarden.tui.state.resolving import ConflictState
@@ -80,6 +80,9 @@ class WriteActions(Protocol):
 
     async def save(self, name: str, edits: Sequence[FileEdit], approved: ApprovedHash | None = None) -> None:
         """Write the files in order, and record the write as `name`. Raises LockwardenError."""
+
+    async def check_unchanged(self, files: Iterable[FileEdit | WrittenFile]) -> None:
+        """Raise FileChangedError if any of the files has changed on disk."""
 
     async def record(self, write: Write) -> None:
         """Reload the files that have just been written, and make the write the one that undo reverts next."""

@@ -14,6 +14,13 @@ from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Progress
 
 
+def find_early_audit(review: Review, provider: ProviderReview, progress: Progress) -> Audit | None:
+    """Return None before the release's metadata has been read, and after its audit has finished."""
+    if not provider.is_pending:
+        return None
+    return progress.get_provider(provider.address).find_partial_audit(review.lock_file.path)
+
+
 class EarlyRows:
     """Evaluates the unfinished audit of the entry on screen, once for each new result."""
 
@@ -23,9 +30,8 @@ class EarlyRows:
         self._rows: Mapping[Hash, HashRow] = {}
 
     def find(self, review: Review, provider: ProviderReview, progress: Progress) -> Mapping[Hash, HashRow]:
-        """Return nothing before the release's metadata has been read, and after its audit has finished."""
-        audit = progress.get_provider(provider.address).find_partial_audit(review.lock_file.path)
-        if audit is None or not provider.is_pending:
+        audit = find_early_audit(review, provider, progress)
+        if audit is None:
             return {}
         if provider is not self._provider or audit is not self._audit:
             evaluator = BatchEvaluator(review.settings)

@@ -17,6 +17,7 @@ from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sides
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.session import Session
@@ -90,6 +91,17 @@ def list_entry_diffs(
     return [diffs[key] for key in selected_keys], sorted(others, key=lambda diff: diff.attention)
 
 
+def list_own_diffs(review: Review, entry: RootEntry) -> list[EntryDiff]:
+    """Return one entry's diff against each side of the change that has another `provider` block."""
+    diffs = []
+    for side in filter_comparable_sides(review.context.sides):
+        for owner, old, new in _iter_changed_blocks(review, side, [entry]):
+            if owner is entry and old.lines != new.lines:
+                rows = tuple(_compare_blocks(old, new, side, entry))
+                diffs.append(EntryDiff(entry=entry, base=side.name, rows=rows, paths=[Path(entry.path)]))
+    return diffs
+
+
 def _iter_changed_blocks(
     review: Review, side: BaseSide, entries: Sequence[RootEntry]
 ) -> Iterator[tuple[RootEntry | None, _Block, _Block]]:
@@ -129,6 +141,10 @@ def _compare_blocks(old: _Block, new: _Block, side: BaseSide, entry: RootEntry |
     previous = None if entry is None else side.get_previous_entry(entry.key.address)
     old_hashes = _index_by_line(previous)
     new_hashes = _index_by_line(None if provider is None else provider.entry)
+    by_hash: defaultdict[Hash, list[HashRow]] = defaultdict(list)
+    if provider is not None:
+        for row in provider.rows:
+            by_hash[row.hash].append(row)
     is_same_version = provider is not None and previous is not None and previous.version == provider.entry.version
 
     matcher = SequenceMatcher(a=old.lines, b=new.lines, autojunk=False)
@@ -139,10 +155,10 @@ def _compare_blocks(old: _Block, new: _Block, side: BaseSide, entry: RootEntry |
                 if hashes and previous is not None and not is_same_version:
                     yield DiffRow(Sign.REMOVED, old.lines[index], old_version=previous.version)
                 else:
-                    yield _describe_line(Sign.REMOVED, old.lines[index], hashes, provider)
+                    yield _describe_line(Sign.REMOVED, old.lines[index], hashes, provider, by_hash)
         for index in range(new_start, new_end):
             sign = Sign.SAME if tag == "equal" else Sign.ADDED
-            yield _describe_line(sign, new.lines[index], new_hashes.get(new.first_line + index, []), provider)
+            yield _describe_line(sign, new.lines[index], new_hashes.get(new.first_line + index, []), provider, by_hash)
 
 
 def _index_by_line(entry: LockedProvider | None) -> dict[int, list[Hash]]:
@@ -152,10 +168,16 @@ def _index_by_line(entry: LockedProvider | None) -> dict[int, list[Hash]]:
     return hashes
 
 
-def _describe_line(sign: Sign, text: str, hashes: Sequence[Hash], provider: ProviderReview | None) -> DiffRow:
+def _describe_line(
+    sign: Sign,
+    text: str,
+    hashes: Sequence[Hash],
+    provider: ProviderReview | None,
+    by_hash: Mapping[Hash, Sequence[HashRow]],
+) -> DiffRow:
     if provider is None or not hashes:
         return DiffRow(sign, text)
-    rows = [row for row in provider.rows if row.hash in hashes]
+    rows = [row for hash_ in hashes for row in by_hash.get(hash_, ())]
     if sign is Sign.REMOVED and not rows:  # Only one side of a merge had the hash.
         return DiffRow(sign, text, HashResult.REMOVED)
     results = [(get_hash_result(provider, row), row) for row in rows]

@@ -147,10 +147,6 @@ def _list_audited(review: Review) -> frozenset[ProviderAddress]:
     return frozenset(provider.address for provider in review.providers if not provider.is_pending)
 
 
-def with_session(files: Files, path: Path, session: Session) -> Files:
-    return with_sessions(files, {path: session})
-
-
 def with_sessions(files: Files, changed: Mapping[Path, Session]) -> Files:
     return replace(files, sessions=MappingProxyType({**files.sessions, **changed}))
 

@@ -26,6 +26,8 @@ class ApprovedHash(NamedTuple):
     lock_files: tuple[Path, ...]
     address: ProviderAddress
     hash: Hash
+    is_partial: bool = False
+    """Whether other packages were left out."""
 
 
 class Write(Struct, frozen=True, kw_only=True, eq=False):

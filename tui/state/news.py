@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.release_groups import Edit, RootEntry
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.tui.state.files import Files
@@ -65,7 +66,12 @@ def select_approved(before: Files, view: View) -> ReviewState | None:
     writes = view.files.history[len(before.history) :]
     if not writes or writes[-1].approved is None:
         return None
-    paths, address, hash_ = writes[-1].approved
+    paths, address, hash_, is_partial = writes[-1].approved
+    # Errors for the packages that were left out matter more. An untouched cursor follows the most urgent row.
+    summary = view.overview.summary
+    if is_partial and (summary.is_pending or summary.attention is Attention.FAILED):
+        return replace(without_marks(view.state), pane=Pane.LIST, touched=False)
+
     path = next((path for path in paths if path == view.state.root), paths[0])
     entries = view.overview.roots[path].entries if path in view.overview.roots else ()
     for provider in (entry.provider for entry in entries if entry.key.address == address):

@@ -17,6 +17,7 @@ from lockwarden.core.audit.user_settings import COLUMNS
 from lockwarden.core.commands.loading import LoadedState, Selection
 from lockwarden.core.evidence.events import AuditEvent, EventCallback
 from lockwarden.core.fix.model import FixedFile, FixResult
+from lockwarden.core.fix.pending_builds import AssumedApprovals
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.model.result import UsedConfiguration
@@ -24,7 +25,7 @@ from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.model import PermittedContent
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review, SelectPackages
-from lockwarden.core.system.project_files import restore_project_file
+from lockwarden.core.system.project_files import check_all_unchanged, restore_project_file
 from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.oci_references import OciRepository
@@ -205,7 +206,10 @@ class RereleaseLookup(Protocol):
 
 
 class MirrorAccess(Protocol):
-    """Compares a mirror with the origin registries. Both methods may raise LockwardenError."""
+    """Compares a mirror with the origin registries. Each method may raise LockwardenError."""
+
+    def list_proxied_hosts(self, reviews: Sequence[Review]) -> frozenset[str]:
+        """Return the public registries whose proxy `init` installs from. Blocks."""
 
     async def audit(
         self,
@@ -271,6 +275,7 @@ class FixReader(Protocol):
         sources: tuple[SourceSpec, ...],
         platforms: PlatformChoice,
         upgrade: Sequence[str] = (),
+        assumed: AssumedApprovals | None = None,
     ) -> FixResult:
         """Return the result of a dry run. `upgrade` has the values of `--upgrade`. Raises LockwardenError."""
 
@@ -388,6 +393,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     load: Load
     save: Save
     restore: Restore = restore_project_file
+    check_unchanged: Callable[[Mapping[Path, bytes | None]], None] = check_all_unchanged
+    """Raises FileChangedError unless each file has the given content, or is missing if that is None. Blocks."""
     audit: RunAudit
     repository: RepositoryAccess
     sources: tuple[SourceSpec, ...]

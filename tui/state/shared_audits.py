@@ -60,7 +60,9 @@ def with_audit(
             # A broken release is reported a second time, once a version that works has been found.
             if audit.alternatives is None or current.audit.alternatives == audit.alternatives:
                 continue
-            own_audit = replace(current.audit, alternatives=audit.alternatives)
+            own_audit = replace(
+                current.audit, alternatives=audit.alternatives, foreign_checksums=audit.foreign_checksums
+            )
         platforms = get_release_platforms(session, review, own_audit)
         evaluated = evaluator.review(entry, own_audit, platforms=platforms, context=review.context)
         if isinstance(event, ProviderPartlyAudited):

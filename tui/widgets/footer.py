@@ -1,7 +1,4 @@
-"""The footer, with as many clickable shortcuts as fit.
-
-Short messages temporarily replace the shortcuts, so the layout does not shift.
-"""
+"""The footer, with as many clickable shortcuts as fit."""
 
 from collections.abc import Sequence
 from typing import Final, Protocol, runtime_checkable
@@ -12,8 +9,11 @@ from textual.binding import Binding
 from textual.content import Content
 from textual.dom import DOMNode
 from textual.screen import Screen
+from textual.strip import Strip
 from textual.style import Style
 from textual.widget import Widget
+
+from lockwarden.tui.widgets.drawing import StripRenderer
 
 _ALWAYS_SHOWN: Final = 2
 """The last two shortcuts, help and quit, are shown at any width."""
@@ -53,18 +53,8 @@ class KeyFooter(Widget, can_focus=False):
     def __init__(self) -> None:
         super().__init__(id="keys")
         self._hints: tuple[_Hint, ...] = ()
-        self._message = Content("")
         self._bindings_by_focus: dict[Widget | None, _Bindings] = {}
-
-    def show_message(self, message: Content) -> None:
-        """Show a message instead of the shortcuts. An empty message restores them."""
-        if not message.is_same(self._message):
-            self._message = message
-            self.set_class(bool(message), "-message")
-            self.refresh()
-
-    def has_room_for(self, message: Content) -> bool:
-        return "\n" not in message.plain and message.cell_length <= self.screen.size.width - 2
+        self._renderer = StripRenderer(self, self._get_style)
 
     def on_mount(self) -> None:
         self.screen.bindings_updated_signal.subscribe(self, self._handle_bindings_update)
@@ -84,11 +74,11 @@ class KeyFooter(Widget, can_focus=False):
             self.refresh()
 
     def render(self) -> Content:
-        """Render the message if there is one, otherwise the shortcuts."""
-        if self._message:
-            return self._message
         reverse = self.app.native_ansi_color or self.app.no_color
         return Content("  ").join([hint.render(reverse=reverse) for hint in self._hints])
+
+    def render_line(self, y: int) -> Strip:  # noqa: ARG002
+        return self._renderer.render_strips(self.render(), self.visual_style, self.size.width, 1)[0]
 
     def _select_hints(self) -> tuple[_Hint, ...]:
         bindings = self._list_bindings()

@@ -78,6 +78,8 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         """Cursor moves that the parent has not confirmed yet."""
         self._painted: dict[KeyT, Content] = {}
         """The content currently on screen, by key."""
+        self._last_sizes: tuple[Size, ...] = ()
+        self._height_limit: int | None = None
         self._paint: _Paint | None = None
         self._renderer = StripRenderer(self, self._get_style)
         self._strips: dict[KeyT, tuple[Content, tuple[str, Style], int, list[Strip]]] = {}
@@ -143,6 +145,12 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
         if moved or self._keys != before:
             self.call_after_refresh(self._show_cursor)
 
+    def limit_height(self, limit: int | None) -> None:
+        """Textual would request a layout even if the limit is the same."""
+        if limit != self._height_limit:
+            self._height_limit = limit
+            self.styles.max_height = limit
+
     def _get_cursor_y(self, keys: Sequence[KeyT]) -> int | None:
         """Return the cursor's screen line, which is preserved when the entries change."""
         return keys.index(self._cursor) * self.entry_height - self.scroll_offset.y if self._cursor in keys else None
@@ -157,6 +165,14 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
             self.set_reactive(Widget.virtual_size, size)
         else:
             self.virtual_size = size
+
+    def _size_updated(self, size: Size, virtual_size: Size, container_size: Size, layout: bool = True) -> bool:
+        """Textual would update the scroll bar after every layout, and paint the screen a second time for it."""
+        sizes = (size, self.virtual_size, container_size)
+        if sizes == self._last_sizes:
+            return False
+        self._last_sizes = sizes
+        return super()._size_updated(size, virtual_size, container_size, layout)
 
     @property
     def _body_height(self) -> int:
@@ -204,6 +220,11 @@ class LineList(ReverseVideoMixin, ScrollView, Generic[KeyT], can_focus=True):
             first = last = index
         region = Region(0, headers + first * height, self.line_width, (last - first + 1) * height)
         self.scroll_to_region(region, spacing=Spacing(top=headers), animate=False, force=True)
+
+    def watch_has_focus(self, _has_focus: bool) -> None:
+        """Textual would also restyle the scroll bar, which costs another layout."""
+        if self.is_attached:
+            self.app.stylesheet.apply(self)
 
     def on_resize(self) -> None:
         """Redraw for the new size and keep the cursor in view."""

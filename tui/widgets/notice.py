@@ -1,49 +1,42 @@
 """A short status message, shown for a few seconds or until the next key press."""
 
-from typing import Final
-
-from textual.content import Content
+from textual.geometry import Region
+from textual.strip import Strip
 from textual.timer import Timer
 from textual.widgets import Static
 
 from lockwarden.tui.render.hints import render_hint_text
 from lockwarden.tui.render.text import render_plain
-from lockwarden.tui.widgets.footer import KeyFooter
-
-EMPTY: Final = Content("")
 
 
 class Notice(Static):
-    """Shows a message in the footer if it fits, and in an overlay otherwise.
-
-    Toggling the overlay triggers a full layout, which is too slow to do for every decision.
-    """
+    """Covers the line above the footer, so the keys stay visible and nothing moves."""
 
     DEFAULT_CSS = """
     Notice {
         layer: above;
         dock: bottom;
+        margin-bottom: 1;
         height: auto;
+        min-height: 1;
         max-height: 4;
         padding: 0 1;
-        display: none;
         background: $primary;
         color: $background;
-
-        &.-shown {
-            display: block;
-        }
     }
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, covers_border: bool = False) -> None:
+        """Over a border, which takes no clicks, the notice keeps its place. A short message then costs no layout."""
         super().__init__(id="notice", markup=False)
-        self._message = EMPTY
+        self._covers_border = covers_border
         self._timer: Timer | None = None
+        self.message = ""
+        self.display = covers_border
 
     def show_message(self, message: str, seconds: float) -> None:
         self._stop_timer()
-        self._set_message(render_plain(render_hint_text(message)))
+        self._set_message(render_hint_text(message))
         self._timer = self.set_timer(seconds, self.hide)
 
     def _stop_timer(self) -> None:
@@ -53,18 +46,18 @@ class Notice(Static):
 
     def hide(self) -> None:
         self._stop_timer()
-        if self._message:
-            self._set_message(EMPTY)
+        if self.message:
+            self._set_message("")
 
-    def fit(self) -> None:
-        """Redisplay the message after a resize."""
-        self._set_message(self._message)
+    def _set_message(self, message: str) -> None:
+        self.message = message
+        text = render_plain(message)
+        keeps_height = self.size.height == 1 and text.cell_length <= self.size.width
+        self.update(text, layout=not keeps_height)
+        self.display = self._covers_border or bool(message)
 
-    def _set_message(self, message: Content) -> None:
-        self._message = message
-        footer = self.screen.query_one(KeyFooter)
-        fits = footer.has_room_for(message)
-        footer.show_message(message if fits else EMPTY)
-        if not fits:
-            self.update(message)
-        self.set_class(not fits, "-shown")
+    def render_lines(self, crop: Region) -> list[Strip]:
+        """Without any lines, Textual paints the widgets underneath."""
+        if not self.message:
+            return []
+        return super().render_lines(crop)

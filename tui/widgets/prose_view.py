@@ -1,6 +1,7 @@
 """A text block that rewraps for its width and draws only visible lines, so long texts open quickly."""
 
 from collections.abc import Callable
+from typing import Final
 
 from rich.segment import Segment
 from textual.app import ComposeResult, RenderResult
@@ -17,6 +18,7 @@ from lockwarden.tui.state.placeholders import Placeholder
 from lockwarden.tui.widgets.drawing import StripRenderer, is_simple_line
 from lockwarden.tui.widgets.painting import SingleLayoutMixin
 
+_MAX_CACHED_PAINTS: Final = 16
 Rows = tuple[Content, ...]
 Prose = Callable[[int], Content | Rows]
 """Returns the content for a width in cells, as one block or as lines. No line may exceed the width."""
@@ -41,6 +43,8 @@ class ProseView(SingleLayoutMixin, Widget):
         self._paint_width = 0
         """The width during a repaint. Measuring it for each line would be slow."""
         self._renderer = StripRenderer(self, self._get_style)
+        self._paints: dict[object, tuple[Rows, list[Strip]]] = {}
+        """Recent results of `render_lines`. Each keeps its rows alive, because the key has their ID."""
 
     def show(self, prose: Prose) -> None:
         """Replace the text. Repaint only if it changed, and request a layout only if its height changed."""
@@ -73,8 +77,18 @@ class ProseView(SingleLayoutMixin, Widget):
         return join_lines(*self._lay_out(self.size.width))
 
     def render_lines(self, crop: Region) -> list[Strip]:
-        self._paint_width = self.size.width
-        return super().render_lines(crop)
+        """Reuse the strips of a text that was shown before, as after a look at another tab or row."""
+        size = self.size
+        self._paint_width = size.width
+        if self.text_selection is not None or self.styles.border:
+            return super().render_lines(crop)
+        rows = self._lay_out(size.width)
+        key = (id(rows), crop, size, self.app.theme, self.visual_style)
+        if key not in self._paints:
+            if len(self._paints) >= _MAX_CACHED_PAINTS:
+                self._paints.clear()
+            self._paints[key] = (rows, super().render_lines(crop))
+        return self._paints[key][1]
 
     def render_line(self, y: int) -> Strip:
         """Render one line, falling back to Textual if text is selected or a line does not fit."""

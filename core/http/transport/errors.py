@@ -157,11 +157,13 @@ class TransportFailure(Struct, frozen=True, kw_only=True):
     has_response: bool = False
     """Whether the server sent an invalid response rather than none."""
     host: str = ""
+    is_resolver_failure: bool = False
 
     def to_error(self, stage: Stage, cause: BaseException) -> SourceError:
         error_type = BadAnswerError if self.has_response else NoAnswerError
         error = error_type(self.message, stage=stage, hint=self.hint, code=self.code)
         error.host = self.host
+        error.is_resolver_failure = self.is_resolver_failure
         error.__cause__ = cause
         return error
 
@@ -220,6 +222,7 @@ def _classify_system_error(error: BaseException, host: str) -> TransportFailure 
                 code=ProblemCode.DNS_FAILURE,
                 message=f"cannot resolve {host}",
                 hint="check the hostname, your network and your proxy settings",
+                is_resolver_failure=error.errno in {socket.EAI_AGAIN, socket.EAI_FAIL},
             )
         case ssl.SSLEOFError():
             return TransportFailure(

@@ -4,7 +4,7 @@ A host's token is sent only to that host and to the registry URL from its discov
 Follows OpenTofu's `internal/registry`.
 """
 
-from collections.abc import Mapping
+from collections.abc import Container, Mapping
 from typing import Any, Final
 from urllib.parse import quote
 
@@ -13,6 +13,7 @@ import httpx
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.http.access_hints import (
     PUBLIC_REGISTRY_DENIED_HINT,
+    find_responding_proxy,
     get_access_denied_hint,
     get_credentials_hint,
     get_not_found_hint,
@@ -79,7 +80,7 @@ class ModuleRegistries:
         listing = await self._request(host, f"{base}{path}/versions")
         if listing.status == _NOT_FOUND:
             raise _classify_not_found(listing, host, name)
-        _check_status(listing, host, {_OK})
+        _check_status(listing, host, {_OK}, self._configured)
         try:
             version = select_newest_version(parse_module_versions(listing.body), module.constraint)
         except BodyError as error:
@@ -92,7 +93,7 @@ class ModuleRegistries:
         document = await self._request(host, f"{base}{path}/{quote(str(version), safe='+~')}/download")
         if document.status == _NOT_FOUND:
             raise _build_absent_error(f"{host.display} lists {name} {version} but has no download for it")
-        _check_status(document, host, {_OK, _NO_CONTENT})
+        _check_status(document, host, {_OK, _NO_CONTENT}, self._configured)
         try:
             location = parse_download_location(document.body, document.headers.get(TERRAFORM_GET_HEADER, ""))
         except BodyError as error:
@@ -178,7 +179,7 @@ def _make_absolute(location: Location, document: HttpDocument, module_name: str)
     )
 
 
-def _check_status(document: HttpDocument, host: Hostname, statuses: set[int]) -> None:
+def _check_status(document: HttpDocument, host: Hostname, statuses: set[int], host_blocks: Container[str] = ()) -> None:
     if document.status in statuses:
         return
     status = f"{document.status} {get_status_phrase(document.status)}".rstrip()
@@ -186,7 +187,7 @@ def _check_status(document: HttpDocument, host: Hostname, statuses: set[int]) ->
     is_denied = document.status in _NO_ACCESS
     hint = _CONTACT_HINT
     if is_denied:
-        hint = get_access_denied_hint(document, host)
+        hint = get_access_denied_hint(document, host, find_responding_proxy(document, host, host_blocks))
     if is_denied and document.credentials_sent:
         hint += f". To set a new token, {get_credentials_hint(host)}"
     error_type = NoAnswerError if is_denied or document.status >= 500 else BadAnswerError

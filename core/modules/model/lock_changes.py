@@ -32,6 +32,8 @@ class LockedFilesStatus(StrEnum):
     MATCH = "true"
     MISMATCH = "others"
     UNCHECKED = "open"
+    UNSUPPORTED = "unsupported"
+    """Lockwarden cannot download the package as `init` does, so no later run can check the files."""
 
 
 class LockChange(Struct, frozen=True, kw_only=True):
@@ -89,10 +91,22 @@ def diff_module_locks(
         if before is None:
             equivalent = by_identity.get(identify_module_source(*key))
             before = equivalent if equivalent is not None and _get_content(equivalent) != _get_content(after) else None
+        if before is not None and after is not None and _is_addition(before, after):
+            before = None
         kind = LockChangeKind.ADDED if before is None else LockChangeKind.RELOCKED
         kind = LockChangeKind.REMOVED if after is None else kind
         changes[key] = LockChange(kind=kind, before=before, after=after, is_trusted=is_trusted)
     return changes
+
+
+def _is_addition(before: LockedModule, after: LockedModule) -> bool:
+    """Return whether `after` contradicts nothing in `before`. It is then verified against upstream as a new entry."""
+    if not before.revision or before.revision != after.revision:
+        return False
+
+    # An entry may gain file hashes, but not lose them. A new spelling of the source may have none.
+    is_respelled = _get_key(before) != _get_key(after)
+    return not before.files or (is_respelled and not after.files)
 
 
 def _get_key(entry: LockedModule) -> tuple[str, str]:

@@ -64,7 +64,7 @@ class LockedModule(Struct, frozen=True, kw_only=True):
     revision: str = ""
     """The commit ID or digest. Empty if the source was not resolved."""
     files: tuple[tuple[str, str], ...] = ()
-    """Sorted paths and SHA-256 digests. Empty if the module was not installed."""
+    """Sorted paths and SHA-256 digests. Empty if only the revision was locked."""
     by: str
     at: datetime
     line: int = 0

@@ -182,12 +182,17 @@ def _check_lock_entry(listed: ListedCall, comparison: LockComparison) -> Iterato
             code=ProblemCode.MODULE_NOT_COMPARED,
             severity=Severity.WARNING,
             message=f"the installed files were not compared with the module lock: {comparison.unchecked_reason}",
-            hint=Hint(
-                "remove the module's entry from .lockwarden/modules.hcl, run `init`, then run "
-                "`lockwarden modules --lock`",
-                Action.INSTALL_AND_LOCK_MODULE,
-            ),
+            hint=_advise_on_uncompared_files(listed),
         )
+
+
+def _advise_on_uncompared_files(listed: ListedCall) -> str:
+    if listed.new_entry is not None and listed.new_entry.files:
+        return "merge this change, which adds the file hashes. Until then, the base's module lock applies"
+    return Hint(
+        "remove the module's entry from .lockwarden/modules.hcl, run `init`, then run `lockwarden modules --lock`",
+        Action.INSTALL_AND_LOCK_MODULE,
+    )
 
 
 def _has_old_release(listed: ListedCall) -> bool:
@@ -259,6 +264,15 @@ def _check_added_entry(revision: str, current_revision: str, files: LockedFilesS
                 "`lockwarden modules --lock` and review the diff",
                 Action.REINSTALL_MODULE,
             ),
+        )
+    if files is LockedFilesStatus.UNSUPPORTED:
+        return ModuleFinding(
+            code=ProblemCode.MODULE_LOCK_UNCHECKED,
+            severity=Severity.WARNING,
+            message="the new module lock entry was not verified: Lockwarden cannot download this kind of package, "
+            "such as one with Git submodules or LFS files",
+            hint="ask a maintainer to run `init` and `lockwarden modules` in a fresh clone of this branch. If the "
+            "files match, the maintainer must override this incomplete check to merge",
         )
     if not current_revision or not revision or files is LockedFilesStatus.UNCHECKED:
         detail = "the module's current revision could not be looked up"

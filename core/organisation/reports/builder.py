@@ -1,5 +1,6 @@
 """Build the organisation report for the text and Markdown formats."""
 
+from collections import defaultdict
 from collections.abc import Iterator
 from typing import Final
 
@@ -14,15 +15,18 @@ from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import Conclusion, Item, Mark, Report, ReportDiagnostic, Section
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 
 _MAX_NAMES: Final = 10
+_MAX_NOTE_LENGTH: Final = 900
+"""Markdown cuts a line after 1,000 characters."""
 _MAX_REASONS: Final = 8
 _QUIET_STATUSES: Final = frozenset({RepositoryStatus.GOOD, RepositoryStatus.EMPTY})
 
 
 def build_organisation_report(tables: OrganisationTables, *, full: bool = False) -> Report:
-    """Set `full` to list all providers and the repositories that passed, which are otherwise only counted."""
+    """Set `full` to list all providers, locations and passed repositories, which are otherwise only counted."""
     result, inventory = tables.result, tables.result.inventory
     names = tables.provider_names
     flagged = tuple(_describe_repository(row) for row in tables.repositories if row.status not in _QUIET_STATUSES)
@@ -51,7 +55,7 @@ def build_organisation_report(tables: OrganisationTables, *, full: bool = False)
         context.append(format_configuration_line(result.run.configuration))
     return Report(
         overview=(Section("Repositories", flagged),) if flagged else (),
-        diagnostics=tuple(_build_diagnostic(shared, names) for shared in tables.grouped_findings),
+        diagnostics=tuple(_build_diagnostic(shared, names, full=full) for shared in tables.grouped_findings),
         details=tuple(section for section in sections if section.items),
         context=(*context, f"Repositories by result ({messages.format_status_counts(tables)})"),
         conclusion=Conclusion(
@@ -74,8 +78,8 @@ def _describe_repository(row: RepositoryRow) -> Item:
     return Item(repository.label, tuple(filter(None, columns)), Mark(row.status.glyph), tuple(details))
 
 
-def _build_diagnostic(shared: SharedFinding, names: ProviderNames) -> ReportDiagnostic:
-    finding, labels = shared.finding, shared.labels
+def _build_diagnostic(shared: SharedFinding, names: ProviderNames, *, full: bool) -> ReportDiagnostic:
+    finding = shared.finding
     hints = [finding.hint, *(reason.text for reason in finding.all_reasons if reason.tone is Tone.ADVICE)]
     # The message already has the first reason of a hash, or the first request of an incomplete check.
     others = (reason for reason in finding.all_reasons if reason not in finding.reasons[:1])
@@ -87,17 +91,49 @@ def _build_diagnostic(shared: SharedFinding, names: ProviderNames) -> ReportDiag
         notes.insert(0, f"affected hash: {shared.subject}")
     if releases := [f"{names[address]} {version}" for address, version in shared.releases]:
         notes.append(f"affects {len(releases)} releases: {summarize_names(releases, _MAX_NAMES)}")
-    notes.append(
-        f"found in {format_count(len(labels), 'repository', 'repositories')}: {summarize_names(labels, _MAX_NAMES)}"
-    )
+    notes += _describe_locations(shared, full=full)
     subject = "" if shared.address is None else f"{names[shared.address]} {shared.version}: "
     return ReportDiagnostic(
         severity=finding.severity,
+        is_checklist=finding.severity is Severity.ERROR,
         code=finding.code,
         message=subject + message,
         notes=tuple(notes),
         hints=tuple(filter(None, hints)),
     )
+
+
+def _describe_locations(shared: SharedFinding, *, full: bool) -> Iterator[str]:
+    """Name the repositories, and then the files in each. An error lists them all, because each needs a fix."""
+    labels = shared.labels
+    yield f"found in {format_count(len(labels), 'repository', 'repositories')}: {summarize_names(labels, _MAX_NAMES)}"
+
+    places: defaultdict[str, list[str]] = defaultdict(list)
+    for location in shared.locations:
+        place = location.path
+        if location.line:
+            place += f":{location.line}"
+        places[location.label].append(place)
+
+    limit: int | None = _MAX_NAMES
+    if full or shared.finding.severity is Severity.ERROR:
+        limit = None
+    for label in labels[:limit]:
+        listed = places[label][:limit]
+        if omitted := len(places[label]) - len(listed):
+            listed[-1] += f" and {omitted} more"
+        yield from _wrap_places(label, listed)
+
+
+def _wrap_places(label: str, places: list[str]) -> Iterator[str]:
+    note = f"{label}: {places[0]}"
+    for place in places[1:]:
+        if len(note) + len(place) > _MAX_NOTE_LENGTH:
+            yield note
+            note = f"{label}: {place}"
+        else:
+            note += f", {place}"
+    yield note
 
 
 def _describe_unsigned(tables: OrganisationTables, names: ProviderNames) -> Iterator[Item]:

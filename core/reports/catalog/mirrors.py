@@ -82,7 +82,8 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.MIRROR_OFFERS_NO_HASH: ProblemDescription(
         "mirror lists no hashes",
         "The mirror lists packages without hashes, so its downloads cannot be checked against its index.",
-        "Check the lock file against the origin registry with `--source direct`.",
+        "No action is needed. Lockwarden hashes the packages itself, and `init` checks them against the lock file.",
+        severity=Severity.NOTE,
     ),
     ProblemCode.MIRROR_PLATFORM_MALFORMED: ProblemDescription(
         "invalid mirror platform",

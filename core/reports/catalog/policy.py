@@ -29,11 +29,23 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Compare the package with the one at the origin registry. If you trust the package, add its hashes one by one "
         "in the TUI.",
     ),
+    ProblemCode.MIRROR_NOT_QUERIED: ProblemDescription(
+        "mirror may lack the new version",
+        "`fix` or `upgrade` locked a new version from other sources than the CLI configuration's. That configuration "
+        "installs the provider from a mirror, so `init` fails unless the mirror has the version. `init` does not fall "
+        "back from a network mirror to a later `direct` block.",
+        "Copy the release to the mirror, for example with `lockwarden fill-mirror`. If your mirror fetches releases on "
+        "demand, add this code to an `ignore` block.",
+    ),
     ProblemCode.REPLACEMENT_ADDED: ProblemDescription(
         "replaced package added",
-        "The change locks a package that contradicts another lock file at the base. The package may have been "
-        "replaced since that root locked the release.",
-        "Lock another version, or find out why the package has changed before you merge.",
+        "The change locks a package that contradicts another lock file at the base, an approval, or the release's "
+        "last entry in the Git history. The package may have been replaced since then.",
+        "Find out why the package has changed before you merge. If the origin registry has replaced it, add a `deny` "
+        "block for that version, and lock another one.",
+        severity_note="This warning becomes an error if another root's current zh hashes contradict the origin "
+        "registry's checksums, or if the package replaces an approved build that the publisher lacks. It stays a "
+        "warning if the base's policy ignores this code.",
     ),
     ProblemCode.REPLACEMENT_UNKNOWN: ProblemDescription(
         "replacement not ruled out",

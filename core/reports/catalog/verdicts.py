@@ -40,6 +40,12 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "See `.lockwarden/approvals.hcl` for who approved the hash, when and why.",
         severity=Severity.NOTE,
     ),
+    ProblemCode.APPROVAL_EXPIRING: ProblemDescription(
+        "approval needs renewal",
+        "An approval that is still needed is in its last 30 days, or the approval of a mirror's package has expired.",
+        "Select the provider in the TUI and press `C` to renew the approval. For a hash that no mirror serves, select "
+        "the hash and press `R`.",
+    ),
     ProblemCode.MORE_RESULTS: ProblemDescription(
         "results omitted",
         "Some findings were omitted because the SARIF report reached its size limit.",
@@ -250,7 +256,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.NOT_AT_ORIGIN: ProblemDescription(
         "version not in the origin registry",
         "The origin registry does not have this provider version, so it cannot confirm the locked hashes.",
-        "Check the provider's address and version for typos. If they are correct, find out who published the release.",
+        "Check the provider's address and version for typos. If they are correct, find out who published the release. "
+        "If it is your own, approve its packages in the TUI's mirror review.",
     ),
     ProblemCode.PLATFORM_MISSING: ProblemDescription(
         "platform not in the release",
@@ -286,7 +293,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "hashes with `lockwarden lock`.",
         severity=Severity.WARNING,
         severity_note="This warning becomes an error if the failing platform was passed to `--platform` or is required "
-        "by the policy, or if `fill-mirror` must copy the platform and has no package.",
+        "by the policy, or if `fill-mirror` must copy the platform and has no package. It is also an error if the "
+        "root uses an approved build on that platform, and does not lock what the mirror serves.",
     ),
     ProblemCode.PLATFORM_NOT_COPIED: ProblemDescription(
         "platform not copied",

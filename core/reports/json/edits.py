@@ -39,6 +39,7 @@ class ReleaseEditJson(Struct, frozen=True, kw_only=True):
         if (change := release.signer_change) is not None:
             signer = SignerComparison[change.name]
         audits = (provider.audit for _, provider in release.providers if provider.audit is not None)
+        warnings = (warning for edit in release.entries for warning in (*edit.warnings, *edit.coded_warnings))
         return cls(
             address=str(release.address),
             version=str(release.version),
@@ -52,7 +53,7 @@ class ReleaseEditJson(Struct, frozen=True, kw_only=True):
             release_notes=next(filter(None, map(find_release_notes, audits)), None),
             added_hashes=sorted({str(hash_) for edit in release.entries for hash_ in edit.added}),
             removed_hashes=sorted({str(hash_) for edit in release.entries for hash_ in edit.removed}),
-            warnings=list(dict.fromkeys(str(warning) for edit in release.entries for warning in edit.warnings)),
+            warnings=list(dict.fromkeys(map(str, warnings))),
         )
 
 

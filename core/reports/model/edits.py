@@ -14,6 +14,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import Hash, ProviderAddress, Version
+from lockwarden.core.values.candidate_versions import rank_release
 from lockwarden.core.values.levels import Level
 
 
@@ -57,6 +58,8 @@ class EntryEdit(Struct, frozen=True, kw_only=True):
     """The bad hashes, each with the reason for its removal."""
     details: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()
+    coded_warnings: tuple[str, ...] = ()
+    """The text of the warnings that `review` has as problems. Only the JSON list of edits repeats them."""
     constraints: tuple[ConstraintEdit, ...] = ()
 
     @property
@@ -75,7 +78,7 @@ class EntryEdit(Struct, frozen=True, kw_only=True):
             return EditKind.REMOVED
         if self.before is None:
             return EditKind.ADDED
-        if self.before.version < self.after.version:
+        if rank_release(self.before.version) < rank_release(self.after.version):
             return EditKind.UPGRADED
         if self.before.version != self.after.version:
             return EditKind.DOWNGRADED

@@ -35,6 +35,7 @@ KEY_CODES: Final = frozenset(
     }
 )
 """The problems that pinning a key can solve."""
+_LEADING_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.APPROVAL_EXPIRING})
 _KEY_ID_DIGITS: Final = 16
 _ROTATION_OR_ATTACK: Final = "either the publisher rotated its key, or someone else published this release"
 _PHRASES: Final = {
@@ -43,7 +44,6 @@ _PHRASES: Final = {
     ProblemCode.CHANGE_PROTECTION_REMOVED: "weaker protection than before",
     ProblemCode.CHANGE_HASHES_SWAPPED: "hashes replaced in the same version",
     ProblemCode.ACCEPTS_ANY_PACKAGE: "no usable hash is locked",
-    ProblemCode.MIRROR_OFFERS_NO_HASH: "mirror lists no hashes to check downloads against",
     ProblemCode.MIRROR_ONLY: "checked only against a mirror",
     ProblemCode.VERSION_NOT_ALLOWED: "version violates the constraints",
 }
@@ -71,7 +71,7 @@ def list_entry_concerns(
     # Among equally urgent concerns, a cause comes before its effects.
     concerns = sort_concerns(
         (
-            *(concern for concern in problems if concern.code is ProblemCode.KEY_CHANGED),
+            *(concern for concern in problems if concern.code in _LEADING_CODES),
             *describe_bad_hashes(provider, findings.own),
             *describe_unchecked(provider, findings.own),
             *(_rephrase(convert_problem(problem)) for problem in review.get_configuration_problems(provider)),
@@ -123,7 +123,7 @@ def _describe_problem(provider: ProviderReview, problem: Problem) -> Concern:
     if problem.code is ProblemCode.OTHER_BYTES and problem.source:
         # Only an approved mismatch has no remedy.
         if not problem.hint and concern.attention is Attention.WARNING:
-            return replace(concern, phrase=f"approved mismatch on {problem.source}")
+            return replace(concern, phrase=f"approved mismatch on {problem.source}", is_approved=True)
         return replace(concern, phrase=f"{problem.source}'s package differs")
     if problem.code in KEY_CODES:
         return _explain_signer(provider, concern)

@@ -19,6 +19,7 @@ from lockwarden.core.reports.model.problems import (
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import FIXED_BY_VERSION, can_fix, find_unfixable_error
+from lockwarden.core.review.replaced_packages import may_be_wholly_rebuilt
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode, Severity, Version
@@ -171,6 +172,8 @@ def _is_fixable(review: Review, provider: ProviderReview, concerns: Iterable[Con
     # `fix` leaves a denied release whatever else is wrong with it.
     if any(problem.code in {ProblemCode.VERSION_DENIED, ProblemCode.KEY_DENIED} for problem in problems):
         return True
+    if may_be_wholly_rebuilt(provider, review.context):
+        return False
     # `fix` leaves an entry alone if another error needs a review, or if it could not be checked.
     return find_unfixable_error(provider, FIXED_BY_VERSION) is None and not provider.incomplete
 

@@ -204,6 +204,9 @@ def _describe_unchecked_hashes(
         phrase, hashes = "hashes could not be checked", frozenset()
     if is_outage and reason is not None and has_failed_source:
         phrase = f"{reason.source} is unavailable"
+        if reason.cause is not None and reason.cause.code is ProblemCode.NOT_IN_EVIDENCE:
+            sentence = f"{_count_hashes(len(rows))} could not be checked: {reason.failure}"
+            phrase = "not in the evidence bundle"
     return Concern(
         attention=Attention.INCOMPLETE,
         code=ProblemCode.UNCHECKED,

@@ -15,6 +15,8 @@ class HashResult(Enum):
     NOT_SIGNED = Attention.FAILED, "not in the signed checksums"
     NO_PACKAGE = Attention.FAILED, "matches no package"
     MIRROR_ONLY = Attention.FAILED, "only on a mirror"
+    MISMATCH = Attention.FAILED, "differs from origin"
+    NOT_AT_ORIGIN = Attention.FAILED, "not at the origin"
     UNTRUSTED_PACKAGE = Attention.FAILED, "matches only an unverified package"
     UNCONFIRMED = Attention.FAILED, "not confirmed by a trusted source"
     MALFORMED = Attention.FAILED, "malformed"

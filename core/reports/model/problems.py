@@ -38,7 +38,12 @@ from lockwarden.core.values.hints import get_offer
 _ONCE_PER_RUN_CODES: Final = frozenset({ProblemCode.REQUIREMENTS_INCOMPLETE, ProblemCode.LOCK_FILE_MISSING})
 """These describe how a repository is set up, so they are one problem however many roots have them."""
 _SOURCE_CHOICE_CODES: Final = frozenset(
-    {ProblemCode.MIRROR_ONLY, ProblemCode.ORIGIN_REQUIRED, ProblemCode.DENIED_KEY_UNCHECKED}
+    {
+        ProblemCode.MIRROR_ONLY,
+        ProblemCode.MIRROR_NOT_QUERIED,
+        ProblemCode.ORIGIN_REQUIRED,
+        ProblemCode.DENIED_KEY_UNCHECKED,
+    }
 )
 _UNUSABLE_SOURCE: Final = frozenset(
     {ReasonKind.SOURCE_FAILED, ReasonKind.SOURCE_NOT_QUERIED, ReasonKind.CHECKSUMS_UNUSABLE}

@@ -39,7 +39,7 @@ def complete_commands(hint: str, lock_files: Iterable[str], options: RepeatedOpt
     def complete(command: Command) -> Command:
         added = list(options.sources)
         # `fill-mirror` reads from the origin registry. This run's source is usually the mirror to be filled.
-        if command.name == "fill-mirror" or "--source" in command.options:
+        if command.name == "fill-mirror" or "--source" in command.options or command.uses_default_sources:
             added = _remove_source_selection(added)
         if "--accept-unmatched-mirror" in command.options:  # The origin registry would overrule the mirror.
             added = [word for word in added if word != "--with-origin"]

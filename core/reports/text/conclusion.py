@@ -12,6 +12,7 @@ from lockwarden.core.reports.model.problems import format_tally, list_ignored_pr
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.summary import Summary
+from lockwarden.core.reports.text.approved_releases import count_settled_warnings
 from lockwarden.core.review.checks.release_age import DateSource, find_release_date
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
@@ -76,6 +77,8 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
     """Yield the sentences of the result line, without full stops."""
     if tally := _count_findings(result, summary):
         yield tally
+        if settled := count_settled_warnings(result):
+            yield f"Approvals cover {format_count(settled, 'warning')}, which only `-v` lists"
     if result.edits is not None:
         yield from _describe_edits(result.edits)
     ignored = list_ignored_problems((*result.files, *result.unlocked_roots))
@@ -253,8 +256,8 @@ def _describe_missing_origins(providers: Sequence[ProviderReview]) -> Iterator[s
     if unchecked := outcomes[Outcome.NOT_ASKED] + outcomes[Outcome.NO_ANSWER]:
         scope = "" if unchecked == len(providers) else f" for {format_count(unchecked, 'provider')}"
         yield f"The origin registry and its signatures were not checked{scope}"
-    if missing := outcomes[Outcome.NOT_THERE]:
-        yield f"The origin registry does not have the locked version of {format_count(missing, 'provider')}"
+    if missing := {provider.address for provider in confirmed if _get_origin_outcome(provider) is Outcome.NOT_THERE}:
+        yield f"The origin registry does not have the locked version of {format_count(len(missing), 'provider')}"
 
 
 def _describe_dates(providers: Sequence[ProviderReview]) -> Iterator[str]:

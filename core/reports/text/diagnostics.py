@@ -19,6 +19,7 @@ from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.report import Location, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.suggested_commands import complete_commands
+from lockwarden.core.reports.text.approved_releases import is_settled
 from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProblemCode, Severity
@@ -51,7 +52,7 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
     groups: defaultdict[Hashable, list[LocatedFinding]] = defaultdict(list)
     for problem, findings in group_problems((*result.files, *result.unlocked_roots), folds=not verbose).items():
         for located in findings:
-            if _is_listed(located, verbose=verbose):
+            if _is_listed(located, result, verbose=verbose):
                 key = _choose_diagnostic(problem, located, verbose=verbose)
                 groups[key, located.finding.ignored_by].append(located)
     builder = _DiagnosticBuilder(result, names, _list_fixable_paths(groups.values()), verbose=verbose)
@@ -69,10 +70,10 @@ def build_diagnostics(result: RunResult, names: ProviderNames, *, verbose: bool)
     return sorted(diagnostics, key=lambda diagnostic: list(Severity).index(diagnostic.severity))
 
 
-def _is_listed(located: LocatedFinding, *, verbose: bool) -> bool:
-    """Return whether a finding gets a diagnostic. Only notes and ignored findings are ever left out."""
+def _is_listed(located: LocatedFinding, result: RunResult, *, verbose: bool) -> bool:
+    """Return whether a finding gets a diagnostic. Only notes, and ignored or approved findings, are left out."""
     finding, review, provider = located.finding, located.file.review, located.provider
-    if finding.ignored_by is not None:
+    if finding.ignored_by is not None or is_settled(located, result):
         return verbose
     if finding.severity is not Severity.NOTE:
         return True

@@ -13,7 +13,7 @@ from lockwarden.core.reports.model.reason_lines import format_hash_row, format_r
 from lockwarden.core.reports.text.changes import describe_base, describe_unreadable_base, format_changes
 from lockwarden.core.reports.text.coverage import format_coverage
 from lockwarden.core.reports.text.hash_table import format_source_result
-from lockwarden.core.reports.text.keys import summarize_key
+from lockwarden.core.reports.text.keys import collect_locked_hashes, describe_signed_hashes, summarize_key
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -113,11 +113,9 @@ def _describe_keys(review: Review, provider: ProviderReview) -> Iterator[str]:
         yield summarize_key(use.key)
         yield f"  {get_key_standing(review.context.policy, provider.address, use.key.fingerprint).text}"
         for signing in use.signings:
-            coverage = (
-                f"covers {format_count(len(signing.hashes), 'hash', 'hashes')}"
-                if signing.is_issuer
-                else "not signed by this key"
-            )
+            coverage = "not signed by this key"
+            if signing.is_issuer:
+                coverage = describe_signed_hashes(signing, collect_locked_hashes([provider.entry]))
             detail = f" ({signing.detail})" if signing.detail else ""
             source = format_source(signing.source, provider.address)
             yield f"  {signing.document} from {source}: {signing.state.label}{detail}, {coverage}"

@@ -6,7 +6,11 @@ from typing import Final
 from lockwarden.core.evidence.dispositions import HashDisposition
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult, format_source
 from lockwarden.core.reports.model.report import Item
-from lockwarden.core.reports.text.keys import summarize_key, summarize_other_signature
+from lockwarden.core.reports.text.keys import (
+    collect_locked_hashes,
+    summarize_key,
+    summarize_other_signature,
+)
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
@@ -17,7 +21,7 @@ from lockwarden.core.review.signers.other_signatures import collect_other_signin
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.mentions import mentions
 
-_HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Registry", "Local", "Decision", "Line")
+_HEADINGS: Final = ("Verdict", "Platform", "Hash", "Signed by", "Listed", "Verified", "Decision", "Line")
 _YES: Final = "yes"
 _NO: Final = "-"
 
@@ -31,7 +35,7 @@ def build_hash_table(review: Review, provider: ProviderReview) -> Item:
         details += (line for result in audit.source_answers for line in format_source_result(result, provider.address))
         details += (f"key {summarize_key(use.key)}" for use in collect_key_uses([review.context.merge_keys(audit)]))
         details += (
-            f"signature: {summarize_other_signature(signing)}"
+            f"signature: {summarize_other_signature(signing, collect_locked_hashes([provider.entry]))}"
             for signing in collect_other_signings(review.context, audit)
         )
     table = (_HEADINGS, *(_build_cells(review, provider, row) for row in provider.rows))

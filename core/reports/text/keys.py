@@ -1,24 +1,37 @@
 """Format signing keys: their user IDs, validity and signatures."""
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from typing import Final
 
 from lockwarden.core.evidence.seen_signatures import describe_other_signature, list_signature_evidence
 from lockwarden.core.evidence.source_answers import format_source
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.signers.key_use import KeyUse, SignedByKey, UnknownIssuer
 from lockwarden.core.review.signers.other_signatures import OtherSigning
 from lockwarden.core.review.signers.trusted_keys import KeyStanding
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.signing_keys import KeySeen
 
 _MAX_PROVIDERS: Final = 3
+LockedHashes = Mapping[tuple[ProviderAddress, Version], set[Hash]]
+"""The hashes that any of the lock files has for each release."""
+
+
+def collect_locked_hashes(entries: Iterable[LockedProvider]) -> LockedHashes:
+    locked: defaultdict[tuple[ProviderAddress, Version], set[Hash]] = defaultdict(set)
+    for entry in entries:
+        locked[entry.address, entry.version] |= entry.hash_set
+    return locked
 
 
 def format_keys(
-    uses: Iterable[KeyUse], list_standings: Callable[[KeyUse], Mapping[KeyStanding, Sequence[ProviderAddress]]]
+    uses: Iterable[KeyUse],
+    list_standings: Callable[[KeyUse], Mapping[KeyStanding, Sequence[ProviderAddress]]],
+    locked: LockedHashes,
 ) -> Iterator[str]:
     """Describe each key. User IDs are unverified claims."""
     for index, use in enumerate(uses):
@@ -33,7 +46,7 @@ def format_keys(
         for standing, addresses in standings.items():
             scope = f" ({summarize_names(addresses, _MAX_PROVIDERS)})" if len(standings) > 1 else ""
             yield f"  {standing.text}{scope}"
-        yield from (f"  {line}" for line in _format_signings(use))
+        yield from (f"  {line}" for line in _format_signings(use, locked))
 
 
 def format_unknown_issuers(issuers: Iterable[UnknownIssuer]) -> Iterator[str]:
@@ -46,7 +59,7 @@ def format_unknown_issuers(issuers: Iterable[UnknownIssuer]) -> Iterator[str]:
         yield from (f"  published key: {format_fingerprint(offered)}" for offered in issuer.offered)
 
 
-def format_other_signatures(signings: Iterable[OtherSigning]) -> Iterator[str]:
+def format_other_signatures(signings: Iterable[OtherSigning], locked: LockedHashes) -> Iterator[str]:
     """Describe non-GPG signatures and their verification results."""
     for signing in signings:
         yield ""
@@ -55,16 +68,16 @@ def format_other_signatures(signings: Iterable[OtherSigning]) -> Iterator[str]:
         yield f"{signature.scheme} signature for {release}: {signature.state.label}"
         yield f"  {describe_other_signature(signature)}"
         yield from (f"  {line}" for line in list_signature_evidence(signature))
-        hashes = format_count(len(signing.hashes), "hash", "hashes")
-        yield f"  covers {hashes}{'' if signature.counts else ', but the signature is not accepted'}"
+        coverage = describe_signed_hashes(signing, locked)
+        yield f"  {coverage}{'' if signature.counts else ', but the signature is not accepted'}"
         if signature.rule:
             yield f"  {signature.rule} trusts the signer"
 
 
-def summarize_other_signature(signing: OtherSigning) -> str:
+def summarize_other_signature(signing: OtherSigning, locked: LockedHashes) -> str:
     signature = signing.signature
     rule = f"; {signature.rule} trusts the signer" if signature.rule else ""
-    return f"{describe_other_signature(signature)}; covers {format_count(len(signing.hashes), 'hash', 'hashes')}{rule}"
+    return f"{describe_other_signature(signature)}; {describe_signed_hashes(signing, locked)}{rule}"
 
 
 def summarize_key(key: KeySeen) -> str:
@@ -83,7 +96,7 @@ def _format_date(time: datetime | None) -> str:
     return "(date unknown)" if time is None else f"{time.astimezone(UTC):%Y-%m-%d}"
 
 
-def _format_signings(use: KeyUse) -> Iterator[str]:
+def _format_signings(use: KeyUse, locked: LockedHashes) -> Iterator[str]:
     if not any(signing.is_issuer for signing in use.signings):
         yield "this key signed none of the checked releases"
     for signing in use.signings:
@@ -97,9 +110,18 @@ def _format_signings(use: KeyUse) -> Iterator[str]:
             f"signed {document}, on {_format_date(signing.signed_at)}: "
             f"{signing.state.label}{detail}{_format_validity(signing)}"
         )
-        yield f"  covers {format_count(len(signing.hashes), 'hash', 'hashes')}"
+        yield f"  {describe_signed_hashes(signing, locked)}"
         if signing.signing_fingerprint != use.key.fingerprint:
             yield f"  using subkey {format_fingerprint(signing.signing_fingerprint)}"
+
+
+def describe_signed_hashes(signing: SignedByKey | OtherSigning, locked: LockedHashes) -> str:
+    """A good signature says nothing about a lock file that has none of its hashes."""
+    signed = f"signs {format_count(len(signing.hashes), 'published hash', 'published hashes')}"
+    hashes = locked.get((signing.address, signing.version))
+    if not hashes:
+        return signed
+    return f"{signed}, {len(hashes & signing.hashes) or 'none'} of them locked"
 
 
 def _format_validity(signing: SignedByKey) -> str:

@@ -22,6 +22,7 @@ from lockwarden.core.reports.model.report import Item, Mark, Section
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.model.summary import summarize_release, summarize_root
 from lockwarden.core.reports.model.upgrades import MAJOR, LockedVersions, index_run_versions, summarize_upgrade
+from lockwarden.core.reports.text.approved_releases import are_all_approved, describe_approvals
 from lockwarden.core.reports.text.change_details import describe_change
 from lockwarden.core.reports.text.change_rows import ChangeRows, describe_problems
 from lockwarden.core.reports.text.changes import describe_base
@@ -89,7 +90,8 @@ def _summarize_provider(
     summary = summarizer.summarize(review, provider)
     hashes = format_count(len(provider.entry.hash_set), "hash", "hashes")
     signers = ", ".join([describe_signers([(review, provider)]), *summary.counts.caveats])
-    return Item(names[provider.address], (str(provider.entry.version), hashes, signers), summary.attention.mark)
+    status = "; ".join(filter(None, (describe_approvals([(review, provider)]), signers)))
+    return Item(names[provider.address], (str(provider.entry.version), hashes, status), summary.attention.mark)
 
 
 def _group(reviews: Iterable[Review], summarizer: EntrySummarizer) -> list[ReleaseGroup]:
@@ -112,14 +114,19 @@ def _list_releases(groups: Sequence[ReleaseGroup], names: ProviderNames, *, verb
 
 
 def _describe_release(group: ReleaseGroup) -> str:
-    """Name the release's problems and the roots that have them or, if there are none, its signers."""
+    """Name the release's approvals, then its problems and the roots that have them, or else its signers."""
     summary = summarize_release(group)
-    if not summary.problems:
-        # The entries of a variant have the same policy and result.
-        firsts = (variant.entries[0] for variant in group.variants)
-        entries = [(entry.review, entry.provider) for entry in firsts if entry.provider is not None]
-        return ", ".join([describe_signers(entries), *summary.caveats])
-    return describe_problems(summary, group.root_count, name_roots=True)
+    # The entries of a variant have the same policy and result.
+    firsts = (variant.entries[0] for variant in group.variants)
+    entries = [(entry.review, entry.provider) for entry in firsts if entry.provider is not None]
+    approvals = describe_approvals(entries)
+    is_approved = bool(approvals) and are_all_approved((problem.concern for problem in summary.problems), entries)
+
+    if summary.problems and not is_approved:
+        status = describe_problems(summary, group.root_count, name_roots=True)
+    else:
+        status = ", ".join([describe_signers(entries), *summary.caveats])
+    return "; ".join(filter(None, (approvals, status)))
 
 
 def _describe_variant(variant: Variant) -> str:

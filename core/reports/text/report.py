@@ -46,10 +46,21 @@ def render_text_report(
 
     Set `omit_load_problems` if unreadable and skipped files were already reported on stderr.
     """
+    if omit_load_problems and has_only_load_error(result):
+        return StyledText.from_blocks(())
     report = build_report(result, verbose=every_hash, quiet=quiet, rereleases=rereleases, exit_code=exit_code)
     if not every_hash:
         report = _shorten(report, result)
     return render_text(report, omit_load_problems=omit_load_problems)
+
+
+def has_only_load_error(result: RunResult) -> bool:
+    """Return whether the run found nothing to read, as in an empty directory. A summary would repeat the error."""
+    has_other_results = result.unlocked_roots or result.modules is not None or result.rules is not None
+    if has_other_results or len(result.files) != 1:
+        return False
+    (file,) = result.files
+    return file.unreadable and [problem.code for problem in file.problems] == [ProblemCode.LOCK_FILE_UNREADABLE]
 
 
 def render_hook_report(result: RunResult, *, quiet: bool = False, omit_load_problems: bool = False) -> StyledText:

@@ -5,7 +5,10 @@ A new root is a deleted one that has moved if:
 1. both have the same state address, and no other root has it, or
 2. they share most of their configuration, and no root that still exists explains the new one better.
 
-A deleted root has at most one successor. `docs/changes.md` states the same rule.
+The comparison ignores `../` prefixes and a new spelling of the root's name. If a kept root matches just as well, the
+new root has still moved, unless the states differ by more than the roots' names.
+
+A deleted root has at most one successor. `docs/changes.md` states rules 1 and 2.
 """
 
 import posixpath

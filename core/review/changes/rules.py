@@ -12,6 +12,7 @@ from lockwarden.core.review.changes.signer_rules import check_sibling_signers, c
 from lockwarden.core.review.changes.similar_names import LookalikeName, describe_non_ascii_letters, find_lookalike_names
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Action, Hash, Hint, ProviderAddress, Severity
+from lockwarden.core.values.candidate_versions import rank_release
 from lockwarden.core.values.hashes import H1, PREFERRED_SCHEMES
 
 
@@ -179,10 +180,11 @@ def _are_all_confirmed(hashes: Iterable[Hash], evidence: Evidence | None) -> boo
 
 def _classify_version_change(before: LockedProvider, after: LockedProvider, context: ChangeContext) -> Change:
     side = context.side
-    if after.version < before.version and context.leaves_denied_release:
+    old_rank, new_rank = rank_release(before.version), rank_release(after.version)
+    if new_rank < old_rank and context.leaves_denied_release:
         message = f"downgraded from {before.version}, which the policy denies, to {after.version}"
         return Change(kind=ChangeKind.VERSION_DOWN, severity=Severity.NOTE, message=message)
-    if after.version < before.version:
+    if new_rank < old_rank:
         return Change(
             kind=ChangeKind.VERSION_DOWN,
             severity=Severity.WARNING,
@@ -190,7 +192,7 @@ def _classify_version_change(before: LockedProvider, after: LockedProvider, cont
             hint="confirm that the downgrade is intended. The older version may lack fixes",
         )
     # Versions that differ only in build metadata are unordered.
-    verb = "upgraded" if before.version < after.version else "changed"
+    verb = "upgraded" if old_rank < new_rank else "changed"
     return Change(
         kind=ChangeKind.UPGRADE,
         severity=Severity.NOTE,

@@ -30,6 +30,26 @@ def check_required_platforms(
             )
 
 
+def find_platforms_served_elsewhere(audit: Audit) -> set[Platform]:
+    """Return the unpublished platforms for which a mirror that `init` does not use here has, or may have, a package.
+
+    CI often knows the mirror only from the policy, so its CLI configuration says nothing about those platforms.
+    """
+    platforms = set()
+    for result in audit.source_answers:
+        is_saved_only = (
+            result.source.kind.traits.is_mirror and bool(audit.chain) and result.source.id not in audit.chain
+        )
+        if not is_saved_only or audit.origin is None:
+            continue
+        for platform in filter(audit.is_unpublished, (package.platform for package in audit.origin.packages)):
+            package = result.package(platform)
+            is_usable = package is not None and bool(package.hashes) and not package.client_refusal
+            if is_usable or (package or result).outcome is Outcome.NO_ANSWER:
+                platforms.add(platform)
+    return platforms
+
+
 def _is_conclusive(result: SourceResult, platform: Platform) -> bool:
     """Return False if a request failed, or if the source's own problems already explain a failure."""
     # A registry that lacks the release has a finding of its own, but a mirror has none.

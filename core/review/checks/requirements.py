@@ -1,6 +1,8 @@
 """Check an entry against the policy's `require` blocks. Every violation cites its rule."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
+
+from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.observations import (
@@ -13,13 +15,17 @@ from lockwarden.core.evidence.observations import (
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import PolicyRequirement
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+)
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, suggest_origin_check
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES
-from lockwarden.core.values.hints import quote_command
+from lockwarden.core.values.hints import quote_command, suggest_fix
 from lockwarden.core.values.platforms import by_popularity
+from lockwarden.core.values.remedies import ReviewMismatch
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES, SignatureScheme
 
 ApprovalLookup = Callable[[Hash], Approval | None]
@@ -46,11 +52,17 @@ def check_allowed_address(address: ProviderAddress, requirements: Sequence[Polic
 
 
 def check_entry_requirements(
-    entry: LockedProvider, evidence: Evidence, requirements: Sequence[PolicyRequirement], *, approved: ApprovalLookup
+    entry: LockedProvider,
+    evidence: Evidence,
+    requirements: Sequence[PolicyRequirement],
+    *,
+    approved: ApprovalLookup,
+    builds: Collection[DownloadedPackage],
 ) -> Iterator[Problem]:
     """Check the required signatures, schemes and platforms.
 
     A requirement that could not be checked makes the audit incomplete rather than failed.
+    `builds` are the packages that an approval covers.
     """
     for requirement in requirements:
         if requirement.signed:
@@ -58,7 +70,8 @@ def check_entry_requirements(
         for scheme in sorted(requirement.signatures):
             yield from _check_signature_scheme(entry, evidence, requirement, scheme, approved)
         yield from _check_schemes(entry, evidence, requirement)
-        yield from _check_platforms(entry, evidence, requirement)
+        for platform in sorted(requirement.platforms, key=by_popularity):
+            yield from _check_platform(platform, entry, evidence, requirement, builds, approved)
 
 
 def find_unsigned_hashes(entry: LockedProvider, evidence: Evidence) -> tuple[Hash, ...]:
@@ -214,49 +227,100 @@ def _check_schemes(entry: LockedProvider, evidence: Evidence, requirement: Polic
             )
 
 
-def _check_platforms(entry: LockedProvider, evidence: Evidence, requirement: PolicyRequirement) -> Iterator[Problem]:
-    for platform in sorted(requirement.platforms, key=by_popularity):
-        package = None if evidence.origin is None else evidence.origin.package(platform)
-        absent = package is not None and package.outcome is Outcome.NOT_THERE
-        for scheme in sorted(requirement.schemes or {""}):
-            schemes = {scheme} if scheme else PREFERRED_SCHEMES
-            confirmed = {
-                hash_
-                for hash_ in evidence.audit.observations
-                if platform in evidence.get_platforms(hash_) and hash_.scheme in schemes and evidence.confirms(hash_)
-            }
-            if confirmed & entry.hash_set:
-                continue
-            subject = f"{scheme}:{platform}"
-            description = f"{scheme} hash for {platform}" if scheme else f"hash for {platform}"
-            if confirmed:
-                yield Problem(
-                    code=ProblemCode.PLATFORM_REQUIRED,
-                    subject=subject,
-                    severity=Severity.ERROR,
-                    message=f"missing {description} (required by {requirement.rule})",
-                    hint=Hint(
-                        "run " + quote_command("lock", platforms=[platform]), Action.LOCK_PLATFORM, platform=platform
-                    ),
-                )
-            elif absent:
-                yield Problem(
-                    code=ProblemCode.PLATFORM_REQUIRED,
-                    subject=str(platform),
-                    severity=Severity.ERROR,
-                    message=f"{evidence.origin_name} has no {platform} package for {evidence.release} (required by "
-                    f"{requirement.rule})",
-                    hint=f"use a version that supports {platform}, or remove the platform from the policy's "
-                    "`require` block",
-                )
-            elif not any(hash_.scheme in schemes and _is_unchecked(hash_, evidence) for hash_ in entry.hash_set):
-                yield Problem(
-                    code=ProblemCode.PLATFORM_UNCHECKED,
-                    subject=subject,
-                    severity=Severity.WARNING,
-                    message=f"could not check whether the {description} is locked (required by {requirement.rule})",
-                    hint=_suggest_platform_check(platform, evidence),
-                )
+def _check_platform(
+    platform: Platform,
+    entry: LockedProvider,
+    evidence: Evidence,
+    requirement: PolicyRequirement,
+    builds: Collection[DownloadedPackage],
+    approved: ApprovalLookup,
+) -> Iterator[Problem]:
+    package = None if evidence.origin is None else evidence.origin.package(platform)
+    is_unpublished = package is not None and package.outcome is Outcome.NOT_THERE
+    usable_builds = (build.facts for build in builds if build.platform == platform and not build.facts.client_refusal)
+    own_hashes = frozenset[Hash]().union(*(build.h1s for build in usable_builds))
+    locked_schemes = {hash_.scheme for hash_ in own_hashes & entry.hash_set}
+    # The `zh` of an own build is not in the publisher's checksums, so the policy cannot ask for it.
+    if is_unpublished and locked_schemes:
+        return
+
+    for scheme in sorted(requirement.schemes or {""}):
+        schemes = {scheme} if scheme else PREFERRED_SCHEMES
+        confirmed = {
+            hash_
+            for hash_ in evidence.audit.observations
+            if platform in evidence.get_platforms(hash_) and hash_.scheme in schemes and evidence.confirms(hash_)
+        }
+        if confirmed & entry.hash_set or locked_schemes.intersection(schemes):
+            continue
+        subject = f"{scheme}:{platform}"
+        description = f"{scheme} hash for {platform}" if scheme else f"hash for {platform}"
+        if confirmed or (is_unpublished and own_hashes):
+            hint = Hint("run " + quote_command("lock", platforms=[platform]), Action.LOCK_PLATFORM, platform=platform)
+            if not confirmed:
+                hint = suggest_fix("lock the mirror's approved package")
+            yield Problem(
+                code=ProblemCode.PLATFORM_REQUIRED,
+                subject=subject,
+                severity=Severity.ERROR,
+                message=f"missing {description} (required by {requirement.rule})",
+                hint=hint,
+            )
+        elif is_unpublished:
+            yield _report_unpublished(platform, entry, evidence, requirement, approved)
+        elif not any(hash_.scheme in schemes and _is_unchecked(hash_, evidence) for hash_ in entry.hash_set):
+            yield Problem(
+                code=ProblemCode.PLATFORM_UNCHECKED,
+                subject=subject,
+                severity=Severity.WARNING,
+                message=f"could not check whether the {description} is locked (required by {requirement.rule})",
+                hint=_suggest_platform_check(platform, evidence),
+            )
+
+
+def _report_unpublished(
+    platform: Platform,
+    entry: LockedProvider,
+    evidence: Evidence,
+    requirement: PolicyRequirement,
+    approved: ApprovalLookup,
+) -> Problem:
+    problem = Problem(
+        code=ProblemCode.PLATFORM_REQUIRED,
+        subject=str(platform),
+        severity=Severity.ERROR,
+        message=f"{evidence.origin_name} has no {platform} package for {evidence.release} (required by "
+        f"{requirement.rule})",
+        hint=f"use a version that supports {platform}, or remove the platform from the policy's `require` block",
+    )
+    results = [result for result in evidence.audit.source_answers if result.source.kind.traits.is_mirror]
+    outcomes = {(result.package(platform) or result).outcome for result in results}
+
+    # 1. A mirror has a build of its own, which needs a decision.
+    for result in results:
+        package = result.package(platform)
+        if package is not None and package.hashes:
+            message = f"{problem.message}, and the one on {result.source.name} has no valid approval"
+            return replace(problem, message=message, hint=ReviewMismatch(result.source.id, platform).offer())
+
+    approvals = filter(None, map(approved, entry.hash_set))
+    if not any(approval.platform == platform for approval in approvals):
+        return problem
+
+    # 2. The entry locks an approved build. An outage does not show that the mirror has lost it.
+    if {Outcome.NO_ANSWER, Outcome.NOT_ASKED}.intersection(outcomes):
+        return replace(
+            problem,
+            code=ProblemCode.PLATFORM_UNCHECKED,
+            severity=Severity.WARNING,
+            message=f"could not check the approved build for {platform} (required by {requirement.rule})",
+            hint="run the check again when the mirror is reachable",
+        )
+    return replace(
+        problem,
+        message=f"no source serves the approved build for {platform} (required by {requirement.rule})",
+        hint=Hint("put the package back on the mirror, or add that mirror to the sources", Action.ADD_TO_MIRROR),
+    )
 
 
 def _suggest_platform_check(platform: Platform, evidence: Evidence) -> str:

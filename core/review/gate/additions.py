@@ -96,7 +96,7 @@ def find_possible_replacements(
 ) -> dict[Hash, Refusal]:
     """Return the hashes that the entry lacks and whose package may have replaced the one that was first published."""
     new = NewPackages.select((row.hash for row in old.rows), old, rules)
-    return build_refusals(judge_packages(new, evidence), old) | _find_own_doubts(old, rules)
+    return build_refusals(judge_packages(new, evidence), old, rules) | _find_own_doubts(old, rules)
 
 
 def _find_own_doubts(old: ProviderReview, rules: ReviewContext) -> dict[Hash, Refusal]:

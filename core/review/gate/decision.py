@@ -24,7 +24,7 @@ def decide_write(proposal: Addition | Merge | Repair) -> Ruling:
     """Accept the entry, possibly with warnings or without some of its new hashes, or refuse it."""
     provider, new = _select_new_packages(proposal)
     judgements = judge_packages(new, proposal.evidence)
-    contradicted = build_refusals(judgements, provider)
+    contradicted = build_refusals(judgements, provider, proposal.rules)
     withheld = additions.find_withheld_hashes(proposal, contradicted)
 
     warnings, problems = [], []

@@ -5,8 +5,10 @@ from typing import Final
 
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.gate.model import Repair
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
+from lockwarden.core.values.approval_remedies import ApproveVersion, Route
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hints import Remedy, quote_command
 from lockwarden.core.values.remedies import PinKey
@@ -45,6 +47,24 @@ def suggest_key_review(
     if policy.keys_for(entry.address):
         return hint
     return hint + ". A provider that has a pin accepts only pinned keys, so check the other roots that use it"
+
+
+def suggest_approving_version(entry: LockedProvider) -> str:
+    """Name the route to the mirror review. `entry` has the hashes of the release that are locked already."""
+    route = Route.NOT_LOCKED
+    if entry.protects:
+        route = Route.LOCKED
+    return ApproveVersion(entry.address, entry.version, route).offer()
+
+
+def suggest_approving_repair(repair: Repair, *, lacks_mirror: bool = False) -> str:
+    """Like `suggest_approving_version`, but a repair also knows what the root locks instead."""
+    entry, route = repair.entry, Route.OTHER_VERSION
+    if repair.current is None:
+        route = Route.NO_ENTRY
+    elif repair.current.entry.version == entry.version:
+        route = Route.LOCKED
+    return ApproveVersion(entry.address, entry.version, route, lacks_mirror).offer()
 
 
 def suggest_origin(purpose: str, provider: ProviderReview) -> Iterator[str]:

@@ -100,6 +100,7 @@ class PlatformNeeds(Struct, frozen=True, kw_only=True):
     optional: frozenset[Platform]
     had_h1: frozenset[Platform]
     was_locked: frozenset[Platform]
+    own_builds: frozenset[Platform] = frozenset()
     is_automatic: bool
 
 

@@ -21,7 +21,9 @@ from lockwarden.core.review.repair_rules import (
 )
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash
-from lockwarden.core.values.remedies import REVIEW_HINT
+from lockwarden.core.values.approval_remedies import ApproveVersion, Route
+from lockwarden.core.values.hints import find_remedy
+from lockwarden.core.values.remedies import REVIEW_HINT, DenyVersion, ReviewMismatch
 
 
 def check_old_entry(repair: Repair) -> Iterator[Refusal | str]:
@@ -30,7 +32,11 @@ def check_old_entry(repair: Repair) -> Iterator[Refusal | str]:
         yield from check_kept_release(current, repair.tampering, repair.rules, is_behind_mirror=repair.is_behind_mirror)
     elif current is not None and (fault := next(_describe_faults(current, repair), "")):
         # The new version discards every hash, so this warning is what remains of the evidence.
-        yield f"the old version {current.entry.version} had a problem: {fault}"
+        warning = f"the old version {current.entry.version} had a problem: {fault}"
+        replacement = repair.tampering.current
+        if replacement is not None and (ban := find_remedy(replacement.hint, DenyVersion)):
+            warning += f". {ban.describe()}"
+        yield warning
 
     # Editing or deleting the entry must not make it possible to lock a replaced release afresh.
     if repair.is_relocked and repair.tampering.committed is not None:
@@ -48,6 +54,8 @@ def check_kept_release(
         hint: str = REVIEW_HINT
         if error.code in DENIAL_CODES:
             hint = error.hint
+        if find_remedy(error.hint, ReviewMismatch):
+            hint = ApproveVersion(current.address, version, Route.LOCKED).offer()
         yield Refusal(f"version {version} needs a manual review ({error.message})", hint)
 
     # 2. The release has a new signer, or a bad hash may belong to a package that was replaced or is no longer served.

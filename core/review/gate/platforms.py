@@ -4,9 +4,16 @@ from collections.abc import Iterator
 
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.approved_platforms import find_expected_builds, find_locked_builds
+from lockwarden.core.review.checks.approved_installs import LEAVE_APPROVED_BUILD
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.gate.hints import join_alternatives, suggest_origin
+from lockwarden.core.review.gate.hints import (
+    join_alternatives,
+    suggest_approving_repair,
+    suggest_origin,
+)
 from lockwarden.core.review.gate.model import PlatformNeeds, Refusal, Repair
+from lockwarden.core.review.gate.own_builds import awaits_approval, suggest_next_build, warn_about_unapproved_successors
 from lockwarden.core.review.gate.responses import check_responses, check_signer_is_known
 from lockwarden.core.review.locked_platforms import (
     Loss,
@@ -37,6 +44,9 @@ def check_h1_hashes(repair: Repair) -> Iterator[Refusal]:
     needed = needs.requested - needs.optional
     if has_no_h1 or needed - h1_platforms:
         yield from check_signer_is_known(draft)
+        if awaits_approval(needed - h1_platforms, repair):
+            message = f"the mirror's build of version {proposed.entry.version} has no approval"
+            yield Refusal(message, suggest_approving_repair(repair))
         for row in draft.rows:
             if row.withheld and row.computed and row.restriction:
                 yield Refusal(row.restriction.reason, hint=row.explain_withheld())
@@ -82,6 +92,18 @@ def check_lost_platforms(repair: Repair) -> Iterator[Refusal | str]:
     version = proposed.entry.version
     losses = find_lost_platforms(proposed, needs.had_h1, needs.was_locked)
 
+    # The publisher's list of platforms says nothing about those that the team builds itself.
+    if own_builds := [item.platform for item in losses if item.platform in needs.own_builds]:
+        yield from check_responses(repair.draft)
+        way_out = "Or " + _suggest_dropping(own_builds)
+        if _find_skipped_successors(repair):  # CI would take the dropped platform for a bot's omission.
+            way_out = "To stop using that build, " + LEAVE_APPROVED_BUILD
+        yield Refusal(
+            f"{format_platforms(own_builds)} would no longer be locked. The old version has an approved build for "
+            f"it, but no source in use serves one of version {version}",
+            hint=suggest_next_build(repair) + ". " + way_out,
+        )
+
     # A mirror that has not copied a package yet must not cost a teammate their platform.
     if not_served := [item.platform for item in losses if item.loss is Loss.NOT_SERVED]:
         yield Refusal(
@@ -101,6 +123,29 @@ def check_lost_platforms(repair: Repair) -> Iterator[Refusal | str]:
     if repair.is_relocked and repair.previous is not None:
         yield from _check_unknown_platforms(needs, repair.previous, proposed)
         yield from _warn_about_lost_zh_hashes(repair.previous, proposed)
+        yield from warn_about_unapproved_successors(repair.previous.entry, repair)
+        yield from _warn_about_left_builds(repair)
+
+
+def _find_skipped_successors(repair: Repair) -> frozenset[Platform]:
+    """Return the root's own platforms whose build of the new version is approved, but would not be locked."""
+    assert repair.previous is not None  # noqa: S101 - only a relocked entry has own builds to lose
+    expected = find_expected_builds(repair.entry, [repair.previous.entry], repair.rules).platforms
+    locked = find_locked_builds(repair.entry, repair.rules.approvals).platforms
+    return (repair.platforms.own_builds & expected) - locked
+
+
+def _warn_about_left_builds(repair: Repair) -> Iterator[str]:
+    """Without the mirror among the sources, the publisher's package silently takes the place of an own build."""
+    if not has_only_origin(repair.proposed):
+        return
+    left = (repair.platforms.own_builds & find_locked_platforms(repair.proposed)) | _find_skipped_successors(repair)
+    if left := left - find_locked_builds(repair.entry, repair.rules.approvals).platforms:
+        yield (
+            f"{format_platforms(left)}: the old version had an approved build, but the new entry locks none, because "
+            "no mirror was queried. `init` and CI fail if your mirror serves its own build. To go back to the "
+            f"publisher's build, {LEAVE_APPROVED_BUILD}"
+        )
 
 
 def _check_unknown_platforms(
@@ -109,7 +154,11 @@ def _check_unknown_platforms(
     """Handle old `h1` hashes that match no known platform, such as those of a withdrawn version."""
     served = find_served_platforms(proposed)
     has_every_platform = has_only_origin(proposed) and served <= find_h1_platforms(proposed)
-    if not count_unknown_h1(previous) or has_every_platform:
+    # An approval that names no platform may be for one that the publisher does not build.
+    approvals = [row.approval for row in previous.rows if row.approval and row.hash.scheme == H1 and not row.platforms]
+    placed = sum(approval.platform is not None for approval in approvals)
+    may_lose_own_build = placed < len(approvals)
+    if count_unknown_h1(previous) <= placed or (has_every_platform and not may_lose_own_build):
         return
     has_fewer_platforms = len(find_h1_platforms(proposed)) < _count_hashes(previous.entry, H1)
     # With `zh` hashes, `init` still works on a platform that has lost its `h1`.
@@ -139,9 +188,13 @@ def _count_hashes(entry: LockedProvider, scheme: str) -> int:
     return sum(hash_.scheme == scheme for hash_ in entry.hash_set)
 
 
-def _suggest_other_source(platforms: list[Platform], proposed: ProviderReview) -> str:
+def _suggest_dropping(platforms: list[Platform]) -> str:
     options = " ".join(f"--drop-platform {platform}" for platform in platforms)
-    drop = Hint(f"add `{options}` if you no longer need it", Action.DROP_PLATFORM, options=options)
+    return Hint(f"add `{options}` if you no longer need it", Action.DROP_PLATFORM, options=options)
+
+
+def _suggest_other_source(platforms: list[Platform], proposed: ProviderReview) -> str:
+    drop = _suggest_dropping(platforms)
     if proposed.audit is not None and proposed.audit.origin is not None:
         return "try again once the package is available, or " + drop
     return join_alternatives("copy the package to the mirror", *suggest_origin("get it from", proposed), drop)

@@ -5,15 +5,29 @@ from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.changes.signer_rules import list_signers
-from lockwarden.core.review.gate.hints import OTHER_SIDE_HINT, TAKE_SIDE_HINT, suggest_key_review
+from lockwarden.core.review.checks.approved_installs import LEAVE_APPROVED_BUILD
+from lockwarden.core.review.gate.hints import (
+    OTHER_SIDE_HINT,
+    TAKE_SIDE_HINT,
+    suggest_approving_repair,
+    suggest_key_review,
+)
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair
+from lockwarden.core.review.gate.own_builds import check_new_publisher, suggest_next_build
 from lockwarden.core.review.gate.responses import check_responses, check_signer_is_known, is_at_origin
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, FIXED_BY_WAITING, find_unfixable_error
+from lockwarden.core.review.repair_rules import (
+    FIXED_BY_HASHES,
+    FIXED_BY_WAITING,
+    find_h1_platforms,
+    find_unfixable_error,
+)
 from lockwarden.core.values import Action, Hash, ProblemCode, Severity
+from lockwarden.core.values.approval_remedies import MAY_BE_OWN_VERSION, ApproveVersion
 from lockwarden.core.values.code_meanings import Fix
-from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.hints import find_remedy, get_offer, suggests
 from lockwarden.core.values.problem_codes import select_codes
+from lockwarden.core.values.remedies import ReviewMismatch
 
 _BLOCKING_WARNINGS: Final = select_codes(Fix.DECISION)
 _SKIP_VERSION_HINT: Final = "to skip this version, exclude it with `!=` in the provider's `version` constraint"
@@ -35,6 +49,7 @@ def check_release_errors(repair: Repair) -> Iterator[Refusal]:
 def check_relocked_release(repair: Repair) -> Iterator[Refusal]:
     yield from check_responses(repair.draft)
     yield from check_signer_is_known(repair.draft)
+    yield from check_new_publisher(repair)
     # A mirror that has swapped one package needs the origin registry's confirmation of any other.
     if repair.tampering.swapped is not None and not is_at_origin(repair.draft):
         yield repair.tampering.swapped
@@ -100,10 +115,23 @@ def _build_refusal(problem: Problem, repair: Repair) -> Refusal:
         signers = list_signers(repair.draft.audit)
         hint = suggest_key_review(repair.entry, signers, repair.rules.policy, is_behind_mirror=repair.is_behind_mirror)
         return Refusal(message, hint, RefusalKind.SIGNER)
+    if find_remedy(get_offer(problem.hint), ReviewMismatch):
+        return Refusal(message, suggest_approving_repair(repair))
+    # The review assumes that the version is locked, but the keys that approve it depend on what the root locks now.
+    if problem.code is ProblemCode.VERSION_WITHDRAWN and find_remedy(problem.hint, ApproveVersion):
+        return Refusal(message, MAY_BE_OWN_VERSION + suggest_approving_repair(repair))
+    # If the team builds a required platform itself, it needs no other version.
+    if problem.code is ProblemCode.PLATFORM_REQUIRED and repair.current is not None:
+        lost = repair.platforms.own_builds - find_h1_platforms(repair.proposed)
+        if problem.subject.rpartition(":")[2] in map(str, lost):
+            return Refusal(message, suggest_next_build(repair))
     # No option of `fix` accepts such a release, so the way forward is the client's own migration.
     if repair.is_move and problem.code in _MOVE_CODES:
         migrate = f". If you accept the release as it is, lock it with `{repair.client.command} init`"
         return Refusal(message, problem.hint + migrate)
+    # `fix` leaves out an approved build only if its platform is dropped. CI could not tell that from a bot's omission.
+    if problem.code is ProblemCode.INSTALL_FAILS and suggests(problem.hint, Action.FIX):
+        return Refusal(message, "to stop using that build, " + LEAVE_APPROVED_BUILD)
     # Advising `fix` would send the user in a circle.
     if not problem.hint or suggests(problem.hint, Action.FIX):
         return Refusal(message, _SKIP_VERSION_HINT)

@@ -4,34 +4,46 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.gate.hints import join_alternatives, suggest_origin
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.gate.hints import join_alternatives, suggest_approving_version, suggest_origin
 from lockwarden.core.review.gate.model import Refusal, RefusalKind
 from lockwarden.core.review.gate.responses import is_at_origin
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.replacements.bans import are_h1s_from_mirror, suggest_ban
 from lockwarden.core.review.replacements.model import Answer, Judgement, LockRecord, ReleaseEvidence
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.hints import join_sentences
 from lockwarden.core.values.remedies import REPLACEMENT_HINT
 
 _MAX_NAMED_FILES: Final = 3
 _ASK_ADMINISTRATOR: Final = "ask the mirror's administrator where the package came from"
 
 
-def build_refusals(judgements: Mapping[Hash, Judgement], provider: ProviderReview) -> dict[Hash, Refusal]:
+def build_refusals(
+    judgements: Mapping[Hash, Judgement], provider: ProviderReview, rules: ReviewContext
+) -> dict[Hash, Refusal]:
     """Return the hashes that must not be added, each with the reason."""
     refused = {hash_: judgement for hash_, judgement in judgements.items() if judgement.answer >= Answer.UNCHECKED}
-    refusals = {hash_: _build_refusal(judgement, provider) for hash_, judgement in refused.items()}
+    refusals = {hash_: _build_refusal(judgement, provider, rules) for hash_, judgement in refused.items()}
     # The committed hashes of an emptied entry stop counting once it has any hash, so a second run would add the rest.
     if refusals and not provider.entry.protects:
         return dict.fromkeys((row.hash for row in provider.rows), next(iter(refusals.values())))
     return refusals
 
 
-def _build_refusal(judgement: Judgement, provider: ProviderReview) -> Refusal:
+def _build_refusal(judgement: Judgement, provider: ProviderReview, rules: ReviewContext) -> Refusal:
     version, record = provider.entry.version, judgement.record
+    message = describe_replacement(judgement, provider)
+    if judgement.approval is not None:
+        hint = f"{_ASK_ADMINISTRATOR}. If you expect this build, it needs its own approval: "
+        return Refusal(message, hint + suggest_approving_version(provider.entry), RefusalKind.REPLACED)
+
+    ban = ""
+    if is_at_origin(provider):
+        ban = suggest_ban(provider, rules, judgement.old_hashes, is_locked=False)
     if record is None:
-        message = f"a locked hash matches no published package, so version {version} may have been replaced"
-        return Refusal(message, REPLACEMENT_HINT, RefusalKind.REPLACED)
+        return Refusal(message, join_sentences(REPLACEMENT_HINT, ban), RefusalKind.REPLACED)
 
     if judgement.answer is Answer.UNCHECKED:
         message = f"a package of version {version} was not downloaded, so an h1 in {_name(record)} could not be checked"
@@ -42,18 +54,31 @@ def _build_refusal(judgement: Judgement, provider: ProviderReview) -> Refusal:
         accept = f"first add its hash to {_name(record)}, in the TUI or with `lock --accept-unmatched-mirror`"
     if record.revision:
         accept = "first commit the removal of the old hashes"
-    hint = _suggest_inquiry(provider) + f". To accept the new package, {accept}"
-    return Refusal(_describe_replacement(record, provider), hint, RefusalKind.REPLACED, record.hashes)
+    hint = suggest_inquiry(judgement, provider) + f". To accept the new package, {accept}"
+    return Refusal(message, join_sentences(hint, ban), RefusalKind.REPLACED, record.hashes)
 
 
-def _describe_replacement(record: LockRecord, provider: ProviderReview) -> str:
-    event = f"the mirror may have swapped a package of version {provider.entry.version}"
+def describe_replacement(judgement: Judgement, provider: ProviderReview) -> str:
+    version, record = provider.entry.version, judgement.record
+    if (approval := judgement.approval) is not None:
+        return (
+            f"the mirror may have swapped the {approval.platform} package of version {version}: "
+            f"it is not the build that {approval} approves"
+        )
+    if record is None:
+        return f"a locked hash matches no published package, so version {version} may have been replaced"
+
+    event = f"the mirror may have swapped a package of version {version}"
     if is_at_origin(provider):
-        event = f"version {provider.entry.version} may have been republished"
+        event = f"version {version} may have been republished"
     return f"{event}: it does not match the hashes in {_name(record)}"
 
 
-def _suggest_inquiry(provider: ProviderReview) -> str:
+def suggest_inquiry(judgement: Judgement, provider: ProviderReview) -> str:
+    if judgement.approval is not None:
+        return _ASK_ADMINISTRATOR
+    if is_at_origin(provider) and are_h1s_from_mirror(judgement.old_hashes, provider):
+        return "those hashes match a mirror's package, so " + _ASK_ADMINISTRATOR
     if is_at_origin(provider):
         return "lock another version, or ask the publisher why the release has changed"
     return join_alternatives(*suggest_origin("compare the package with", provider), _ASK_ADMINISTRATOR)
@@ -80,25 +105,14 @@ def warn_about_unknown(
         hint = "check the other roots that lock this version"
     else:
         reason = "An earlier run saw other packages at the origin registry"
-        hint = _suggest_inquiry(provider)
+        hint = suggest_inquiry(unknown, provider)
     message = f"cannot rule out that a package of version {provider.entry.version} was replaced. {reason}"
     yield Problem(code=ProblemCode.REPLACEMENT_UNKNOWN, severity=Severity.WARNING, message=message, hint=hint)
 
 
-def warn_about_added_replacement(judgements: Mapping[Hash, Judgement], provider: ProviderReview) -> Iterator[Problem]:
-    """Yield one warning if a change adds a package that another lock file contradicts."""
-    for judgement in judgements.values():
-        if judgement.answer is Answer.REPLACED and judgement.record is not None:
-            yield Problem(
-                code=ProblemCode.REPLACEMENT_ADDED,
-                severity=Severity.WARNING,
-                message=_describe_replacement(judgement.record, provider),
-                hint=_suggest_inquiry(provider),
-            )
-            return
-
-
 def _name(record: LockRecord) -> str:
+    if record.is_from_history:
+        return f"the Git history of {record.revision}"
     names = summarize_names(record.paths, _MAX_NAMED_FILES)
     if record.revision:
         return f"{names} at {record.revision}"

@@ -23,7 +23,7 @@ from lockwarden.core.review.gate.hints import OTHER_SIDE_HINT, suggest_key_revie
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair
 from lockwarden.core.review.gate.responses import is_at_origin
 from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.values import Severity
+from lockwarden.core.values import ProblemCode, Severity
 
 
 def check_same_signer(
@@ -38,24 +38,28 @@ def check_same_signer(
         yield from _compare(provider, state.signers, rules, is_behind_mirror=is_behind_mirror)
 
 
-def compare_with_earlier_runs(repair: Repair) -> Iterator[Refusal | str]:
+def compare_with_earlier_runs(repair: Repair) -> Iterator[Refusal | Problem | str]:
     """`check --base` compares the signers of two available releases. This covers an old one that is gone or broken."""
     old, new, rules = repair.previous, repair.draft, repair.rules
     yield from check_same_signer(new, rules, is_behind_mirror=repair.is_behind_mirror)
     if old is None or old.entry.version == new.entry.version or rules.policy.keys_for(new.address):
         return
 
-    if is_at_origin(new):
-        known = _list_known_signers(old, new.entry, rules)
-        for signers in known:
-            yield from _compare(new, signers, rules, is_behind_mirror=repair.is_behind_mirror)
-        if _needs_no_warning(_get_audit(old), _get_audit(new)):
-            return
-        if known:
-            # CI does not have this cache, so it will warn about the signer.
-            yield f"{old.entry.version} had the same signer, but its signature can no longer be verified"
-            return
-    yield f"the signing keys of {old.entry.version} and {new.entry.version} could not be compared"
+    message = f"the signing keys of {old.entry.version} and {new.entry.version} could not be compared"
+    # A mirror serves no signatures. `check --base` has no finding about the signers there, so this has no code.
+    if not is_at_origin(new):
+        yield message
+        return
+
+    known = _list_known_signers(old, new.entry, rules)
+    for signers in known:
+        yield from _compare(new, signers, rules, is_behind_mirror=repair.is_behind_mirror)
+    if _needs_no_warning(_get_audit(old), _get_audit(new)):
+        return
+    if known:
+        # CI does not have this cache, so it will warn about the signer.
+        message = f"{old.entry.version} had the same signer, but its signature can no longer be verified"
+    yield Problem(code=ProblemCode.CHANGE_SIGNER_UNKNOWN, severity=Severity.WARNING, message=message)
 
 
 def _compare(
@@ -113,10 +117,9 @@ def compare_sides(merge: Merge) -> Iterator[Refusal | Problem]:
                 yield Refusal(change.message, OTHER_SIDE_HINT, RefusalKind.SIGNER)
 
 
-def warn_about_lapsed_pins(repair: Repair) -> Iterator[str]:
+def warn_about_lapsed_pins(repair: Repair) -> Iterator[Problem]:
     for namesake in repair.pinned_namesakes:
-        change = report_lapsed_pin(namesake, repair.entry.address)
-        yield f"{change.message}. To keep that protection, {change.hint}"
+        yield report_lapsed_pin(namesake, repair.entry.address).problem
 
 
 def _get_audit(provider: ProviderReview) -> Audit:

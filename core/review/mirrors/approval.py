@@ -5,7 +5,8 @@ from datetime import date, datetime
 
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.record import append_approval
+from lockwarden.core.approvals.model import Approval
+from lockwarden.core.approvals.record import append_approvals
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.recording import build_approval
 from lockwarden.core.review.mirrors.comparison import MirrorPackage
@@ -27,10 +28,17 @@ def record_mismatches(
     review: Review, packages: Iterable[MirrorPackage], *, reason: str, by: str, at: datetime, until: date | None
 ) -> bytes:
     """Return the approvals file with one record per package. Raises OwnFileEditError."""
-    approvals = review.context.rules.editable_approvals
-    for package in packages:
-        approval = build_approval(review, package.provider, package.rows, reason=reason, by=by, at=at, until=until)
-        # The release's signers did not sign this package.
-        approval = replace(approval, verdict=str(package.status), signers=())
-        approvals = replace(approvals, data=append_approval(approvals, approval))
-    return approvals.data
+    records = [build_record(review, package, reason=reason, by=by, at=at, until=until) for package in packages]
+    return append_approvals(review.context.rules.editable_approvals, records)
+
+
+def build_record(
+    review: Review, package: MirrorPackage, *, reason: str, by: str, at: datetime, until: date | None
+) -> Approval:
+    rows = package.rows
+    # The mirror may have zipped the files again. A renewal does not extend to that archive's `zh`.
+    if package.due is not None:
+        rows = tuple(row for row in rows if row.hash in package.due.hashes | package.required_hashes)
+    approval = build_approval(review, package.provider, rows, reason=reason, by=by, at=at, until=until)
+    # The release's signers did not sign this package.
+    return replace(approval, verdict=str(package.status), signers=())

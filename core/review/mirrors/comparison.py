@@ -7,17 +7,25 @@ from typing import TypeAlias
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.review.addition_rules import find_unapprovable_violations
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+    can_start,
+    find_last_approval,
+    find_package_approval,
+)
+from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.context import ReviewContext, build_evidence
 from lockwarden.core.review.gate.additions import find_possible_replacements
 from lockwarden.core.review.gate.model import RefusalKind
+from lockwarden.core.review.mirrors.replaced_builds import find_doubt
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.disowned import is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.hints import Action, Hint, quote_command
@@ -58,9 +66,13 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
     required_hashes: frozenset[Hash] = frozenset()
     """The hashes to lock so that `init` accepts the package."""
     approved: bool = False
-    """Whether valid approvals already cover all of the package's hashes."""
+    """Whether valid approvals already cover the package, and the hashes to lock."""
+    due: Approval | None = None
+    """The approval of this same package, if it expires soon or has expired."""
     doubt: str = ""
-    """Why a package that needs a reason may have replaced a locked one. It must then be selected on its own."""
+    """Why a package that needs a reason may have replaced a locked or approved one."""
+    denial: str = ""
+    """Why the policy bans the release. `check` then fails despite an approval."""
     uses: tuple[tuple[Review, "MirrorPackage"], ...] = ()
     """The lock files that have this result, each with the package as its own entry sees it."""
 
@@ -79,9 +91,25 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
         return self.status is MirrorStatus.IDENTICAL or self.status.needs_reason
 
     @property
+    def needs_record(self) -> bool:
+        """Whether the origin does not confirm the package, and its approval is missing or due for renewal."""
+        return self.status.needs_reason and (not self.approved or self.due is not None)
+
+    @property
     def needs_decision(self) -> bool:
         """Whether the origin does not confirm the package, and it still lacks its approval or its locked hash."""
-        return self.status.needs_reason and not (self.approved and self.locked)
+        return self.needs_record or (self.status.needs_reason and not self.locked)
+
+    @property
+    def only_renews(self) -> bool:
+        """Whether approving leaves the lock files alone. A root may have chosen to stay with the publisher's build."""
+        is_in_use = self.approved or any(own.locked for _, own in self.uses)
+        return self.due is not None and is_in_use
+
+    @property
+    def needs_own_decision(self) -> bool:
+        """Whether the package is never selected by default, or together with others."""
+        return bool(self.doubt or self.denial)
 
     @property
     def identity(self) -> PackageIdentity:
@@ -90,7 +118,8 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
         if self.on_mirror is not None:
             hashes = self.on_mirror.hashes
         entry = self.provider.entry
-        return entry.address, entry.version, self.platforms, hashes, self.status, self.detail, self.approved
+        result = self.status, self.detail, self.approved, self.due
+        return entry.address, entry.version, self.platforms, hashes, result
 
 
 def find_mismatching_providers(reviews: Iterable[Review], location: str) -> dict[ProviderAddress, Severity]:
@@ -123,22 +152,25 @@ def find_mirrored_hashes(audit: Audit) -> frozenset[Hash]:
     return frozenset(hash_ for package in _get_mirror(audit).packages for hash_ in package.hashes)
 
 
-def compare_mirror(review: Review) -> tuple[MirrorPackage, ...]:
-    """Classify the packages, mismatches first. Each audit must have two sources: the origin and the mirror."""
+def compare_mirror(review: Review, *, is_gated: bool = False) -> tuple[MirrorPackage, ...]:
+    """Classify the packages, mismatches first. Each audit must have two sources: the origin and the mirror.
+
+    `is_gated` says that the write will pass the gate, which then judges the copies of the publisher's packages.
+    """
     packages = (
         package
         for provider in review.providers
         if provider.audit is not None
-        for package in _compare_release(provider, provider.audit, review)
+        for package in _compare_release(provider, provider.audit, review, is_gated=is_gated)
     )
     return tuple(sorted(packages, key=lambda package: list(MirrorStatus).index(package.status)))
 
 
-def compare_mirror_for_roots(reviews: Iterable[Review]) -> tuple[MirrorPackage, ...]:
+def compare_mirror_for_roots(reviews: Iterable[Review], *, is_gated: bool = False) -> tuple[MirrorPackage, ...]:
     """Classify the packages of several lock files, each result once. Those that need a decision come first."""
     uses: dict[PackageIdentity, list[tuple[Review, MirrorPackage]]] = {}
     for review in reviews:
-        for package in compare_mirror(review):
+        for package in compare_mirror(review, is_gated=is_gated):
             uses.setdefault(package.identity, []).append((review, package))
     return tuple(sorted(map(merge_uses, uses.values()), key=_rank_package))
 
@@ -149,7 +181,8 @@ def merge_uses(uses: Sequence[tuple[Review, MirrorPackage]]) -> MirrorPackage:
     shown = min((package for _, package in uses), key=lambda package: package.locked)
     # The roots share the approval, so one root's doubt applies to all of them.
     doubt = next((package.doubt for _, package in uses if package.doubt), "")
-    return replace(shown, uses=tuple(uses), doubt=doubt)
+    denial = next((package.denial for _, package in uses if package.denial), "")
+    return replace(shown, uses=tuple(uses), doubt=doubt, denial=denial)
 
 
 def _rank_package(package: MirrorPackage) -> tuple[bool, int, bool]:
@@ -161,7 +194,9 @@ def _get_mirror(audit: Audit) -> SourceResult:
     return mirror
 
 
-def _compare_release(provider: ProviderReview, audit: Audit, review: Review) -> Iterator[MirrorPackage]:
+def _compare_release(
+    provider: ProviderReview, audit: Audit, review: Review, *, is_gated: bool
+) -> Iterator[MirrorPackage]:
     context = review.context
     mirror, origin = _get_mirror(audit), audit.origin
     assert origin is not None  # noqa: S101 - see compare_mirror
@@ -184,12 +219,18 @@ def _compare_release(provider: ProviderReview, audit: Audit, review: Review) -> 
         violations = [row.restriction for row in provider.rows if row.violates_policy and row.hash in package.hashes]
         if status is MirrorStatus.IDENTICAL and violations and violations[0]:
             status, detail = MirrorStatus.REJECTED, violations[0].reason
-        # OpenTofu matches an OCI package by its zh. Everywhere else the h1 is enough.
-        required = package.hashes if mirror.source.kind.traits.is_content_addressed else package.h1s
+        downloaded = DownloadedPackage(
+            address=audit.address,
+            version=audit.version,
+            source=mirror.source,
+            facts=package,
+            is_executable=can_start(package.platform, mirror.problems),
+        )
+        required = downloaded.required_hashes
         hint = package.hint
         # Identical packages are approved together. The mirror may have copied a replacement from the origin.
         refusals = [replacements[hash_] for hash_ in required if hash_ in replacements]
-        if status is MirrorStatus.IDENTICAL and refusals:
+        if status is MirrorStatus.IDENTICAL and refusals and not is_gated:
             status, detail, hint = MirrorStatus.REJECTED, refusals[0].message, refusals[0].hint
             # This comparison does not search the origin's packages for a locked hash, but `lock` does.
             if refusals[0].kind is RefusalKind.INCOMPLETE:
@@ -199,13 +240,11 @@ def _compare_release(provider: ProviderReview, audit: Audit, review: Review) -> 
             reason, hint = obstacle
             status, detail = MirrorStatus.REJECTED, f"{detail}; {reason}"
         original = origin.package(package.platform)
-        approvals = [
-            (context.proposed or context).find_approval(provider.entry, hash_, frozenset({package.platform}))
-            for hash_ in package.hashes
-        ]
+        rules = context.proposed or context
+        is_approved = status.needs_reason and _is_approved(downloaded, provider, evidence, rules)
         doubt = ""
-        if status.needs_reason and not all(approvals):
-            doubt = _find_doubt(package, provider, audit, review)
+        if status.needs_reason and not is_approved:
+            doubt = find_doubt(package, provider, review, find_mirrored_hashes(audit))
         yield MirrorPackage(
             provider=provider,
             platforms=(package.platform,),
@@ -215,8 +254,10 @@ def _compare_release(provider: ProviderReview, audit: Audit, review: Review) -> 
             required_hashes=required,
             on_mirror=package,
             at_origin=original if original is not None and original.hashes else None,
-            approved=status.needs_reason and all(approvals),
+            approved=is_approved,
+            due=_find_due_approval(downloaded, status, rules),
             doubt=doubt,
+            denial=_find_denial(audit, context),
         )
     if missing:
         platforms = tuple(sorted(missing, key=by_popularity))
@@ -224,26 +265,30 @@ def _compare_release(provider: ProviderReview, audit: Audit, review: Review) -> 
         yield MirrorPackage(provider=provider, platforms=platforms, status=MirrorStatus.MISSING, detail=detail)
 
 
-def _find_doubt(package: PackageFacts, provider: ProviderReview, audit: Audit, review: Review) -> str:
-    """Return why the mirror's own package may have replaced a locked one, or an empty string."""
-    if package.hashes & provider.entry.hash_set:
-        return ""
+def _is_approved(
+    package: DownloadedPackage, provider: ProviderReview, evidence: Evidence, rules: ReviewContext
+) -> bool:
+    if find_package_approval(package, rules.approvals, rules.today) is None:
+        return False
+    # If an approval names only the archive, `check` would reject its `h1`.
+    unconfirmed = (hash_ for hash_ in package.required_hashes if not evidence.confirms(hash_))
+    return all(rules.find_approval(provider.entry, hash_, frozenset({package.platform})) for hash_ in unconfirmed)
 
-    # A locked build that the mirror still serves has not been replaced, although the origin does not know it.
-    mirrored = find_mirrored_hashes(audit)
-    rows = tuple(row for row in provider.rows if not (row.locked and row.hash in mirrored))
-    evidence = review.evidence[provider.address]
-    evidence = replace(evidence, other_releases=evidence.other_releases | {mirrored})
 
-    # An approved hash is no finding, so the gate does not notice that its package is gone.
-    rules = review.context.proposed or review.context
-    for row in rows:
-        is_unconfirmed = row.locked and row.verdict is not Verdict.CONFIRMED
-        if is_unconfirmed and rules.find_approval(provider.entry, row.hash, frozenset({package.platform})):
-            return "another build was approved and locked, and this mirror does not serve it"
+def _find_due_approval(package: DownloadedPackage, status: MirrorStatus, rules: ReviewContext) -> Approval | None:
+    approval = find_last_approval(package, rules.approvals, rules.today)
+    if status.needs_reason and approval is not None and approval.is_due_for_renewal(rules.today):
+        return approval
+    return None
 
-    replacements = find_possible_replacements(replace(provider, rows=rows), review.context, evidence)
-    return next((replacements[hash_].message for hash_ in sorted(package.hashes) if hash_ in replacements), "")
+
+def _find_denial(audit: Audit, context: ReviewContext) -> str:
+    """A ban that the change itself adds will apply once it is merged."""
+    for rules in filter(None, (context, context.proposed)):
+        for problem in check_denials(audit, rules.policy):
+            if problem.severity is Severity.ERROR:
+                return problem.message
+    return ""
 
 
 def _find_obstacles(hashes: frozenset[Hash], evidence: Evidence, context: ReviewContext) -> Iterator[tuple[str, str]]:
@@ -261,7 +306,10 @@ def _find_obstacles(hashes: frozenset[Hash], evidence: Evidence, context: Review
                     f"`init` needs the mirror package's {hash_.scheme} hash in the lock file, but that hash "
                     "is not in the origin registry's signed checksums"
                 ),
-                "copy the origin registry's archive to the mirror, or trust the whole mirror in the policy",
+                (
+                    "copy the origin registry's archive to the mirror. "
+                    "Or trust the mirror on the Sources screen first, and then approve the package here"
+                ),
             )
 
 

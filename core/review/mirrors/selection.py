@@ -6,13 +6,16 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
+from lockwarden.core.review.approved_builds import iter_mismatched_builds
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+    find_package_approval,
+)
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.mirrors.platforms import list_required_platforms
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, Severity
 from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.hashes import ZH
@@ -63,7 +66,7 @@ def select_packages(
     if blocker := find_release_blocker(review, provider):
         reason = f"the release did not pass ({blocker.code})"
         return tuple(Selection(platform=platform, reason=reason) for platform in ordered)
-    return tuple(_select_package(provider, audit, platform) for platform in ordered)
+    return tuple(_select_package(review, provider, audit, platform) for platform in ordered)
 
 
 def select_optional_packages(
@@ -74,7 +77,9 @@ def select_optional_packages(
     assert audit is not None  # noqa: S101 - packages are selected after the audit
     if find_release_blocker(review, provider) is not None:
         return ()
-    selections = (_select_package(provider, audit, platform) for platform in sorted(platforms, key=by_popularity))
+    selections = (
+        _select_package(review, provider, audit, platform) for platform in sorted(platforms, key=by_popularity)
+    )
     return tuple(selection for selection in selections if selection.package is not None)
 
 
@@ -114,14 +119,14 @@ def find_release_blocker(review: Review, provider: ProviderReview) -> Problem | 
     return None
 
 
-def _select_package(provider: ProviderReview, audit: Audit, platform: Platform) -> Selection:
+def _select_package(review: Review, provider: ProviderReview, audit: Audit, platform: Platform) -> Selection:
     accepted = frozenset(row.hash for row in provider.rows if row.is_accepted)
     candidates, reasons = [], []
     for result in audit.source_answers:
         package = result.package(platform)
         if package is None or package.outcome is not Outcome.ANSWERED:
             continue
-        if reason := _find_rejection(provider, audit, result, package, accepted):
+        if reason := _find_rejection(review, provider, package, accepted):
             reasons.append(reason)
         else:
             candidates.append(package)
@@ -132,9 +137,7 @@ def _select_package(provider: ProviderReview, audit: Audit, platform: Platform) 
     return Selection(platform=platform, package=best)
 
 
-def _find_rejection(
-    provider: ProviderReview, audit: Audit, result: SourceResult, package: PackageFacts, accepted: frozenset[Hash]
-) -> str:
+def _find_rejection(review: Review, provider: ProviderReview, package: PackageFacts, accepted: frozenset[Hash]) -> str:
     """Return why a downloaded package must not be copied, or an empty string."""
     if package.client_refusal:
         return package.client_refusal
@@ -145,30 +148,29 @@ def _find_rejection(
     if not package.hashes & accepted:
         return "the package matches no confirmed or approved hash in the lock file"
     # A re-zipped archive still matches the locked h1, but it is not what the publisher signed.
-    if _is_unapproved_mismatch(provider, audit, result.source.id, package.zh):
+    if _is_unapproved_mismatch(review, provider, package):
         return "the package differs from the origin registry's"
     return ""
 
 
-def _is_unapproved_mismatch(provider: ProviderReview, audit: Audit, source: str, zh: Hash) -> bool:
-    is_reported = any(
-        problem.code is ProblemCode.OTHER_BYTES and problem.severity is Severity.ERROR and problem.source == source
-        for problem in provider.problems
-    )
-    evidence = Evidence(audit)
-    computed = (item for item in evidence.get_observations(zh) if isinstance(item, ComputedLocally))
-    return is_reported and any(evidence.find_contradiction(zh, item) for item in computed)
+def _is_unapproved_mismatch(review: Review, provider: ProviderReview, package: PackageFacts) -> bool:
+    builds = (build for build in iter_mismatched_builds(provider) if build.facts == package)
+    return any(find_package_approval(build, review.context.approvals, review.context.today) is None for build in builds)
 
 
-def is_approved(review: Review, provider: ProviderReview, package: PackageFacts) -> bool:
-    """Return whether a package in the mirror is locked and is a build that a reviewer approved."""
-    if find_release_blocker(review, provider) is not None:
+def keeps_existing(review: Review, provider: ProviderReview, package: DownloadedPackage) -> bool:
+    """Return whether a package stays in the mirror, because it is a locked and approved build."""
+    if package.facts.h1_directory is None or find_release_blocker(review, provider) is not None:
         return False
-    locked = [row for row in provider.rows if row.locked and row.hash in package.hashes and not row.is_blocking]
-    platforms = frozenset({package.platform})
-    return bool(locked) and any(
-        review.context.find_approval(provider.entry, hash_, platforms) for hash_ in package.hashes
-    )
+    is_locked = any(row.locked and row.hash in package.facts.hashes and not row.is_blocking for row in provider.rows)
+    return is_locked and find_package_approval(package, review.context.approvals, review.context.today) is not None
+
+
+def is_locked_but_unchecked(provider: ProviderReview, package: PackageFacts) -> bool:
+    """Return whether `init` accepts a package in the mirror, although the audit is incomplete, as in an outage."""
+    is_intact = package.h1_directory is not None
+    is_locked = not package.hashes.isdisjoint(provider.entry.hash_set)
+    return provider.exit_code is ExitCode.INCOMPLETE and is_intact and is_locked
 
 
 def compare_with_existing(selected: PackageFacts, existing: PackageFacts | None) -> FillStatus:

@@ -7,6 +7,7 @@ from typing import Self
 
 from msgspec import Struct
 
+from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.context import ReviewContext
@@ -22,6 +23,10 @@ class LockRecord(Struct, frozen=True, kw_only=True):
     paths: tuple[str, ...]
     revision: str = ""
     """Empty if the hashes are in the working tree."""
+    is_current: bool = True
+    """False if the hashes are only in the history, or if another side of a merge or a push does not have them."""
+    is_from_history: bool = False
+    """Whether no lock file has the release any more. `paths` then only selects the `rules`."""
     rules: ReviewContext | None = None
     """The lock file's policy and approvals. They are loaded only if the record disagrees with a package."""
 
@@ -44,6 +49,8 @@ class ReleaseEvidence(Struct, frozen=True, kw_only=True):
     """The platform that an earlier run downloaded such a record's `h1` for."""
     further_audits: tuple[Audit, ...] = ()
     """Audits of the release with the packages that the write itself does not need."""
+    searched: frozenset[Hash] = frozenset()
+    """The hashes that those audits have looked for. Another root's question does not repeat the search."""
 
     @classmethod
     def without_other_roots(cls, entry: LockedProvider, rules: ReviewContext) -> Self:
@@ -101,6 +108,16 @@ class Judgement(Struct, frozen=True):
     answer: Answer
     record: LockRecord | None = None
     """The other lock files that lead to the answer, if any do."""
+    approval: Approval | None = None
+    """The approval of the build that the package has replaced, if that is the evidence."""
+    is_conclusive: bool = False
+    """Whether the record's current `zh` hashes contradict the origin, or the approval is of an unpublished build."""
+    old_hashes: frozenset[Hash] = frozenset()
+    """The hashes that the package may have replaced."""
+
+    @property
+    def weight(self) -> tuple[Answer, bool]:
+        return self.answer, self.is_conclusive
 
 
 def select_package_hashes(entry: LockedProvider) -> frozenset[Hash]:

@@ -7,6 +7,9 @@ trace of a package that has been replaced.
 from collections.abc import Iterator
 from functools import cached_property
 
+from lockwarden.core.approvals.model import Approval
+from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.replacements.model import Answer, Judgement, LockRecord, NewPackages, ReleaseEvidence
 from lockwarden.core.review.replacements.served import Package, ServedRelease, select_h1, select_zh
 from lockwarden.core.values import Hash
@@ -19,9 +22,14 @@ def judge_packages(new: NewPackages, evidence: ReleaseEvidence) -> dict[Hash, Ju
     judgements = {}
     for hash_ in sorted(new.hashes):
         package = served.find_package(hash_)
-        answers = [Judgement(comparison.judge(package), comparison.record) for comparison in comparisons]
-        answers.append(Judgement(_judge_without_other_roots(package, new, evidence, served)))
-        judgements[hash_] = max(answers, key=lambda judgement: judgement.answer)
+        answers = [comparison.build_judgement(package) for comparison in comparisons]
+        withdrawn = frozenset(_find_withdrawn_hashes(package, evidence, served))
+        answers.append(Judgement(_judge_without_other_roots(package, new, evidence, withdrawn), old_hashes=withdrawn))
+        if approval := _find_expected_build(package, new, served):
+            # If no publisher has such a package, another build can only be a swap or a rebuild that needs approval.
+            is_conclusive = _is_only_build(approval, served)
+            answers.append(Judgement(Answer.REPLACED, approval=approval, is_conclusive=is_conclusive))
+        judgements[hash_] = max(answers, key=lambda judgement: judgement.weight)
     return judgements
 
 
@@ -31,10 +39,38 @@ def compare_records(new: NewPackages, evidence: ReleaseEvidence, served: ServedR
             yield RecordComparison(record, new, evidence, served)
 
 
+def _iter_other_builds(package: Package, rules: ReviewContext, served: ServedRelease) -> Iterator[Approval]:
+    """Yield the approvals of other files for the package's platform. An expired one still names that platform."""
+    is_published = served.is_at_origin and bool(package.hashes & served.package_hashes)
+    if is_published or package.platform is None or not select_h1(package.hashes):
+        return
+    for approval in rules.approvals.list_for(served.audit.address, served.audit.version):
+        has_other_files = bool(select_h1(approval.hashes)) and approval.hashes.isdisjoint(package.hashes)
+        if approval.platform == package.platform and has_other_files:
+            yield approval
+
+
+def _is_only_build(approval: Approval, served: ServedRelease) -> bool:
+    origin = served.audit.origin
+    is_in_house = origin is not None and origin.outcome is Outcome.NOT_THERE
+    return is_in_house or approval.is_mirror_only
+
+
+def _find_expected_build(package: Package, new: NewPackages, served: ServedRelease) -> Approval | None:
+    """Return the approval of another build that the edited root locks, or that is the only one it could lock."""
+    if any(hashes & package.hashes for hashes in new.own_records):
+        return None
+    for approval in _iter_other_builds(package, new.rules, served):
+        is_locked = any(hashes & approval.hashes for hashes in new.own_records)
+        # Approvals merge before the lock files, so for a while the approval is the only record of the release.
+        if is_locked or _is_only_build(approval, served):
+            return approval
+    return None
+
+
 def _judge_without_other_roots(
-    package: Package, new: NewPackages, evidence: ReleaseEvidence, served: ServedRelease
+    package: Package, new: NewPackages, evidence: ReleaseEvidence, withdrawn: frozenset[Hash]
 ) -> Answer:
-    withdrawn = _find_withdrawn_hashes(package, evidence, served)
     # An approval or a trusted mirror lets the root's old hash pass, but the origin registry used to publish it.
     if any(withdrawn & hashes for hashes in new.own_records):
         return Answer.REPLACED
@@ -69,7 +105,26 @@ class RecordComparison:
     def judge_all(self) -> Answer:
         return max(self.judge(self._served.find_package(hash_)) for hash_ in self._new.hashes)
 
+    def build_judgement(self, package: Package) -> Judgement:
+        is_published = bool(package.hashes & self._served.checksums)
+        is_conclusive = (
+            is_published and self.record.is_current and self._has_other_checksum(self.record.hashes, package)
+        )
+        withdrawn = _find_withdrawn_hashes(package, self._evidence, self._served)
+        old_hashes = self.leftovers | (withdrawn & self.record.hashes)
+        return Judgement(self.judge(package), self.record, self.find_replaced_build(package), is_conclusive, old_hashes)
+
+    def find_replaced_build(self, package: Package) -> Approval | None:
+        """Return the approval of the build that the root locks in place of this package."""
+        if self.record.rules is None or package.hashes & self.record.hashes:
+            return None
+        approvals = _iter_other_builds(package, self.record.rules, self._served)
+        return next((approval for approval in approvals if approval.hashes & self.record.hashes), None)
+
     def judge(self, package: Package) -> Answer:
+        # A rebuild or a second mirror's build needs its own approval, and is then not among the new packages.
+        if self.find_replaced_build(package):
+            return Answer.REPLACED
         if self._served.is_at_origin:
             return self._judge_at_origin(package)
         answer = self._judge_behind_mirror(package)
@@ -85,7 +140,7 @@ class RecordComparison:
         # 2. `init` records every published `zh`, so one has given way to this package's. `providers lock` adds the new
         #    `zh` beside the old one, and then only the history shows the gap.
         for hashes in (self.record.hashes, *self._evidence.committed):
-            if select_zh(hashes & self.leftovers) and hashes.isdisjoint(select_zh(package.hashes)):
+            if self._has_other_checksum(hashes, package):
                 return Answer.REPLACED
 
         # 3. An `h1` names no platform, so a leftover one contradicts each package that the root does not lock.
@@ -102,6 +157,9 @@ class RecordComparison:
         if not self._served.has_every_h1:
             return Answer.UNCHECKED
         return Answer.REPLACED
+
+    def _has_other_checksum(self, hashes: frozenset[Hash], package: Package) -> bool:
+        return bool(select_zh(hashes & self.leftovers)) and hashes.isdisjoint(select_zh(package.hashes))
 
     def _judge_behind_mirror(self, package: Package) -> Answer:
         # 1. The root accepts this package too.
@@ -167,8 +225,10 @@ class RecordComparison:
         if rules is None:
             return
         # An expired approval still says where its hashes came from.
-        for approval in rules.approvals.records:
-            if (approval.address, approval.version) == (audit.address, audit.version):
+        for approval in rules.approvals.list_for(audit.address, audit.version):
+            # It explains why the origin registry lacks a hash, but not why a mirror has lost one.
+            # If it names a platform, `find_replaced_build` guards that platform.
+            if self._served.is_at_origin or approval.platform is not None:
                 yield approval.hashes
 
         # Beside the publisher's checksums, the `zh` of a trusted mirror's package is that of a copy, not of a build.

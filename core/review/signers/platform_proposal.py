@@ -22,7 +22,7 @@ class PartialRequirement(NamedTuple):
 
     def describe(self) -> str:
         names = ", ".join(sorted(map(str, self.left_out)))
-        return f"{names}, because a locked version has no package for {', '.join(self.platforms)}"
+        return f"{names}, because a locked version has no published or approved package for {', '.join(self.platforms)}"
 
 
 class PlatformProposal(NamedTuple):

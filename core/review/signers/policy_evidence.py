@@ -1,7 +1,7 @@
 """Summarise an audited entry for a policy proposal."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from types import MappingProxyType
 
 import msgspec
@@ -10,12 +10,14 @@ from msgspec import Struct
 from lockwarden.core.evidence.observations import ComputedLocally, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.approved_packages import DownloadedPackage
 from lockwarden.core.review.checks.requirements import find_unsigned_hashes
 from lockwarden.core.review.signers.key_use import explain_missing_key
 from lockwarden.core.review.verdicts.disowned import is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values.hashes import H1, ZH
 
 _NO_PLATFORMS: Mapping[str, frozenset[Platform]] = MappingProxyType({})
 
@@ -29,21 +31,26 @@ class EntrySigners(Struct, frozen=True, kw_only=True):
     no_pin_reason: str = ""
     """Why no key can be proposed for the entry."""
     platforms: Mapping[str, frozenset[Platform]] = msgspec.field(default_factory=lambda: _NO_PLATFORMS)
-    """The platforms of the confirmed locked hashes, by scheme."""
+    """The platforms that satisfy a `platforms` requirement, by scheme."""
     available: frozenset[Platform] | None = None
-    """The platforms for which a source lists a package, or None if they are unknown."""
+    """The platforms for which the origin, or else a mirror, lists a package, or None if they are unknown."""
 
 
-def summarize_entries(audits: Iterable[Audit], lock_files: Iterable[LockFile]) -> list[EntrySigners]:
+def summarize_entries(
+    audits: Iterable[Audit], lock_files: Iterable[LockFile], approved: Collection[DownloadedPackage] = ()
+) -> list[EntrySigners]:
+    """`approved` packages count only for their platforms. They never justify a pin."""
     by_release = {(audit.address, audit.version): audit for audit in audits}
     return [
-        summarize_entry_signers(entry, by_release.get((entry.address, entry.version)))
+        summarize_entry_signers(entry, by_release.get((entry.address, entry.version)), approved)
         for lock_file in lock_files
         for entry in lock_file.providers
     ]
 
 
-def summarize_entry_signers(entry: LockedProvider, audit: Audit | None) -> EntrySigners:
+def summarize_entry_signers(
+    entry: LockedProvider, audit: Audit | None, approved: Collection[DownloadedPackage]
+) -> EntrySigners:
     if audit is None:
         return EntrySigners(entry=entry, no_pin_reason="the provider was not audited")
     evidence = Evidence(audit)
@@ -54,13 +61,16 @@ def summarize_entry_signers(entry: LockedProvider, audit: Audit | None) -> Entry
         signers=frozenset() if reason else signers,
         covered=not reason and not find_unsigned_hashes(entry, evidence),
         no_pin_reason=reason,
-        platforms=_group_platforms(entry, evidence),
+        platforms=_group_platforms(entry, evidence, approved),
         available=_list_available_platforms(audit),
     )
 
 
 def _list_available_platforms(audit: Audit) -> frozenset[Platform] | None:
     results = [result for result in audit.source_answers if result.outcome is not Outcome.NOT_THERE]
+    # A mirror's build for a platform that the publisher lacks cannot be required until it is approved and locked.
+    if audit.origin is not None and audit.origin.outcome is Outcome.ANSWERED:
+        results = [audit.origin]
     # A source that has failed, or that lists no platforms, may have any package.
     if not all(result.outcome is Outcome.ANSWERED and result.platforms for result in results):
         return None
@@ -103,9 +113,20 @@ def _find_no_pin_reason(entry: LockedProvider, evidence: Evidence, signers: froz
     return f"the release is signed by {names}, but none of the locked hashes could be matched to a signed package"
 
 
-def _group_platforms(entry: LockedProvider, evidence: Evidence) -> Mapping[str, frozenset[Platform]]:
+def _group_platforms(
+    entry: LockedProvider, evidence: Evidence, approved: Collection[DownloadedPackage]
+) -> Mapping[str, frozenset[Platform]]:
     by_scheme: defaultdict[str, frozenset[Platform]] = defaultdict(frozenset)
     for hash_ in entry.hash_set:
         if evidence.confirms(hash_):
             by_scheme[hash_.scheme] |= evidence.get_platforms(hash_)
+
+    for package in approved:
+        is_same_release = (package.address, package.version) == (entry.address, entry.version)
+        if not is_same_release or package.facts.client_refusal or package.facts.h1s.isdisjoint(entry.hash_set):
+            continue
+        by_scheme[H1] |= {package.platform}
+        # A requirement asks for no `zh` on a platform that the publisher's checksums lack.
+        if evidence.audit.is_unpublished(package.platform):
+            by_scheme[ZH] |= {package.platform}
     return MappingProxyType(dict(by_scheme))

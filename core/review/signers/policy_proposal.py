@@ -16,6 +16,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
 from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
 from lockwarden.core.policy.read import REQUIRE, SIGNING_KEY
+from lockwarden.core.review.approved_packages import DownloadedPackage
 from lockwarden.core.review.checks.official_signers import find_unofficial_signers
 from lockwarden.core.review.signers.platform_proposal import PartialRequirement, propose_platforms
 from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entries
@@ -37,7 +38,12 @@ _MAX_USER_IDS: Final = 3
 
 
 def propose_policy(
-    audits: Iterable[Audit], lock_files: Iterable[LockFile], *, today: date, platforms: Collection[Platform] = ()
+    audits: Iterable[Audit],
+    lock_files: Iterable[LockFile],
+    *,
+    today: date,
+    platforms: Collection[Platform] = (),
+    approved: Collection[DownloadedPackage] = (),
 ) -> bytes:
     """Return a policy that the lock files satisfy, as far as the audits could confirm.
 
@@ -45,7 +51,7 @@ def propose_policy(
     an official key, no other key is pinned for it. Providers without a pin are listed in a comment with the reason.
     """
     by_release = {(audit.address, audit.version): audit for audit in audits}
-    entries = summarize_entries(by_release.values(), lock_files)
+    entries = summarize_entries(by_release.values(), lock_files, approved)
     entries = _unpin_partly_signed(entries, by_release.values())
     entries = _unpin_unofficial(entries, by_release.values())
     served_keys = (key for audit in by_release.values() for result in audit.source_answers for key in result.keys)

@@ -1,28 +1,33 @@
 """Detect inconsistencies between sources, and between a registry's metadata and its packages."""
 
 from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.observations import ComputedLocally, ReportedByRegistry, ReportedByTrustedMirror
 from lockwarden.core.evidence.platform_names import suggest_platform
 from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+    list_downloaded_packages,
+)
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values import Action, Hash, Hint, ProblemCode, Severity
+from lockwarden.core.values import Action, Hint, ProblemCode, Severity
+from lockwarden.core.values.approval_remedies import ApproveVersion, Route
 from lockwarden.core.values.remedies import ReviewMismatch
 
 _MAX_LISTED_HASHES: Final = 3
 
 
-def find_contradictions(evidence: Evidence, approved: Callable[[Hash], Approval | None]) -> tuple[Problem, ...]:
+def find_contradictions(evidence: Evidence, approved: Mapping[DownloadedPackage, Approval]) -> tuple[Problem, ...]:
     """Return the distinct contradictions among an audit's reported, listed and computed hashes."""
     problems = (
         *_check_reported_h1(evidence),
         *_check_package_mismatch(evidence, approved),
         *_check_mirror_listings(evidence),
-        *_check_release_exists(evidence),
-        *_check_missing_platforms(evidence),
+        *_check_release_exists(evidence, approved),
+        *_check_missing_platforms(evidence, approved),
     )
     return tuple(dict.fromkeys(problems))
 
@@ -53,18 +58,22 @@ def _check_reported_h1(evidence: Evidence) -> Iterator[Problem]:
                 )
 
 
-def _check_package_mismatch(evidence: Evidence, approved: Callable[[Hash], Approval | None]) -> Iterator[Problem]:
-    """Report mismatches as errors, unless the mirror is trusted or an approval names the exact package."""
+def _check_package_mismatch(evidence: Evidence, approved: Mapping[DownloadedPackage, Approval]) -> Iterator[Problem]:
+    """Report mismatches as errors, unless the mirror is trusted or an approval covers the package."""
+    approvals = {(package.source.id, package.platform): approval for package, approval in approved.items()}
     for hash_, observations in evidence.audit.observations.items():
         for observation in observations:
             if isinstance(observation, ComputedLocally) and evidence.find_contradiction(hash_, observation):
                 rule = evidence.trusted_mirrors.get(observation.source, "")
                 trust = f". This is only a warning because the policy trusts this mirror ({rule})" if rule else ""
-                if approval := approved(observation.package_zh or hash_):
+                if approval := approvals.get((observation.source, observation.platform)):
                     trust = f". Approved by {approval.by}: {approval.reason} ({approval})"
                 mirror = evidence.audit.name_source(observation.source)
                 difference = f"differs from the one on {evidence.origin_name}"
                 if evidence.audit.is_unpublished(observation.platform):
+                    # This build was downloaded only to rule out a swap, and its locked hash already shows the approval.
+                    if approval and observation.platform not in evidence.platforms:
+                        continue
                     difference = f"is not one that {evidence.origin_name} publishes"
                 review = ReviewMismatch(observation.source, observation.platform).offer()
                 yield Problem(
@@ -113,23 +122,35 @@ def _check_mirror_listings(evidence: Evidence) -> Iterator[Problem]:
         )
 
 
-def _check_release_exists(evidence: Evidence) -> Iterator[Problem]:
+def _check_release_exists(evidence: Evidence, approved: Collection[DownloadedPackage]) -> Iterator[Problem]:
     origin = evidence.origin
-    if origin is not None and origin.outcome is Outcome.NOT_THERE and not origin.problems:
-        yield Problem(
-            code=ProblemCode.NOT_AT_ORIGIN,
-            severity=Severity.WARNING,
-            message=f"{evidence.origin_name} does not have {evidence.release}: {origin.detail}",
-            hint=origin.hint or "check the provider's `source` address for typos",
-            source=origin.source.id,
-        )
+    if origin is None or origin.outcome is not Outcome.NOT_THERE or origin.problems:
+        return
+    hint = origin.hint or "check the provider's `source` address for typos"
+    is_approved = bool(approved) and all(package in approved for package in list_downloaded_packages(evidence.audit))
+    # An approval takes the registry's place, so nothing is left to do.
+    if is_approved:
+        hint = ""
+    # An address that a mirror serves has no typo. But a private registry may only need credentials.
+    elif evidence.is_only_on_mirrors and not evidence.may_be_hidden:
+        approve = ApproveVersion(evidence.audit.address, evidence.audit.version, Route.LOCKED).offer()
+        hint = "check that this is your own provider. Then, " + approve
+    yield Problem(
+        code=ProblemCode.NOT_AT_ORIGIN,
+        severity=Severity.WARNING,
+        message=f"{evidence.origin_name} does not have {evidence.release}: {origin.detail}",
+        hint=hint,
+        source=origin.source.id,
+    )
 
 
-def _check_missing_platforms(evidence: Evidence) -> Iterator[Problem]:
+def _check_missing_platforms(evidence: Evidence, approved: Collection[DownloadedPackage]) -> Iterator[Problem]:
     if evidence.origin is None:
         return
+    # A team that has approved its own build knows that the publisher has none.
+    platforms = evidence.platforms - {package.platform for package in approved}
     # The source itself reports platforms that it lists but does not serve.
-    for platform in sorted(filter(evidence.audit.is_unpublished, evidence.platforms)):
+    for platform in sorted(filter(evidence.audit.is_unpublished, platforms)):
         suggestion = suggest_platform(platform, evidence.audit)
         prefix = f"did you mean {suggestion}? If not, " if suggestion else ""
         yield Problem(

@@ -82,6 +82,13 @@ class Evidence(Struct, frozen=True, dict=True):
         return self.origin is not None and self.origin.outcome is Outcome.ANSWERED
 
     @property
+    def is_only_on_mirrors(self) -> bool:
+        """Whether the origin registry responded "not found", and a mirror has the release."""
+        origin_lacks_it = self.origin is not None and self.origin.outcome is Outcome.NOT_THERE
+        mirrors = (result for result in self.audit.source_answers if result.source.kind.traits.is_mirror)
+        return origin_lacks_it and any(result.outcome is Outcome.ANSWERED for result in mirrors)
+
+    @property
     def release(self) -> str:
         """The provider and version, for messages."""
         return f"{self.audit.address.namespace}/{self.audit.address.type} {self.audit.version}"

@@ -6,6 +6,7 @@ from typing import Final, assert_never
 
 from lockwarden.core.evidence.observations import Basis
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
+from lockwarden.core.policy.pins import has_checksum_documents
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
 from lockwarden.core.review.verdicts.unchecked_packages import (
@@ -22,11 +23,12 @@ from lockwarden.core.values.hints import join_hints, quote_command
 
 _MAX_LISTED_PLATFORMS: Final = 3
 WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)
-_EARLIER_BUNDLE_HINT: Final = Hint("use `--evidence` with a bundle that was made earlier")
+# These hints name `check`, because they also appear in the reports of commands that accept no bundle.
+_EARLIER_BUNDLE_HINT: Final = Hint("`lockwarden check --evidence FILE` can use a bundle that was made earlier")
 _BUNDLE_HINT: Final = Hint(
     "run "
     + quote_command("bundle", "--source", "direct", "-o", "evidence.tar")
-    + " on a machine with network access, and check with `--evidence evidence.tar`"
+    + " on a machine with network access, then `lockwarden check --evidence evidence.tar`"
 )
 
 
@@ -61,6 +63,10 @@ def _iter_pending_checks(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
                     ReasonKind.PLATFORMS_UNKNOWN,
                     f"{evidence.origin_name} did not list the packages for {evidence.release}: {origin.detail}",
                 )
+        case Outcome.ANSWERED if _lacks_only_signature(hash_, evidence):
+            yield make_open_reason(
+                ReasonKind.CHECKSUMS_UNUSABLE, f"the checksums from {evidence.origin_name} have no accepted signature"
+            )
         case Outcome.ANSWERED if hash_.scheme == ZH:
             yield from _iter_checksum_gaps(evidence)
         case Outcome.ANSWERED:
@@ -97,8 +103,34 @@ def _iter_unpacked_packages(evidence: Evidence) -> Iterator[Reason]:
 
 
 def _find_excluded_platforms(evidence: Evidence) -> frozenset[Platform]:
-    """Return the platforms whose packages the pinned keys would reject even if downloaded."""
-    return find_unsigned_platforms(evidence.audit) if evidence.trusted_keys else frozenset()
+    """Return the platforms whose packages cannot change a verdict, because the pinned keys reject them."""
+    if not evidence.trusted_keys:
+        return frozenset()
+    # Without any signature, a download still tells an unchanged package from a planted hash.
+    if _is_signature_missing(evidence):
+        return frozenset(package.platform for package in _list_hashed_origin_packages(evidence))
+    return find_unsigned_platforms(evidence.audit)
+
+
+def _is_signature_missing(evidence: Evidence) -> bool:
+    """Return whether a key is pinned and the release has no accepted signature, which is an error of its own."""
+    origins = (evidence.before_policy.origin, evidence.origin)
+    return bool(evidence.trusted_keys) and all(
+        origin is not None and has_checksum_documents(origin) and not origin.signers_by_document for origin in origins
+    )
+
+
+def _lacks_only_signature(hash_: Hash, evidence: Evidence) -> bool:
+    """Return whether the origin still serves the hash's file, but without the signature that a pin requires."""
+    if not _is_signature_missing(evidence):
+        return False
+    is_served = any(hash_ in package.hashes for package in _list_hashed_origin_packages(evidence))
+    return is_served or Evidence(evidence.before_policy).confirms(hash_)
+
+
+def _list_hashed_origin_packages(evidence: Evidence) -> list[PackageFacts]:
+    origins = (result for result in evidence.audit.source_answers if result.source.is_origin)
+    return [package for origin in origins for package in origin.packages if package.h1s]
 
 
 def _get_not_found_hint(evidence: Evidence) -> str:
@@ -147,6 +179,8 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
         return add_bundle_hint(hint, evidence.audit) if _may_be_air_gapped(evidence.audit) else hint
     if evidence.origin is None and not evidence.mirror_has_release:
         return suggest_origin(hash_, evidence.audit)
+    if _is_signature_missing(evidence):
+        return "keep this hash, and run the check again when the release has a signature by a pinned key"
     if not_found_hint := _get_not_found_hint(evidence):
         return "check against a mirror that has this release; " + not_found_hint
     if hash_.scheme != H1 and evidence.origin_has_release and not evidence.mirror_has_release:
@@ -207,6 +241,8 @@ def _may_be_air_gapped(audit: Audit) -> bool:
 
 def add_bundle_hint(hint: str, audit: Audit) -> str:
     """No bundle can be made from a registry that is down, so suggest that only if the network may be at fault."""
+    if audit.recorded is not None:
+        return hint  # The run already uses a bundle.
     status = None
     if audit.origin is not None and audit.origin.cause is not None:
         if audit.origin.cause.code in {ProblemCode.CREDENTIALS_REQUIRED, ProblemCode.CREDENTIALS_REJECTED}:

@@ -84,5 +84,13 @@ class PackageDirectory:
 
     def _describe_missing(self, address: ProviderAddress, version: Version, provider: LocalProvider) -> str:
         if not provider.packages:
-            return f"{self._source.name} has no packages for {address}"
+            layout = self._describe_layout(address, version)
+            return f"{self._source.name} has no packages for {address} (expected {layout})"
         return f"{self._source.name} has {address}, but not version {version}"
+
+    def _describe_layout(self, address: ProviderAddress, version: Version) -> str:
+        """The packages may be there in another layout, which `init` does not search either."""
+        unpacked = f"{address}/{version}/OS_ARCH/"
+        if not self._packed:
+            return unpacked
+        return f"{address}/terraform-provider-{address.type}_{version}_OS_ARCH.zip or {unpacked}"

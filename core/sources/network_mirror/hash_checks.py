@@ -132,7 +132,7 @@ def find_listing_problems(archives: Sequence[MirrorArchive], source: str) -> Ite
     if without_hashes:
         yield Problem(
             code=ProblemCode.MIRROR_OFFERS_NO_HASH,
-            severity=Severity.WARNING,
+            severity=Severity.NOTE,
             message=f"{source} lists no hashes for {_format_examples(without_hashes)}",
             hint="ask the mirror's administrator to list `h1:` or `zh:` hashes. Without them, `init` can check "
             "these packages only against the lock file",

@@ -12,6 +12,7 @@ from typing import Final, Protocol
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.observations import Document, ListedByMirror, Observation
 from lockwarden.core.evidence.source_answers import OciChain, Outcome, PackageFacts, Problem, SourceRef, SourceResult
@@ -179,7 +180,13 @@ class OciRelease:
             chains=tuple(self._iter_chains(manifests)),
             other_signatures=self.signatures.signatures,
             signature_gaps=(*self.signatures.gaps, *self._iter_signature_gaps()),
+            signature_failures=tuple(self._iter_signature_failures()),
         )
+
+    def _iter_signature_failures(self) -> Iterator[tuple[Cause, str]]:
+        release = f"{self.address} {self.version}"
+        for error in self.signatures.errors:
+            yield Cause.from_error(error, source=self.source.id, subject=release), error.message
 
     def _iter_signature_gaps(self) -> Iterator[str]:
         """Report the platforms whose archive in a signed index could not be determined."""

@@ -22,6 +22,7 @@ from lockwarden.core.signing.cosign.parsing import (
 )
 from lockwarden.core.signing.cosign.statements import MAX_PAYLOAD_BYTES
 from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.oci_references import Digest
 from lockwarden.core.values.signature_schemes import SignedDocument, SignedKind
 
@@ -32,6 +33,7 @@ class IndexSignatures(Struct, frozen=True, kw_only=True):
     signatures: tuple[SeenSignature, ...] = ()
     gaps: tuple[str, ...] = ()
     """Messages about lookups that failed."""
+    errors: tuple[SourceError, ...] = ()
 
     @property
     def has_well_formed_signature(self) -> bool:
@@ -60,7 +62,7 @@ async def fetch_index_signatures(referrers: ReferrerClient, body: bytes, *, name
     gaps = list(attachments.gaps)
     if len(distinct) > MAX_SIGNATURES:
         gaps.append(f"skipped all but the first {MAX_SIGNATURES} of {len(distinct)} signatures on {document.digest}")
-    return IndexSignatures(signatures=tuple(distinct[:MAX_SIGNATURES]), gaps=tuple(gaps))
+    return IndexSignatures(signatures=tuple(distinct[:MAX_SIGNATURES]), gaps=tuple(gaps), errors=attachments.errors)
 
 
 def _get_size_limit(layer: Descriptor) -> int:

@@ -18,7 +18,7 @@ from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.causes import GONE_STATUSES
 from lockwarden.core.evidence.observations import Document
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.http.access_hints import get_access_denied_hint, get_not_found_hint
+from lockwarden.core.http.access_hints import find_responding_proxy, get_access_denied_hint, get_not_found_hint
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
 from lockwarden.core.http.retries import Retry
@@ -48,6 +48,7 @@ from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTR
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotThereError, SourceError, Stage
 from lockwarden.core.values.go_json import BodyError, BodyLimitError
 from lockwarden.core.values.hashes import zh_of_digest
+from lockwarden.core.values.url_tokens import list_url_tokens
 from lockwarden.core.values.urls import RELEASE_DATES_QUERY, get_url_host, join_url, parse_http_url, redact_url
 
 DISCOVERY_LIMIT: Final = 1024 * 1024
@@ -155,7 +156,7 @@ class RegistryClient:
         document = response.document
         if document.status == _NOT_FOUND:
             raise NotThereError(
-                f"{address.hostname.display} does not have a provider named {address}"
+                f"{self.name_server(address.hostname)} does not have a provider named {address}"
                 + quote_server_message(drop_generic_not_found(document.server_message)),
                 stage=Stage.VERSIONS,
                 code=ProblemCode.PROVIDER_UNKNOWN,
@@ -259,6 +260,12 @@ class RegistryClient:
             return Outcome.ANSWERED
         return Outcome.NOT_THERE
 
+    def name_server(self, host: Hostname) -> str:
+        """Name the server that has responded for `host`. A `host` block can make that a proxy."""
+        if host.ascii in self._configured_services and host in self._bases:
+            return min(self._bases[host].hosts)
+        return host.display
+
     def _resolve_generic_host(self, address: ProviderAddress) -> ProviderAddress:
         """Replace localterraform.com with the backend's host, unless a `host` block redirects it.
 
@@ -333,26 +340,25 @@ class RegistryClient:
             return
         if document.status not in _NO_ACCESS:
             raise _make_status_error(document, stage)
-        if document.credentials_sent:
-            raise NoAnswerError(
-                f"{host.display} rejected the given credentials: {_format_status(document)}",
-                stage=stage,
-                code=ProblemCode.CREDENTIALS_REJECTED,
-                hint=get_access_denied_hint(document, host),
-            )
-        if host.ascii in DEFAULT_REGISTRIES:
-            raise NoAnswerError(
-                f"{host.display} refused the request: {_format_status(document)}",
-                stage=stage,
-                code=ProblemCode.ACCESS_REFUSED,
-                hint=get_access_denied_hint(document, host),
-            )
-        raise NoAnswerError(
-            f"{host.display} requires authentication credentials: {_format_status(document)}",
-            stage=stage,
-            code=ProblemCode.CREDENTIALS_REQUIRED,
-            hint=get_access_denied_hint(document, host),
-        )
+        proxy = find_responding_proxy(document, host, self._configured_services)
+        raise _make_access_error(document, host, proxy, stage)
+
+
+def _make_access_error(document: HttpDocument, host: Hostname, proxy: str, stage: Stage) -> SourceError:
+    """Blame the server that responded. A public registry needs no credentials, but its proxy may."""
+    has_token_in_url = bool(proxy and list_url_tokens(document.url))
+    if document.credentials_sent or has_token_in_url:
+        code, refusal = ProblemCode.CREDENTIALS_REJECTED, "rejected the given credentials"
+    elif host.ascii in DEFAULT_REGISTRIES and not proxy:
+        code, refusal = ProblemCode.ACCESS_REFUSED, "refused the request"
+    else:
+        code, refusal = ProblemCode.CREDENTIALS_REQUIRED, "requires authentication credentials"
+    return NoAnswerError(
+        f"{proxy or host.display} {refusal}: {_format_status(document)}",
+        stage=stage,
+        code=code,
+        hint=get_access_denied_hint(document, host, proxy),
+    ).with_response(status=None, host=proxy)
 
 
 def _format_status(document: HttpDocument) -> str:

@@ -203,7 +203,8 @@ class RegistrySource:
         try:
             return await self._client.fetch_release_dates(address)
         except SourceError as error:
-            failure = RegistryDate(error=error.message, is_outage=is_outage(error.code, error.status))
+            cause = Cause.from_error(error, source=self.ref.id, subject=str(address))
+            failure = RegistryDate(error=error.message, is_outage=is_outage(error.code, error.status), cause=cause)
             return ReleaseDates({}, default=failure)
 
     async def open(
@@ -227,7 +228,9 @@ class RegistrySource:
                     hint=_VERSION_LIST_HINT,
                     cause=self._identify_invalid_list(address),
                 )
-            withdrawn = _report_missing_version(versions, address, version, source=self.ref.id)
+            withdrawn = _report_missing_version(
+                versions, address, version, source=self.ref.id, server=self._client.name_server(address.hostname)
+            )
             return AbsentRelease(
                 self.ref,
                 Outcome.NOT_THERE,
@@ -294,7 +297,7 @@ def _describe_invalid_versions(versions: VersionList) -> str:
 
 
 def _report_missing_version(
-    versions: VersionList, address: ProviderAddress, version: Version, *, source: str
+    versions: VersionList, address: ProviderAddress, version: Version, *, source: str, server: str
 ) -> Problem:
     newest = ", ".join(str(candidate) for candidate in sorted(set(versions.versions), reverse=True)[:_MAX_EXAMPLES])
     available = f"Latest versions: {newest}" if newest else "No versions are available"
@@ -309,7 +312,7 @@ def _report_missing_version(
     return Problem(
         code=ProblemCode.VERSION_WITHDRAWN,
         severity=Severity.ERROR,
-        message=f"{address.hostname.display} does not list version {version} of {address}. {available}",
+        message=f"{server} does not list version {version} of {address}. {available}",
         hint=hint,
         source=source,
     )

@@ -14,7 +14,7 @@ from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import VersionHashes
-from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress
+from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import GitError, LockFileError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 
@@ -48,6 +48,19 @@ class LockFileHistory:
             entry = None if lock_file is None else lock_file.provider(address)
             if entry is not None:
                 yield entry
+
+    def find_last_entry(self, address: ProviderAddress, version: Version) -> LockedProvider | None:
+        """Return the newest entry that locks a package of the release."""
+        label, mention = f'"{address}"'.encode(), f'"{version}"'.encode()
+        for index, data in enumerate(self._files):
+            # Parsing is slow, and another provider often has the same version number.
+            block = data.partition(label)[2].partition(b"\n}")[0]
+            if mention not in block or (lock_file := self._get_lock_file(index)) is None:
+                continue
+            entry = lock_file.provider(address)
+            if entry is not None and entry.version == version and entry.protects:
+                return entry
+        return None
 
     def _get_lock_file(self, index: int) -> LockFile | None:
         if index not in self._parsed:

@@ -1,9 +1,11 @@
 """Locate, read and save the approvals file and its signature."""
 
 import os
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+from lockwarden.core.approvals.conflicts import find_records_conflict, find_signature_conflict
 from lockwarden.core.approvals.model import APPROVALS_FILE, MAX_BYTES, NO_APPROVALS, SIGNATURE_FILES, Approvals
 from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.system.project_files import is_owned_by_other_user, read_project_file, save_project_file, walk_up
@@ -12,6 +14,10 @@ from lockwarden.core.values.errors import ApprovalsError, SaveError
 
 MAX_SIGNATURE_BYTES: Final = 64 * 1024
 """A typical detached signature is 1 to 2 KiB."""
+
+
+class _ConflictError(ApprovalsError):
+    """The approvals file has conflict markers."""
 
 
 def locate_approvals(lock_file: Path, *, root: Path | None) -> Path:
@@ -45,7 +51,26 @@ def read_approvals_file(lock_file: Path, *, root: Path | None) -> Approvals:
         return NO_APPROVALS
     from lockwarden.core.approvals.read import read_approvals  # Rarely needed.
 
-    return read_approvals(data, path=APPROVALS_FILE)
+    try:
+        return read_approvals(data, path=APPROVALS_FILE)
+    except ApprovalsError as error:
+        if conflict := find_records_conflict(data, is_signed=read_signature_file(path) is not None):
+            raise _ConflictError(path=APPROVALS_FILE, diagnostics=(conflict,)) from error
+        raise
+
+
+def find_approval_conflicts(path: Path) -> Iterator[tuple[Path, Diagnostic]]:
+    """Yield the merge conflict of the approvals file at `path`, or else that of its signature."""
+    signature = read_signature_file(path)
+    try:
+        read_approvals_file(path, root=path.parent.parent)
+    except ApprovalsError as error:
+        if isinstance(error, _ConflictError):
+            yield path, error.diagnostics[0]
+        return
+    if signature and (conflict := find_signature_conflict(signature)):
+        candidates = (path.with_name(Path(name).name) for name in SIGNATURE_FILES)
+        yield next(filter(os.path.lexists, candidates), path), conflict
 
 
 def read_signature_file(path: Path) -> bytes | None:

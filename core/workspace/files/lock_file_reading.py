@@ -21,6 +21,7 @@ from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.values.hints import suggest_fix
 
 _INIT_HINT: Final = "run `terraform init` or `tofu init` to create a lock file, or specify the path of an existing one"
+DEMO_HINT: Final = "To try Lockwarden on sample data, run `lockwarden demo`"
 _CONFIGURATIONS: Final = ("*.tf", "*.tofu", "*.tf.json", "*.tofu.json", "terragrunt.hcl")
 _SYMLINK_HINT: Final = "point the symlink to an existing lock file, or specify the lock file's real path"
 _PERMISSIONS_HINT: Final = "make the lock file and its directory readable by the current user"
@@ -55,7 +56,7 @@ def _build_missing_hint(path: Path) -> str:
     if nested is None:
         if has_configuration_files(path.parent):
             return suggest_fix("create the lock file")
-        return _INIT_HINT
+        return f"{_INIT_HINT}. {DEMO_HINT}"
     return Hint(
         f"use `--recursive` to include lock files in subdirectories, such as {nested}. Otherwise, {_INIT_HINT}",
         Action.SEARCH_RECURSIVELY,

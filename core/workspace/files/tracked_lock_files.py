@@ -30,6 +30,7 @@ from lockwarden.core.system.watching import TOOL_DIRECTORIES
 from lockwarden.core.tfconfig.names import GENERATED_STACK_DIRECTORY
 from lockwarden.core.values.errors import GitError, LockFileError, LockwardenError
 from lockwarden.core.values.hints import Action, Hint
+from lockwarden.core.workspace.files.lock_file_reading import DEMO_HINT
 
 _IGNORE_TIMEOUT: Final = 10.0
 """Crafted ignore patterns can make `git check-ignore` hang."""
@@ -256,5 +257,5 @@ class _Search:
             )
         else:
             message = f"no {'tracked ' if ignored else ''}lock file found {location}"
-            hint = "run `terraform init` or `tofu init` to create a lock file"
+            hint = f"run `terraform init` or `tofu init` to create a lock file. {DEMO_HINT}"
         return LockFileError(message, path=str(self._top), hint=hint)

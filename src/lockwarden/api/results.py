@@ -43,13 +43,19 @@ class Finding(Struct, frozen=True, kw_only=True):
 
 
 class CheckedHash(Struct, frozen=True, kw_only=True):
-    """A locked hash and its verdict."""
+    """A locked hash, its verdict and its evidence. Only the verdict says whether the hash is confirmed."""
 
     path: str
     provider: ProviderAddress
     version: Version
     hash: Hash
     verdict: Verdict
+    signed_by_gpg_key_ids: tuple[str, ...] = ()
+    """The IDs of the keys whose signatures cover the hash. Empty for an `h1`, which publishers do not sign."""
+    reported_by_registry: bool = False
+    """Whether the origin registry reports the hash, signed or not."""
+    verified_locally: bool = False
+    """Whether Lockwarden computed the hash from a package."""
 
 
 class CheckResult(Struct, frozen=True, kw_only=True):
@@ -210,6 +216,9 @@ def convert_result(run: RunResult, notices: tuple[str, ...]) -> CheckResult:
             version=provider.entry.version,
             hash=row.hash,
             verdict=row.verdict,
+            signed_by_gpg_key_ids=tuple(sorted(row.disposition.signed_by_gpg_key_ids)),
+            reported_by_registry=row.disposition.reported_by_registry,
+            verified_locally=row.disposition.verified_locally,
         )
         for file in run.files
         if file.review is not None

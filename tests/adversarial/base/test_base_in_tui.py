@@ -62,7 +62,7 @@ async def select_base(d: Driver, base: str) -> None:
 
 @pytest.mark.parametrize(
     "content",
-    [HOST_BLOCK, pytest.param(TRUSTED, marks=pytest.mark.thorough)],
+    [HOST_BLOCK, TRUSTED],
     ids=["host block", "trusted mirror"],
 )
 def test_selecting_base_ignores_cli_config_from_change(

@@ -98,7 +98,6 @@ def test_policy_owned_by_other_user_is_skipped_and_reported(pinned: ReviewRepo) 
     assert "[policy-of-another-user]" in pinned.check(base="", path="infra", form="text").out
 
 
-@pytest.mark.integration
 def test_reports_list_applied_and_proposed_policies(scene: Scene, parties: Parties) -> None:
     forge = ReviewRepo.of(scene, parties)
     forge.commit({LOCK: forge.lock()})

@@ -47,7 +47,7 @@ def test_hidden_lock_file_fails_if_providers_are_required(tmp_path: Path) -> Non
         assert (result.code, HIDING[hide] in result.problems(f"{names[hide]}/{LOCK}")) == (1, True)
 
 
-@pytest.mark.parametrize("args", [("--recursive", "."), ("infra",), pytest.param((INFRA,), marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("args", [("--recursive", "."), ("infra",), (INFRA,)])
 def test_case_folding_lookalike_is_checked_and_reported(checkout: Checkout, args: tuple[str, ...]) -> None:
     """The name contains KELVIN SIGN. macOS treats both names as one file, and the last one wins."""
     lookalike = "infra/.terraform.loc\u212a.hcl"

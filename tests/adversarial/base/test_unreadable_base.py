@@ -12,11 +12,10 @@ from adversarial.scene import Scene, entry, packages, unsigned
 from lockwarden.demo.lockfile import render_demo_lock_file
 
 _LFS = f"version https://git-lfs.github.com/spec/v1\noid sha256:{64 * 'a'}\nsize 1\n"
-BROKEN = ["provider {\n", pytest.param("<<<<<<< HEAD\n", marks=pytest.mark.thorough), _LFS]
+BROKEN = ["provider {\n", "<<<<<<< HEAD\n", _LFS]
 REQUIRED = 'terraform {\n  required_providers {\n    widget = { source = "acme/widget" }\n  }\n}\n'
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("broken", BROKEN)
 def test_unreadable_base_lock_file_gets_a_full_audit(
     scene: Scene, parties: Parties, commit: Commit, broken: str

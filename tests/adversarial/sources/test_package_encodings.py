@@ -81,7 +81,6 @@ def test_accepts_same_encodings_as_terraform(scene: Scene) -> None:
     assert {name for name in ACCEPTED if "unchecked" in result.verdicts(name).values()} == set()
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("name", [*ACCEPTED, *REJECTED])
 def test_real_client_accepts_expected_encodings(scene: Scene, name: str) -> None:
     """Each case has its own `init`, because one failed download can cancel the others."""

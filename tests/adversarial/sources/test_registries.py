@@ -232,7 +232,6 @@ def test_identical_package_does_not_mask_failed_download(
     assert "http-status" in result.codes("widget")
 
 
-@pytest.mark.integration
 def test_reports_do_not_depend_on_response_order(scene: Scene, parties: Parties) -> None:
     """Delay the responses for each platform in turn."""
     release, other = parties.release("widget"), parties.release("gauge")

@@ -17,7 +17,6 @@ from builders.evidence import (
     comparable_report,
     confirmed,
     make_loaded_file,
-    make_opened_evidence,
     tamper_bundle,
     verdicts,
 )
@@ -147,7 +146,6 @@ SCENARIOS: dict[str, Callable[[DemoWorld, ThreeProviders, Path], Case]] = {
 }
 
 
-@pytest.mark.integration_after(2)
 @pytest.mark.parametrize("name", SCENARIOS)
 def test_replay_matches_live_audit_except_for_age(
     name: str, demo_world: DemoWorld, three: ThreeProviders, tmp_path: Path
@@ -191,15 +189,6 @@ def test_unsigned_bundle_confirms_only_pinned_key_checksums(three: ThreeProvider
     assert by_hash[packages["linux_amd64"].h1] is Verdict.UNCHECKED
     assert by_hash[PLANTED_ZH] is Verdict.DISOWNED  # the checksums are complete and signed by the pinned key
     assert live.exit_code is ExitCode.FINDINGS
-
-
-def test_bundle_for_different_lock_file_is_rejected(three: ThreeProviders) -> None:
-    case = Case.of([make_loaded_file(make_lock_file(three))], WorldTransport(three.world()), ORIGIN)
-    _, data = case.record()
-    other = make_loaded_file(make_lock_file(three, PLANTED_H1)).lock_file
-    assert other is not None
-    with pytest.raises(InputError, match=r"infra/.* different lock file"):
-        make_opened_evidence(data).check_lock_files([other])
 
 
 def _mutate(raw: Any, rng: random.Random) -> None:

@@ -16,9 +16,6 @@ from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.values.errors import NoAnswerError
 from lockwarden.core.values.platforms import Platform
 
-pytestmark = pytest.mark.integration
-
-
 HOST = "ex-ample.example.test"
 BLOCK = 'credentials "{}" {{\n  token = "{}"\n}}\n'
 HELPER = 'credentials_helper "h" {\n  args = ["a b", "c"]\n}\n'

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from builders.document_signing import NAMESPACE, Minisigner, Signer, all_signers, ed25519, security_key
+from tiers import report_missing_tool
 
 from lockwarden.core.signing.ssh.allowed_signers import read_allowed_signers
 from lockwarden.core.signing.ssh.minisign import read_minisign_key, read_minisign_signature
@@ -22,7 +23,7 @@ DOCUMENT = b'approval "registry.example.test/acme/widget" {}\n'
 def require_tool(name: str) -> str:
     path = shutil.which(name)
     if path is None:
-        pytest.skip(f"{name} is not installed: what it signs and verifies is not compared")
+        report_missing_tool(name)
     return path
 
 

@@ -120,7 +120,6 @@ def test_missing_object_is_not_fetched(trap: Trap) -> None:
 LAZY, PROTOCOL = "GIT_NO_LAZY_FETCH", "GIT_ALLOW_PROTOCOL"
 BOTH = [LAZY, PROTOCOL]
 """The guards against fetching. Older Git versions ignore the first, so the second must suffice."""
-THOROUGH_CASES = [pytest.param(kind, [LAZY], False, marks=pytest.mark.thorough) for kind in ("file", "git")]
 
 
 @pytest.mark.parametrize(
@@ -129,7 +128,8 @@ THOROUGH_CASES = [pytest.param(kind, [LAZY], False, marks=pytest.mark.thorough) 
         ("ssh", [LAZY], False),
         ("ext", [LAZY], False),
         ("helper", [LAZY], False),
-        *THOROUGH_CASES,
+        ("file", [LAZY], False),
+        ("git", [LAZY], False),
         ("ext", [PROTOCOL], False),
         ("ext", BOTH, True),
     ],

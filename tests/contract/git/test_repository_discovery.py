@@ -228,7 +228,7 @@ def test_inherited_git_variables_are_ignored(home: Home, work: WorkTree) -> None
     assert (repository.root, repository.resolve("HEAD").subject) == (work.folder, "Ours")
 
 
-@pytest.mark.parametrize("options", [(), pytest.param(("-a",), marks=pytest.mark.thorough), ("--only", LOCK)])
+@pytest.mark.parametrize("options", [(), ("-a",), ("--only", LOCK)])
 def test_pre_commit_hook_reads_head_and_working_tree(work: WorkTree, options: tuple[str, ...]) -> None:
     work.write(LOCK, lock_text("h1:before"))
     work.commit("Before")

@@ -126,7 +126,7 @@ def test_redirect_back_does_not_restore_credentials(harness: OciHarness, part: s
     assert harness.authorizations_by_host()[OTHER_HOST] == set()
 
 
-@pytest.mark.parametrize("part", ["/blobs/", "/manifests/", pytest.param("/tags/", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("part", ["/blobs/", "/manifests/", "/tags/"])
 @pytest.mark.parametrize(
     "challenge", ['Basic realm="r"', f'Bearer realm="https://{OTHER_HOST}/token"', f'Bearer realm="{TOKEN_SERVER}"']
 )

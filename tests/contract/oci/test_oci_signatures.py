@@ -279,8 +279,17 @@ def test_invalid_or_denied_signature_tag_is_reported_as_gap(harness: OciHarness,
     signed.scripted.overrides[f"/v2/{NAME}/manifests/sha256-{digest_hex(signed.index)}{tag}"] = error_response(
         403, "DENIED"
     )
-    (gap,) = query(harness, signed.scripted.respond).signature_gaps
+    result = query(harness, signed.scripted.respond)
+    (gap,) = result.signature_gaps
     assert "DENIED" in gap
+    assert [cause.is_temporary for cause, _ in result.signature_failures] == [False]
+
+
+def test_unavailable_signature_tag_is_a_temporary_failure(harness: OciHarness, signed: SignedRepo) -> None:
+    path = f"/v2/{NAME}/manifests/sha256-{digest_hex(signed.index)}.sig"
+    signed.scripted.overrides[path] = error_response(503, "UNAVAILABLE")
+    result = query(harness, signed.scripted.respond)
+    assert [cause.is_temporary for cause, _ in result.signature_failures] == [True]
 
 
 def test_non_image_referrer_is_reported(harness: OciHarness, signed: SignedRepo) -> None:

@@ -16,9 +16,6 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.versions import Version
 
-pytestmark = pytest.mark.integration
-
-
 UNPACKED = WORLD / "fs-unpacked/example.test/acme/plain/1.2.3"
 PACKED = WORLD / "fs-packed/example.test/acme/plain"
 PROVIDER_DIR = "example.test/acme/plain"

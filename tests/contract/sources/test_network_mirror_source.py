@@ -179,10 +179,10 @@ def test_package_matching_no_listed_hash_is_rejected(mirrors: Mirrors) -> None:
 
 
 @pytest.mark.parametrize("listed", ["none", "empty"])
-def test_package_without_listed_hashes_is_accepted_with_warning(mirrors: Mirrors, listed: str) -> None:
+def test_package_without_listed_hashes_is_accepted_with_a_note(mirrors: Mirrors, listed: str) -> None:
     result = mirrors.query(f"https://{HOST}/mirror/{listed}/")
     assert codes(result) == ["mirror-offers-no-hash"]
-    assert all(problem.severity is Severity.WARNING for problem in result.problems)
+    assert all(problem.severity is Severity.NOTE for problem in result.problems)
     assert all(observation.vouches for _, observation in result.observations)
     assert get_package(result).promised == frozenset()
 

@@ -275,7 +275,6 @@ def make_change(
     return base, find_problems(project, base) - before
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("seed", SEEDS)
 def test_affected_only_finds_every_new_problem(project: Project, seed: int) -> None:
     generator = Generator(project, seed)
@@ -284,7 +283,6 @@ def test_affected_only_finds_every_new_problem(project: Project, seed: int) -> N
     assert not missed, "\n".join(generator.log)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_error_behind_a_computed_path_does_not_pass_silently(project: Project, seed: int) -> None:
     """A full check cannot see these errors either, so they come from the same repository with constant paths."""

@@ -82,7 +82,6 @@ def test_upgrade_downloads_only_the_locked_packages(
     assert count_downloads(https_server) == 3
 
 
-@pytest.mark.integration
 def test_full_check_downloads_at_most_80_packages(
     root: Path, lockwarden: Lockwarden, https_server: HttpsServer
 ) -> None:
@@ -136,7 +135,6 @@ def test_api_counts_skipped_entries(root: Path, lockwarden: Lockwarden, monkeypa
     assert (result.passed, result.skipped_entries, result.hashes) == (True, 20, ())
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("output_format", ["text", "markdown", "json", "sarif", "junit"])
 def test_unchanged_entry_is_checked_against_the_configuration(
     root: Path, releases: list[Release], lockwarden: Lockwarden, https_server: HttpsServer, output_format: str

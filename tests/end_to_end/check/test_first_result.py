@@ -67,7 +67,6 @@ def test_no_signature_waits_for_a_package_and_the_changed_release_goes_first(pro
     assert [path.split("_")[1] for path in downloads] == ["1.1.0"] * 2 + ["2.0.0"] + ["1.0.0"] * 4
 
 
-@pytest.mark.integration
 def test_errors_are_printed_while_every_download_stalls(project: Project) -> None:
     stall_packages(project, project.publish("old", "new"), lambda _: True)
     write_root(project, "planted", project.render("new", PLANTED_ZH))
@@ -179,7 +178,6 @@ def deny_version(project: Project) -> None:
 WITH_MIRROR = ("--source=direct", f"--source={MIRROR_URL}")
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("prepare", "arguments", "early", "late"),
     [

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, render_entry, render_header
-from end_to_end.fix_project import PLANTED_ZH, Project, list_codes, render_rule
+from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, REMOTE_MODULE, Project, list_codes, render_rule
 from fakes.git_commands import git
 from servers.https import make_world_handler
 
@@ -94,7 +94,6 @@ def test_path_token_is_in_no_output(proxied: Project) -> None:
             assert TOKEN not in result.out + result.err, command
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("target", ["../notes.hcl", f"../{LOCK_FILE}"])
 def test_changed_only_verifies_a_new_symlink(project: Project, target: str) -> None:
     project.write(dict.fromkeys(("notes.hcl", LOCK_FILE), project.render("old", PLANTED_ZH)))
@@ -148,3 +147,55 @@ def test_host_block_for_a_private_registry_satisfies_origin(project: Project, tm
     project.lock_file.write_text(project.render("old").replace(REGISTRY, private.host))
     project.write({".lockwarden.hcl": REQUIRE_ORIGIN})
     assert list_codes(project.check("--no-config").out) == []
+
+
+@pytest.mark.parametrize(
+    ("path", "has_credentials", "code"),
+    [
+        (TOKEN[::-1], False, "credentials-rejected"),
+        ("repository", True, "credentials-rejected"),
+        ("repository", False, "credentials-required"),
+    ],
+)
+def test_refusal_is_blamed_on_the_proxy(
+    proxied: Project, tmp_path, path: str, has_credentials: bool, code: str
+) -> None:
+    settings = (tmp_path / "terraformrc").read_text().replace(TOKEN, path)
+    if not has_credentials:
+        settings = settings.partition("credentials")[0]
+    (tmp_path / "terraformrc").write_text(settings)
+
+    (problem,) = proxied.check("--format=json", expected=3).provider("widget")["problems"]
+    assert problem["code"] == code
+    assert PROXY in problem["message"]
+    assert PROXY in problem["hint"]
+
+
+def test_refusal_of_a_module_is_blamed_on_the_proxy(proxied: Project, tmp_path) -> None:
+    services = f'{{ "modules.v1" = "https://{PROXY}/modules/" }}'
+    (tmp_path / "terraformrc").write_text(f'host "{REGISTRY}" {{\n  services = {services}\n}}\n')
+    proxied.require("", REMOTE_MODULE)
+    output = proxied.lockwarden.run("modules", "--lock", folder=proxied.directory, expected=3)
+    assert f"`host` block for {REGISTRY}" in output.out + output.err
+
+
+def test_starter_policy_keeps_checking_the_proxy(proxied: Project) -> None:
+    proxied.lock_file.write_text(proxied.render("old"))
+    assert REGISTRY in proxied.run("init", "--write", "--with-origin").err
+    assert "disowned" in list_codes(proxied.check(expected=1).out)
+
+
+def test_starter_policy_saves_the_origin_if_a_mirror_replaces_the_proxy(proxied: Project, tmp_path) -> None:
+    proxied.publish("old", mirrored=["old"])
+    proxied.lock_file.write_text(proxied.render("old"))
+    with (tmp_path / "terraformrc").open("a") as settings:
+        settings.write(f'provider_installation {{\n  network_mirror {{ url = "{MIRROR_URL}" }}\n}}\n')
+    proxied.run("init", "--write", "--with-origin")
+    assert list_codes(proxied.check().out) == []
+
+
+def test_missing_version_is_blamed_on_the_proxy(proxied: Project) -> None:
+    proxied.lock_file.write_text(proxied.render("new"))
+    problems = proxied.check("--format=json", expected=1).provider("widget")["problems"]
+    (message,) = (problem["message"] for problem in problems if problem["code"] == "version-withdrawn")
+    assert message.startswith(PROXY)

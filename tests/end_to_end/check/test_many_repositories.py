@@ -8,8 +8,6 @@ from end_to_end.fix_project import Project
 from fakes.git_commands import git
 from servers.installed import COMMAND_TIMEOUT, PROGRAM
 
-pytestmark = pytest.mark.integration
-
 REPOSITORIES = 300
 
 
@@ -18,7 +16,7 @@ REPOSITORIES = 300
     [
         ("organisation", "."),
         ("check", "-r", "--base=HEAD"),
-        pytest.param(("fix", "-r"), marks=pytest.mark.thorough),
+        ("fix", "-r"),
     ],
     ids=" ".join,
 )

@@ -119,7 +119,6 @@ def test_bundle_verifies_a_live_mirror(
     lockwarden.run(*command, folder=project, expected=3)
 
 
-@pytest.mark.integration
 def test_saved_mirror_applies_only_where_it_should(project: Path, requests: Requests, lockwarden: Lockwarden) -> None:
     def queries_mirror(*arguments: str) -> bool:
         requests.clear()
@@ -183,7 +182,6 @@ def test_saved_mirror_gets_only_its_own_credentials(
     assert collect_logins(TF_TOKEN_mirror_example_test="own") == {"", "Bearer own"}
 
 
-@pytest.mark.integration
 @pytest.mark.usefixtures("served")
 def test_tui_names_what_was_checked(project: Path, lockwarden: Lockwarden) -> None:
     with lockwarden.in_terminal("--source", MIRROR, "--platform", "all", folder=project, columns=80) as terminal:
@@ -193,7 +191,6 @@ def test_tui_names_what_was_checked(project: Path, lockwarden: Lockwarden) -> No
         terminal.wait_for(MIRROR_HOST.encode(), seconds=COMMAND_TIMEOUT)
 
 
-@pytest.mark.integration
 @pytest.mark.usefixtures("served")
 def test_tui_labels_mirror_only_results_of_several_roots(project: Path, lockwarden: Lockwarden) -> None:
     (project / "copy").mkdir()

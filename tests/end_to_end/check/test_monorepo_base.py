@@ -97,7 +97,6 @@ def test_forty_files_share_a_few_git_processes(monorepo: PullRequest, git_logger
     assert "lock-file-gone" in codes[lock_path(FILES - 1)]
 
 
-@pytest.mark.integration
 def test_added_hashes_need_no_extra_git_processes(
     monorepo: PullRequest, git_logger: tuple[dict[str, str], Path]
 ) -> None:

@@ -165,7 +165,6 @@ def list_errors(result: api.CheckResult, skipped_directories: set[str]) -> set[t
     }
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_command_reports_the_same_findings(project: Project, monkeypatch: pytest.MonkeyPatch, seed: int) -> None:
     world = project.publish(*RELEASES)

@@ -189,7 +189,6 @@ class TestPolicy:
             assert ".lockwarden.hcl:" in result.err
             assert message in result.err
 
-    @pytest.mark.integration
     def test_trusted_mirror_confirms_rebuilt_packages(
         self, change: PullRequest, three_providers: ThreeProviders, served: HttpsServer
     ) -> None:

@@ -123,7 +123,7 @@ def test_truncated_download_is_not_a_broken_package(project: Project) -> None:
     assert "short-body" in {problem["code"] for problem in provider["problems"]}
 
 
-@pytest.mark.parametrize("slash", ["/", pytest.param("\\/", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("slash", ["/", "\\/"])
 def test_secret_download_paths_are_hidden_and_replayable(project: Project, slash: str) -> None:
     """Like HCP Terraform, the registry puts a new secret in every URL of every response."""
     world, secret, files = project.publish("old"), "dmF1bHQ6djM6" * 20, {}

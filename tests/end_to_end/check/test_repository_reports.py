@@ -45,7 +45,6 @@ def follow_hint(project: Project, output: str) -> None:
         run(project, *shlex.split(command), expected=0)
 
 
-@pytest.mark.integration
 def test_reports_for_100_roots_are_short(project: Project) -> None:
     write_roots(project, 100, project.render("old"))
     assert len(run(project, "check", "-r", expected=0).out.splitlines()) <= 25
@@ -72,8 +71,7 @@ def test_fix_prints_diffs_of_several_files_on_request(project: Project, options,
     assert ('+  version = "1.1.0"' in run(project, "fix", "-r", *UPGRADE, *options, expected=0).out) is has_diffs
 
 
-@pytest.mark.integration_after(1)
-@pytest.mark.parametrize("count", [1, pytest.param(2, marks=pytest.mark.thorough), 5])
+@pytest.mark.parametrize("count", [1, 2, 5])
 @pytest.mark.parametrize("problem", ["h1", "constraint", "missing", "unnormalised", "planted", "withdrawn"])
 def test_suggested_command_solves_the_problem(project: Project, problem: str, count: int) -> None:
     locks = {
@@ -147,7 +145,6 @@ def test_damaged_plugin_cache_is_not_offered_for_approval(project: Project, tmp_
     project.check(*sources)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("arguments", [(), ("-r",), ("envs/r 0",)])
 def test_generated_policy_passes_the_whole_repository(project: Project, arguments: tuple[str, ...]) -> None:
     project.publish("old", "new, other key")
@@ -159,7 +156,6 @@ def test_generated_policy_passes_the_whole_repository(project: Project, argument
     run(project, "check", "-r", expected=0)
 
 
-@pytest.mark.integration
 def test_plain_command_covers_the_repository_from_its_top(project: Project) -> None:
     write_roots(project, 2, project.render("old"))
     run(project, expected=2)  # Outside a repository, the search could cover a whole home directory.

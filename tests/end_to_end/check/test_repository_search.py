@@ -55,7 +55,7 @@ class TestNestedWorktrees:
         project.run("fix", "-r", "branches/hotfix", *UPGRADE)
         assert project.read_lock("branches/hotfix") == project.render("new")
 
-    @pytest.mark.parametrize("is_orphaned", [False, pytest.param(True, marks=pytest.mark.thorough)])
+    @pytest.mark.parametrize("is_orphaned", [False, True])
     def test_check_says_that_it_skipped_one(self, project: Project, is_orphaned: bool) -> None:
         if is_orphaned:
             shutil.rmtree(project.directory / ".git/worktrees")

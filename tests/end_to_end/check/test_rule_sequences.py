@@ -69,7 +69,6 @@ def check_each_root(team: Team) -> dict[str, int]:
     return {**codes, "bare": int(any(problem["severity"] == "error" for problem in problems))}
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("seed", SEEDS)
 def test_comparison_agrees_with_real_checks_and_admits_nothing(project: Project, seed: int) -> None:
     project.publish(*RELEASES)

@@ -19,7 +19,7 @@ def vendor(project: Project, root: str, address: str, version: str) -> str:
     return f'\nprovider "{address}" {{\n  version = "{version}"\n  hashes = [\n    "{h1}",\n  ]\n}}\n'
 
 
-@pytest.mark.parametrize("root", ["network", pytest.param(".", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("root", ["network", "."])
 def test_vendored_provider_is_checked_and_upgraded_locally(root: str, project: Project) -> None:
     entry = vendor(project, root, OWN, "0.1.0")
     configuration = render_configuration({"acme/widget": "", OWN: ""})

@@ -5,13 +5,10 @@ import random
 import subprocess
 from collections.abc import Iterator
 
-import pytest
 from servers.terraform import require_terraform
 
 from lockwarden.core.tfconfig.data_files import decode_yaml
 from lockwarden.core.tfconfig.expressions import Evaluated, LazyObject, to_string
-
-pytestmark = pytest.mark.integration
 
 UNIT = """
 locals {

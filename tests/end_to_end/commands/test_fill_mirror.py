@@ -26,8 +26,6 @@ from lockwarden.core.sources.local.writing import MirroredProvider, lock_mirror
 from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.demo.world import Response
 
-thorough = pytest.mark.thorough
-
 
 @pytest.fixture
 def mirror(tmp_path: Path) -> Path:
@@ -209,7 +207,6 @@ def test_air_gap(project: Project, mirror: Path, tmp_path: Path) -> None:
     assert project.server.journal.requests == ()
 
 
-@thorough
 def test_downloads_a_package_whose_hashes_are_cached(project: Project, mirror: Path) -> None:
     project.check()
     project.lockwarden.run("cache", "--clear-packages", folder=project.directory, expected=0)
@@ -219,7 +216,6 @@ def test_downloads_a_package_whose_hashes_are_cached(project: Project, mirror: P
     assert project.list_downloads() == []
 
 
-@thorough
 def test_cache_smaller_than_the_mirror(project: Project, mirror: Path) -> None:
     project.lockwarden.run(
         "fill-mirror", "-o", mirror, folder=project.directory, expected=0, LOCKWARDEN_CACHE_SIZE="0.1kB"
@@ -228,13 +224,11 @@ def test_cache_smaller_than_the_mirror(project: Project, mirror: Path) -> None:
     assert not list(Path(project.lockwarden.environment["XDG_CACHE_HOME"]).rglob("*.zip"))
 
 
-@thorough
 def test_planted_hash_fails_but_genuine_packages_are_copied(project: Project, mirror: Path) -> None:
     project.lock_file.write_text(project.render("old", PLANTED_H1))
     assert fill(project, mirror, expected=1) == (both("copied"), {"unexplained"})
 
 
-@thorough
 def test_entry_without_h1(project: Project, mirror: Path) -> None:
     project.lock_file.write_text(project.render("old", platforms=[]))
     assert fill(project, mirror, "--platform", "plan9_arm", expected=1) == ({"plan9_arm": "skipped"}, {"install-fails"})
@@ -368,7 +362,6 @@ class TestUnselectedPackages:
         assert (statuses, errors) == (both("present") | {WINDOWS: "conflict", "plan9_arm": "conflict"}, {"other-bytes"})
 
 
-@thorough
 def test_outage_is_incomplete(project: Project, mirror: Path) -> None:
     assert fill(project, mirror, "--offline", expected=3) == ({}, set())
 
@@ -380,7 +373,6 @@ def test_unpacked_copy_that_init_would_prefer_is_a_conflict(project: Project, mi
     assert fill(project, mirror, expected=1) == ({LINUX: "conflict", DARWIN: "copied"}, {"other-bytes"})
 
 
-@thorough
 def test_copies_from_a_directory(project: Project, mirror: Path, tmp_path: Path) -> None:
     fill(project, tmp_path / "first")
     assert fill(project, mirror, "--source", str(tmp_path / "first"), "--with-origin", "--no-cache")[0] == both(
@@ -415,8 +407,8 @@ def test_api(project: Project, mirror: Path, monkeypatch: pytest.MonkeyPatch) ->
     assert api.fill_mirror(project.directory, output=mirror).passed
 
 
-@pytest.mark.parametrize("client", ["terraform", pytest.param("tofu", marks=thorough)])
-@pytest.mark.parametrize("kind", ["network_mirror", pytest.param("filesystem_mirror", marks=thorough)])
+@pytest.mark.parametrize("client", ["terraform", "tofu"])
+@pytest.mark.parametrize("kind", ["network_mirror", "filesystem_mirror"])
 def test_real_client_installs_from_the_mirror(client: str, kind: str, project: Project, mirror: Path, tmp_path: Path):
     configuration = tmp_path / "mirror.tfrc"
     configuration.write_text(render_mirror_config(kind, MIRROR_URL if kind == "network_mirror" else str(mirror)))
@@ -437,7 +429,6 @@ def test_real_client_installs_from_the_mirror(client: str, kind: str, project: P
     assert list((project.directory / ".terraform/providers" / ADDRESS / "1.0.0").iterdir())
 
 
-@pytest.mark.integration
 def test_files_equal_those_of_terraform(project: Project, mirror: Path, tmp_path: Path) -> None:
     for name, version in (("old", "1.0.0"), ("new", "1.1.0")):
         workspace = Workspace.make(project.directory, project.lockwarden.environment, {ADDRESS: version})

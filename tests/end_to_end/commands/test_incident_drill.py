@@ -17,10 +17,7 @@ from servers.terraform import require_terraform
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.demo.world import World
 
-pytestmark = [
-    pytest.mark.integration,
-    pytest.mark.skipif(str(current_platform()) != LINUX, reason="the releases are built for linux_amd64"),
-]
+pytestmark = pytest.mark.skipif(str(current_platform()) != LINUX, reason="the releases are built for linux_amd64")
 ON_BAD_VERSION = [f"envs/{name}" for name in ("dev", "qa", "staging", "prod", "dr")]
 ON_OLD_VERSION = ["network", "tools/ci", "tools/dns"]
 ROOTS = [*ON_BAD_VERSION, *ON_OLD_VERSION]

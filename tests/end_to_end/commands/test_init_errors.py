@@ -14,10 +14,7 @@ from servers.terraform import require_terraform
 
 from lockwarden.core.values.platforms import current_platform
 
-pytestmark = [
-    pytest.mark.integration,
-    pytest.mark.skipif(str(current_platform()) != LINUX, reason="the situations are built for linux_amd64"),
-]
+pytestmark = pytest.mark.skipif(str(current_platform()) != LINUX, reason="the situations are built for linux_amd64")
 MAX_STEPS = 3
 CALL = 'module "app" {\n  source = "./app"\n}\n'
 

@@ -31,7 +31,6 @@ THOROUGH_CASES = tuple(
 )
 
 
-@pytest.mark.integration_after(2)
 @pytest.mark.parametrize(("command", "signum", "extra"), [*DEFAULT_CASES, *THOROUGH_CASES])
 def test_signal_during_audit_cleans_up(
     workspace: Workspace,

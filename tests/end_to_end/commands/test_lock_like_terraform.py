@@ -42,10 +42,7 @@ def test_lock_file_is_byte_identical_to_terraform(
     assert result.err == ""
 
 
-@pytest.mark.integration
-@pytest.mark.parametrize(
-    "source", ["registry", "network mirror", pytest.param("filesystem mirror", marks=pytest.mark.thorough)]
-)
+@pytest.mark.parametrize("source", ["registry", "network mirror", "filesystem mirror"])
 def test_terraform_accepts_the_file_unchanged_from_every_source(
     workspace: Workspace, lockwarden: Lockwarden, three_providers: ThreeProviders, source: str, tmp_path: Path
 ) -> None:

@@ -114,7 +114,6 @@ def test_crash_logs_its_traceback_and_names_the_log(project: Project, log: Path,
     assert "LOCKWARDEN_LOG=" in project.check(expected=2).err
 
 
-@pytest.mark.integration
 def test_tui_logs_requests_and_errors(project: Project, log: Path) -> None:
     async def scenario(d: Driver) -> None:
         async def crash() -> None:
@@ -154,12 +153,12 @@ def test_secret_that_starts_with_another_is_hidden_completely(tmp_path: Path, na
     [
         "https://ada:url-password'x@mirror.example.test/",
         "https://ada@example.test:url-password#x@mirror.example.test/",
-        pytest.param("https://ada:x<url-password@mirror.example.test/", marks=pytest.mark.thorough),
-        pytest.param("https://ada:x y/url-password@mirror.example.test/", marks=pytest.mark.thorough),
-        pytest.param("https://url-password'?x@mirror.example.test/", marks=pytest.mark.thorough),
-        pytest.param("oci://ada:url-password/x@oci.example.test/{namespace}/{type}", marks=pytest.mark.thorough),
-        pytest.param("ada:url-password@mirror.example.test/", marks=pytest.mark.thorough),
-        pytest.param(f"https://mirror.example.test/{PATH_TOKEN}", marks=pytest.mark.thorough),
+        "https://ada:x<url-password@mirror.example.test/",
+        "https://ada:x y/url-password@mirror.example.test/",
+        "https://url-password'?x@mirror.example.test/",
+        "oci://ada:url-password/x@oci.example.test/{namespace}/{type}",
+        "ada:url-password@mirror.example.test/",
+        f"https://mirror.example.test/{PATH_TOKEN}",
     ],
 )
 def test_rejected_source_reveals_no_password(project: Project, log: Path, source: str) -> None:

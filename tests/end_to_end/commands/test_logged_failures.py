@@ -86,7 +86,7 @@ def test_unknown_signer(project: Project, tmp_path: Path) -> None:
     assert re.search(rf"\[signature-unknown-issuer\].*{stranger.offered[0].fingerprint[-16:]}", text)
 
 
-@pytest.mark.parametrize("option", ["--fetch-modules", pytest.param("--modules", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("option", ["--fetch-modules", "--modules"])
 def test_git_server_that_denies_access(project: Project, tmp_path: Path, option: str) -> None:
     project.publish("old", sites=[(MODULE_HOST, {"/net.git/info/refs": Response.from_status(403)})])
     project.require("", render_call(f"{GIT_MODULE}?ref=v1.0.0"))

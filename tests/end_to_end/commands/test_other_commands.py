@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shutil
 import subprocess
 import sys
 import zipfile
@@ -131,7 +130,6 @@ class TestKeys:
 
 
 class TestDemo:
-    @pytest.mark.integration
     def test_piped_verbose_demo_prints_every_scenario_verdict(
         self, lockwarden: Lockwarden, demo_world: DemoWorld, tmp_path: Path, refusing_address: str
     ) -> None:
@@ -247,7 +245,6 @@ class TestUsage:
         if shell == "zsh":  # with -U, a completion would replace the preceding `--option=`
             assert ("compset -P '--*='" in result.out, " -U" in result.out) == (True, False)
 
-    @pytest.mark.integration
     def test_bash_completes_commands_options_and_paths(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         script = """
             compopt() { paths=$2; }  # which only a completion may call
@@ -277,7 +274,7 @@ class TestUsage:
         )
         assert (dict(zip(typed, result.stdout.splitlines(), strict=True)), result.stderr) == (typed, "")
 
-    @pytest.mark.skipif(shutil.which("fish") is None, reason="there is no fish here to ask for completions")
+    @pytest.mark.needs("fish")
     def test_fish_completes_option_values_with_full_descriptions(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         (tmp_path / "policy.hcl").touch()
         script = """
@@ -306,8 +303,7 @@ class TestUsage:
             "policy.hcl",
         ]
 
-    @pytest.mark.integration
-    @pytest.mark.skipif(shutil.which("zsh") is None, reason="there is no zsh here to ask for completions")
+    @pytest.mark.needs("zsh")
     def test_zsh_completes_option_values(self, lockwarden: Lockwarden, tmp_path: Path) -> None:
         (tmp_path / "policy.hcl").touch()
         setup = """

@@ -345,7 +345,6 @@ def test_upgrade_needs_the_package_that_was_locked(project: Project) -> None:
     assert "1.0.0" in result.reason
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("write", [None, write_packed, write_unpacked])
 def test_diff_of_a_different_mirror_package_compares_the_builds(project: Project, write) -> None:
     session = Session(project, project.publish("old", mirrored=["tampered"]))
@@ -360,7 +359,6 @@ def test_diff_of_a_different_mirror_package_compares_the_builds(project: Project
     assert any("example.test/miner" in line.text for line in build_package_diff(diff))
 
 
-@pytest.mark.integration
 def test_tui_compares_the_builds_of_an_upgrade_on_request(project: Project) -> None:
     repository = LiveRepository.create(project, "old", "new")
     repository.lock("billing", "new")

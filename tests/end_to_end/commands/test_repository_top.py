@@ -57,7 +57,6 @@ def test_every_command_that_takes_paths_is_covered() -> None:
     assert names == set(ARGUMENTS)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("arguments", [item for items in ARGUMENTS.values() for item in items], ids=" ".join)
 def test_recursive_changes_nothing_at_the_top(repository: Project, arguments: tuple[str, ...]) -> None:
     run(repository, *arguments, "-r", expected=None)  # Reports say whether a package came from the cache.
@@ -131,7 +130,6 @@ class TestConfigurationAtTheTop:
         run(repository, "check")
 
 
-@pytest.mark.integration
 def test_every_command_accepts_an_ignored_lock_file_at_the_top(repository: Project) -> None:
     repository.write({".gitignore": f"/{LOCK_FILE}\n", "main.tf": ROOT, LOCK_FILE: repository.render("old")})
     for arguments in (item for items in ARGUMENTS.values() for item in items):
@@ -139,7 +137,6 @@ def test_every_command_accepts_an_ignored_lock_file_at_the_top(repository: Proje
 
 
 class TestWithoutAnyLockFile:
-    @pytest.mark.integration
     @pytest.mark.parametrize("top", [{}, {"versions.tf": require_widget()}])
     def test_check_suggests_a_command_that_creates_them(self, repository: Project, top: dict[str, str]) -> None:
         repository.write(top)

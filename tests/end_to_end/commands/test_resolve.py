@@ -45,7 +45,6 @@ def render_lock_file(*blocks: str) -> str:
     return HEADER + "".join(blocks)
 
 
-@pytest.mark.integration
 def test_resolved_merge_matches_fresh_lock(
     three_providers: ThreeProviders,
     newer_release: Release,
@@ -196,7 +195,6 @@ def test_unconfirmed_version_is_not_written(
     assert (tmp_path / LOCK).read_text() == render_lock_file(block(release, AMD, constraints="~> 1.4"), block(two, AMD))
 
 
-@pytest.mark.integration
 def test_tui_opens_and_resolves_conflicted_file(
     three_providers: ThreeProviders, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -98,7 +98,6 @@ def test_missing_build_does_not_hide_a_mismatch_on_another_platform(legacy_team:
     assert sum(DARWIN in hint and "`lockwarden" not in hint for hint in list_hints(output)) == 1
 
 
-@pytest.mark.integration
 def test_team_can_accept_the_missing_build(legacy_team: Team) -> None:
     policy = legacy_team.run("init").out
     legacy_team.merge({POLICY: policy})
@@ -125,7 +124,6 @@ def has_lock_file(team: Team, root: str) -> bool:
     return (team.project.directory / root / LOCK_FILE).exists()
 
 
-@pytest.mark.integration_after(2)
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -146,7 +144,6 @@ def test_fix_creates_an_unwanted_lock_file_only_on_request(two_roots: Team, argu
     assert has_lock_file(two_roots, TEMPLATE)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "policy",
     [
@@ -162,7 +159,6 @@ def test_fix_creates_the_lock_file_if_the_ignore_block_does_not_apply(two_roots:
     assert has_lock_file(two_roots, TEMPLATE)
 
 
-@pytest.mark.integration
 def test_tui_creates_no_unwanted_lock_file(two_roots: Team) -> None:
     add_unlocked_roots(two_roots, ignore_templates())
 
@@ -217,7 +213,6 @@ def test_title_counts_the_roots_that_it_does_not_name(two_roots: Team, planted: 
     assert title.endswith("3 roots fail") is is_counted
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("before", "after", "named"),
     [

@@ -88,7 +88,6 @@ def restore(project: Project) -> None:
     git(project.directory, "clean", "-fdx")
 
 
-@pytest.mark.integration
 def test_edit_affects_the_roots_that_read_the_file(repository: Project) -> None:
     expected = {
         "README.md": set(),
@@ -119,7 +118,6 @@ def test_edit_affects_the_roots_that_read_the_file(repository: Project) -> None:
     assert found == expected
 
 
-@pytest.mark.integration
 def test_deletion_affects_the_roots_that_read_the_file_at_the_base(repository: Project) -> None:
     expected = {
         "plain/README.md": set(),
@@ -161,7 +159,6 @@ def test_old_error_fails_only_a_change_that_affects_its_root(repository: Project
     check(repository, "--changed-only", expected=1)
 
 
-@pytest.mark.integration
 def test_problems_of_the_change_come_before_those_of_the_base(repository: Project) -> None:
     repository.write({"caller/main.tf": BACKEND + require_widget(">= 2.0")})
     repository.commit()
@@ -190,7 +187,6 @@ def test_cached_file_status_and_filters_do_not_decide(repository: Project) -> No
     assert not marker.exists()
 
 
-@pytest.mark.integration
 def test_key_file_of_a_policy_is_part_of_it(repository: Project, tmp_path) -> None:
     signer = "a@example.test ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAzdKDqDWQ0Y1kGRlKrDDWQmEb1fK7KpcGlPRz1CMh1m\n"
     policy = 'approvals {\n  allowed_signers = "signers"\n}\n'
@@ -245,7 +241,6 @@ def test_entries_are_verified_if_the_change_selects_another_client(repository: P
     assert list_verified() == ["live/unit"]
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "constraint",
     [

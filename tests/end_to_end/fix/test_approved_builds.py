@@ -47,7 +47,6 @@ def team(two_roots: Team) -> Team:
     return two_roots
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(("options", "exit_code"), [([PLATFORM], 1), ([], 0)], ids=["required", "not required"])
 def test_hint_locks_the_build(team: Team, options: list[str], exit_code: int) -> None:
     output = team.run("check", "dev", *options, expected=exit_code).out
@@ -88,7 +87,6 @@ def test_approval_does_not_replace_a_required_signature(team: Team) -> None:
     assert not has_own_build(team)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("methods", [["direct {}"], ["direct {}", NETWORK_MIRROR]])
 def test_root_that_installs_from_the_origin_does_not_get_the_build(team: Team, methods: list[str]) -> None:
     configure(team.project, *methods)

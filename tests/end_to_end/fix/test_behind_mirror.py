@@ -48,7 +48,6 @@ def use_directory(project: Project, *releases: str) -> Path:
     return mirror
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("fallback", ["", "direct {}"])
 @pytest.mark.parametrize(("rules", "exit_code"), [(REQUIRE_BOTH, 1), ("", 0)])
 def test_missing_version_is_an_error_on_a_required_platform(two_roots: Team, fallback, rules, exit_code) -> None:
@@ -127,7 +126,6 @@ def test_latest_version_can_be_the_mirrors(two_roots: Team) -> None:
     assert "1.1.0" in output
 
 
-@pytest.mark.integration
 def test_upgrade_that_only_the_origin_has_is_named_with_its_commands(two_roots: Team) -> None:
     use_directory(two_roots.project, "old")
     for command in (("list", "--outdated"), ("fix", *UPGRADE)):
@@ -150,7 +148,6 @@ def test_origins_newer_version_respects_bans_and_constraints(two_roots: Team) ->
     assert "1.1.0" not in two_roots.run("list", "--outdated").out
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("platform", "modes", "warns"),
     [
@@ -200,7 +197,6 @@ def trusted(two_roots: Team) -> Team:
     return two_roots
 
 
-@pytest.mark.integration
 def test_revert_is_incomplete_and_names_the_commit_that_had_the_entry(trusted: Team) -> None:
     earlier = trusted.git("rev-parse", "--short=12", "HEAD~").strip()
     trusted.git("revert", "--no-edit", "HEAD")

@@ -61,15 +61,14 @@ def append(project: Project, name: str, text: str = COMMENT) -> None:
         file.write(text)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("edited", "expected"),
     [
         (["plain/README.md", f"modules/net/{LOCK_FILE}"], set()),
-        pytest.param(["plain/override.tf"], {"plain"}, marks=pytest.mark.thorough),
-        pytest.param(["plain/main.tf"], {"plain"}, marks=pytest.mark.thorough),
+        (["plain/override.tf"], {"plain"}),
+        (["plain/main.tf"], {"plain"}),
         (["plain/new.tf", "unlocked/main.tf"], {"plain", "unlocked"}),
-        pytest.param([f"caller/{LOCK_FILE}"], {"caller"}, marks=pytest.mark.thorough),
+        ([f"caller/{LOCK_FILE}"], {"caller"}),
         (["modules/net/main.tf"], {"caller"}),
         (["shared/versions.tf"], {"linked"}),
         (["shared/versions.tmpl"], {"unit"}),

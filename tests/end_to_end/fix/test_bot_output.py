@@ -48,7 +48,6 @@ def test_success_leaves_stderr_empty(project: Project) -> None:
     assert project.run("fix").err == ""
 
 
-@pytest.mark.integration
 def test_combined_log_has_the_reason_once(refused: Project) -> None:
     result = subprocess.run(
         [PROGRAM, "fix"],

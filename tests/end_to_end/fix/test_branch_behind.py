@@ -4,7 +4,15 @@ import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE
 from end_to_end.fix.test_approved_builds import OWN, PLATFORM, has_own_build, render_approval
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, WITH_ORIGIN, configure
-from end_to_end.fix_project import drop_zh, list_commands, list_hints, render_rule, require_widget
+from end_to_end.fix_project import (
+    PLANTED_H1,
+    PLANTED_ZH,
+    drop_zh,
+    list_commands,
+    list_hints,
+    render_rule,
+    require_widget,
+)
 from end_to_end.rule_changes import APPROVALS, BACKEND, MAIN, POLICY, Team, render_ban
 
 NEWER = require_widget(">= 1.1.0") + BACKEND
@@ -57,7 +65,6 @@ def test_approved_build_is_not_offered_to_a_deleted_root(mirrored: Team) -> None
     assert not list_commands(output)
 
 
-@pytest.mark.integration_after(2)
 @pytest.mark.parametrize(("command", "root"), [("fix", "new"), ("check", "dev"), ("fix", "dev")])
 def test_approval_on_main_applies_only_after_the_update(mirrored: Team, command: str, root: str) -> None:
     advance_main(mirrored, {APPROVALS: render_approval(mirrored)})
@@ -70,12 +77,11 @@ def test_approval_on_main_applies_only_after_the_update(mirrored: Team, command:
     assert has_own_build(mirrored, root)
 
 
-@pytest.mark.integration_after(1)
-@pytest.mark.parametrize("fault", ["another archive", "another version", "expired"])
+@pytest.mark.parametrize("fault", ["another build", "another version", "expired"])
 def test_other_approval_on_main_does_not_excuse_the_mismatch(mirrored: Team, fault: str) -> None:
-    archive = mirrored.project.releases[OWN].packages[LINUX].zh
+    own = mirrored.project.releases[OWN].packages[LINUX]
     approvals = {
-        "another archive": render_approval(mirrored).replace(archive, "zh:" + "0" * 64),
+        "another build": render_approval(mirrored).replace(own.zh, PLANTED_ZH).replace(own.h1, PLANTED_H1),
         "another version": render_approval(mirrored, version="1.1.0"),
         "expired": render_approval(mirrored, age_in_days=400),
     }
@@ -83,7 +89,6 @@ def test_other_approval_on_main_does_not_excuse_the_mismatch(mirrored: Team, fau
     assert not asks_for_update(mirrored.run("fix", "dev", PLATFORM, expected=1).out)
 
 
-@pytest.mark.integration
 def test_update_does_not_bring_back_an_approval_that_the_branch_revokes(mirrored: Team) -> None:
     mirrored.merge({APPROVALS: render_approval(mirrored)})
     advance_main(mirrored, {"NOTES.md": "Unrelated.\n"})
@@ -91,7 +96,6 @@ def test_update_does_not_bring_back_an_approval_that_the_branch_revokes(mirrored
     assert not asks_for_update(mirrored.run("fix", "dev", PLATFORM, expected=1).out)
 
 
-@pytest.mark.integration
 def test_unpacked_package_is_recognised_by_its_h1(mirrored: Team) -> None:
     directory = mirrored.project.directory.with_name("mirror")
     mirrored.project.copy_package(OWN, directory, is_unpacked=True)
@@ -100,7 +104,6 @@ def test_unpacked_package_is_recognised_by_its_h1(mirrored: Team) -> None:
     assert asks_for_update(mirrored.run("fix", "dev", PLATFORM, expected=1).out)
 
 
-@pytest.mark.integration
 def test_hint_without_a_repair_stays_for_a_deleted_root(two_roots: Team) -> None:
     two_roots.git("rm", "-r", "dev")
     advance_main(two_roots, {})

@@ -76,7 +76,6 @@ def test_new_computed_exclusion_is_a_warning(project: Project) -> None:
     assert "module-change-unchecked" in list_problems(project, "unit", "--base=HEAD")
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("disable", "if_disabled", "name", "codes"),
     [

@@ -37,7 +37,6 @@ def test_ci_allows_for_a_moved_lock_file_that_git_ignores(two_roots: Team, is_ig
     assert "git mv" in hint
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("command", ["check", "fix"])
 def test_ignore_rule_is_named_first(two_roots: Team, command: str) -> None:
     two_roots.merge({"new/.gitignore": "*.log\n.terraform*\n", "new/main.tf": require_widget() + BACKEND})

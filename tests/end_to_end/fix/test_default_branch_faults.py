@@ -20,7 +20,6 @@ def push_withdrawn_release(project: Project, *steps: str, hook_id: str = "lockwa
     return run.code, run.codes
 
 
-@pytest.mark.integration_after(2)
 @pytest.mark.parametrize("published", ["newest", "new, darwin replaced", "new, rebuilt", "new, other key"])
 def test_merge_and_push_only_warn(project: Project, published: str) -> None:
     history = History(project, "none")
@@ -31,7 +30,6 @@ def test_merge_and_push_only_warn(project: Project, published: str) -> None:
         assert (run.code, run.codes) == WARNING, run.text
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "steps",
     [
@@ -51,7 +49,6 @@ def test_other_histories_only_warn(project: Project, steps: tuple[str, ...]) -> 
     assert push_withdrawn_release(project, *ON_MAIN, *steps) == WARNING
 
 
-@pytest.mark.integration
 def test_fix_hook_only_warns(project: Project) -> None:
     assert push_withdrawn_release(project, *ON_MAIN, *PUSHED_WORK, MERGE, hook_id="lockwarden-fix") == WARNING
 

@@ -167,7 +167,6 @@ def observe_lockwarden(case: Case, client: Client, lockwarden: Lockwarden, direc
     )
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("client", Client)
 def test_check_and_fix_agree_with_the_client(
     client: Client, catalog: Catalog, https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path

@@ -78,18 +78,17 @@ def misreport(project: Project, platform: str, *hashes: str) -> None:
     project.publish("tofu old", "tofu new")
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("registry", "platforms", "options", "downloads"),
     [
         ("", THREE, (), 6),
-        pytest.param("", THREE, (TRUST,), 6, marks=pytest.mark.thorough),
-        pytest.param("", (LINUX,), (), 2, marks=pytest.mark.thorough),
+        ("", THREE, (TRUST,), 6),
+        ("", (LINUX,), (), 2),
         ("", ALL, (), 14),
         ("tofu ", ALL, (), 14),
         ("tofu ", ALL, (TRUST,), 1),
         ("tofu ", ALL, (TRUST, "--platform=auto", f"--platform={DARWIN}"), 2),
-        pytest.param("tofu ", ALL, (TRUST, "--platform=all"), 14, marks=pytest.mark.thorough),
+        ("tofu ", ALL, (TRUST, "--platform=all"), 14),
     ],
 )
 def test_bump_in_several_roots(project: Project, registry, platforms, options, downloads) -> None:
@@ -213,7 +212,6 @@ class TestCheck:
         project.write({".lockwarden.hcl": TRUST_RULE})
         assert count_downloads(project, "check", "--base=HEAD") == 14
 
-    @pytest.mark.integration
     @pytest.mark.parametrize("is_proposed", [False, True])
     def test_signature_rule_on_either_side_forces_the_downloads(self, project: Project, is_proposed: bool) -> None:
         rule = render_rule("require", "signed = true")
@@ -249,7 +247,6 @@ class TestCheck:
 
         drive(app, scenario, size=(120, 30))
 
-    @pytest.mark.integration_after(1)
     @pytest.mark.parametrize(
         ("options", "policy", "mentions"),
         [

@@ -16,7 +16,6 @@ def roots(project: Project) -> PinnedRoots:
     return PinnedRoots.publish(project)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("arguments", "ban"),
     [

@@ -63,7 +63,30 @@ def test_unit_that_may_generate_the_pin_holds_it(units: PinnedRoots) -> None:
     assert not units.list_changed()
 
 
-@pytest.mark.integration
+@pytest.mark.parametrize("if_exists", ['"skip"', 'path_relative_to_include() == "prod" ? "skip" : "overwrite"'])
+def test_pin_that_terragrunt_does_not_regenerate_stays(units: PinnedRoots, if_exists: str) -> None:
+    units.merge({"root.hcl": PARENT.replace('"overwrite"', if_exists)})
+    obstacles = list_obstacles(units.upgrade("widget", EDIT))
+    assert {"if_exists" in obstacle for obstacle in obstacles} == {True}
+    assert not units.list_changed()
+    assert EDIT not in units.run("upgrade", "widget").out
+
+
+def test_skipped_pin_moves_once_terragrunt_overwrites_it(units: PinnedRoots) -> None:
+    environment = {**units.project.lockwarden.environment, "TG_TF_PATH": require_terraform()}
+    unit = Workspace(
+        folder=units.project.directory / "dev", program=require_terraform("terragrunt"), environment=environment
+    )
+    # Without a `source`, Terragrunt would reuse the lock file in its cache.
+    with_source = units.read("dev/terragrunt.hcl") + 'terraform {\n  source = "../modules/app"\n}\n'
+    units.merge({"dev/terragrunt.hcl": with_source, "modules/app/main.tf": "locals {}\n"})
+    for if_exists, version in (("skip", "1.0.0"), ("overwrite_terragrunt", "2.0.0")):
+        units.project.write({"root.hcl": PARENT.replace("overwrite", if_exists)})
+        units.upgrade("widget", EDIT)
+        unit.run("init", "-lockfile=readonly")
+        assert units.list_versions("dev") == [version]
+
+
 def test_terragrunt_accepts_the_edited_units(units: PinnedRoots) -> None:
     environment = {**units.project.lockwarden.environment, "TG_TF_PATH": require_terraform()}
     program = require_terraform("terragrunt")
@@ -84,3 +107,17 @@ def test_fix_says_if_terragrunt_would_start_the_other_client(units: PinnedRoots,
             "fix", unit, "--dry-run", folder=project.directory, expected=0, PATH=path, TG_TF_PATH=binary
         )
         assert ("TG_TF_PATH" in result.err) is has_note
+
+
+def test_hints_for_a_skipped_pin_say_how_to_regenerate_it(units: PinnedRoots) -> None:
+    recipe = 'if_exists = "overwrite_terragrunt"'
+    units.merge({"root.hcl": PARENT.replace("overwrite", "skip")})
+    assert recipe in units.run("upgrade", "widget").out
+    assert recipe in units.run("upgrade", "widget=2.0.0", EDIT, expected=1).out
+
+    child = {
+        "dev/child.tf": 'module "child" {\n  source = "./child"\n}\n',
+        "dev/child/main.tf": require_widget("2.0.0"),
+    }
+    units.project.write(child)
+    assert recipe in units.run("check", "dev", expected=1).out

@@ -51,7 +51,6 @@ def run_range(team: Team, expected: int, *, root: str = "dev", **variables: str)
     )
 
 
-@pytest.mark.integration
 def test_merge_of_main_is_committed_and_pushed(behind: Team) -> None:
     behind.git("merge", "--no-commit", MAIN)
     behind.run_hook()
@@ -61,7 +60,6 @@ def test_merge_of_main_is_committed_and_pushed(behind: Team) -> None:
     run_range(behind, 0, PRE_COMMIT_REMOTE_NAME="origin")
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(("root", "extra", "exit_code"), [("dev", [PLANTED_ZH], 1), ("prod/app", [], 0)])
 def test_edited_or_copied_entry_is_still_judged(behind: Team, root: str, extra: list[str], exit_code: int) -> None:
     behind.git("merge", "--no-commit", MAIN)
@@ -70,7 +68,6 @@ def test_edited_or_copied_entry_is_still_judged(behind: Team, root: str, extra: 
     assert is_verified_in(behind.run_hook("--format=json", expected=exit_code).report, root)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("edit", "is_verified"), [("# Edited\n", False), ('terraform_binary = "tofu"\n', True)])
 def test_merge_that_selects_another_client_verifies_mains_entries(
     two_roots: Team, edit: str, is_verified: bool
@@ -88,7 +85,6 @@ def test_merge_that_selects_another_client_verifies_mains_entries(
     assert any(file["providers"] for file in report["lock_files"]) is is_verified
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("branch", [MAIN, "other"])
 def test_entry_is_verified_for_the_client_that_a_merge_brings(two_roots: Team, branch: str) -> None:
     two_roots.merge({"dev/terragrunt.hcl": ""})
@@ -104,7 +100,6 @@ def test_entry_is_verified_for_the_client_that_a_merge_brings(two_roots: Team, b
     assert is_verified_in(two_roots.run_hook("--format=json", expected=None).report, "dev")
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("extra", "exit_code"), [([], 0), ([PLANTED_ZH], 1)])
 def test_merge_of_main_into_a_moved_root(behind: Team, extra: list[str], exit_code: int) -> None:
     behind.git("mv", "dev", "stage")
@@ -137,7 +132,6 @@ def test_main_does_not_vouch_for_the_move_itself(two_roots: Team) -> None:
     two_roots.review(expected=1)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(
     ("extra", "constraint", "exit_code"), [([], ">= 1.0.0", 0), ([PLANTED_ZH], ">= 1.0.0", 1), ([], "1.0.0", 1)]
 )
@@ -166,7 +160,6 @@ def test_ci_fails_a_committed_entry_that_a_merge_leaves_alone(behind: Team) -> N
     behind.review(expected=1)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("extra", "exit_code"), [([], 0), ([PLANTED_ZH], 1)])
 def test_merge_of_several_branches_verifies_the_entries_of_each(behind: Team, extra: list[str], exit_code: int) -> None:
     behind.git("checkout", "-b", "other", "HEAD~")
@@ -177,7 +170,6 @@ def test_merge_of_several_branches_verifies_the_entries_of_each(behind: Team, ex
     behind.run_hook(expected=exit_code)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("branch", "edits_rules"), [(MAIN, False), ("other", True)])
 def test_merge_needs_no_source_for_an_entry_that_it_leaves_alone(
     two_roots: Team, branch: str, edits_rules: bool
@@ -194,7 +186,6 @@ def test_merge_needs_no_source_for_an_entry_that_it_leaves_alone(
     assert not is_verified_in(two_roots.run_hook("--format=json").report, "dev")
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("is_committed", "is_verified"), [(True, False), (False, True)])
 def test_merge_of_new_rules_skips_a_committed_entry_only_for_the_committed_client(
     behind: Team, is_committed: bool, is_verified: bool
@@ -214,7 +205,6 @@ def test_merge_of_new_rules_skips_a_committed_entry_only_for_the_committed_clien
     assert "[disowned]" in behind.review(expected=1).out
 
 
-@pytest.mark.integration
 def test_merge_that_links_a_lock_file_verifies_its_committed_entry(behind: Team) -> None:
     behind.lock("prod/app", "old", PLANTED_ZH)
     behind.project.commit()
@@ -226,7 +216,6 @@ def test_merge_that_links_a_lock_file_verifies_its_committed_entry(behind: Team)
     behind.run_hook(expected=1)
 
 
-@pytest.mark.integration
 def test_entry_copied_from_main_without_a_merge_gets_the_answer_of_ci(behind: Team) -> None:
     behind.project.write({f"dev/{LOCK_FILE}": "# Edited\n" + behind.project.render("new, other key")})
     behind.git("add", "--all")
@@ -234,7 +223,6 @@ def test_entry_copied_from_main_without_a_merge_gets_the_answer_of_ci(behind: Te
     assert list_hints(behind.review(expected=1).out) == ["update this branch from main"]
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("ref", ["refs/heads/trunk", "refs/remotes/upstream/main", "refs/remotes/company/next"])
 def test_merge_does_not_depend_on_the_name_of_the_branch(behind: Team, ref: str) -> None:
     behind.git("update-ref", ref, MAIN)
@@ -252,7 +240,6 @@ def test_default_branch_does_not_vouch_for_its_own_commits(two_roots: Team) -> N
     run_range(two_roots, 1, PRE_COMMIT_REMOTE_NAME="origin")
 
 
-@pytest.mark.integration
 def test_unchanged_entry_is_skipped_except_in_a_run_on_all_files(two_roots: Team) -> None:
     two_roots.lock("dev", "old", PLANTED_ZH)
     two_roots.merge()
@@ -284,7 +271,6 @@ def test_ban_in_head_applies_to_a_merged_root_without_a_lock_file(
     two_roots.run_hook(expected=exit_code)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("edit", [">= 1.0.0", "1.0.0"])
 def test_merged_root_without_a_lock_file_has_its_own_commits_rules(two_roots: Team, edit: str) -> None:
     two_roots.merge({POLICY: render_rule("require", "lock_file = true")})
@@ -424,7 +410,6 @@ def test_push_uses_the_pin_that_the_branch_has_merged(behind: Team) -> None:
     push(behind, "work", "refs/remotes/origin/work", expected=0)
 
 
-@pytest.mark.integration
 def test_push_after_a_merge_warns_if_its_ban_hits_what_was_already_pushed(two_roots: Team) -> None:
     two_roots.merge({POLICY: render_ban("1.1.0")})
     start_branch(two_roots, {f"dev/{LOCK_FILE}": two_roots.project.render("new")})
@@ -447,7 +432,6 @@ def test_pin_from_an_earlier_push_counts_on_any_branch(two_roots: Team, branch: 
     push(two_roots, branch, f"refs/remotes/origin/{branch}", expected=0)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("directory", "exit_code"), [(".git", 1), ("elsewhere", 0)])
 def test_hook_reads_the_index_that_git_commits(two_roots: Team, directory: str, exit_code: int) -> None:
     top = two_roots.project.directory

@@ -64,13 +64,11 @@ def assert_answer(project: Project, flow: str, event: str, answer: str, hook_id:
     assert name_outcome(history, run) in expected, run.text
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("flow", "event", "answer"), CELLS)
 def test_check_hook(project: Project, flow: str, event: str, answer: str) -> None:
     assert_answer(project, flow, event, answer, "lockwarden")
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("flow", "event", "answer"), [cell for cell in CELLS if cell[0] in FIX_HOOK_FLOWS])
 def test_fix_hook(project: Project, flow: str, event: str, answer: str) -> None:
     assert_answer(project, flow, event, answer, "lockwarden-fix")
@@ -80,7 +78,6 @@ def test_pre_commit_shows_the_warnings_of_every_hook() -> None:
     assert all(hook["verbose"] for hook in HOOKS.values())
 
 
-@pytest.mark.integration_after(2)
 @pytest.mark.parametrize(
     ("event", "rule"), [("added pin", "pins key"), ("new ban", "denies versions 1.1.0"), ("approval", "approves")]
 )
@@ -146,7 +143,6 @@ def test_fix_hook_repairs_only_the_authors_work(project: Project, flow: str, eve
     assert (PLANTED_ZH not in project.read_lock("prod")) is is_repaired
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("event", "is_denied"), [("origin required", False), ("origin required, new ban", True)])
 def test_own_requirement_waits_for_the_source_that_comes_with_it(project: Project, event: str, is_denied: bool) -> None:
     history = History(project, event)
@@ -157,7 +153,6 @@ def test_own_requirement_waits_for_the_source_that_comes_with_it(project: Projec
     assert ("version-denied" in run.codes) is is_denied
 
 
-@pytest.mark.integration
 def test_own_ban_is_corrected_by_pushing_the_policy_first(project: Project) -> None:
     history = History(project, "new ban")
     history.play("git switch work", "commit the rule", "git push origin work")
@@ -169,7 +164,6 @@ def test_own_ban_is_corrected_by_pushing_the_policy_first(project: Project) -> N
     assert history.run_hook("git push origin work").code == 0
 
 
-@pytest.mark.integration
 def test_inherited_hash_that_a_reachable_mirror_cannot_confirm_still_blocks(project: Project) -> None:
     history = History(project, "bad hash")
     *steps, merge = TABLE["merge colleague"]["steps"]

@@ -67,7 +67,6 @@ def run_for_range(project: Project, hook: str, expected: int, target: str = "HEA
 
 
 class TestRange:
-    @pytest.mark.integration
     def test_committed_bump_is_checked_and_repaired(self, repository: Project) -> None:
         commit(repository, BUMP)
         commit(repository, {"README.md": ""})
@@ -99,7 +98,6 @@ class TestRange:
         result = run_hook(repository, CHECK, [f"app/{LOCK_FILE}"], 1, PRE_COMMIT_LOCAL_BRANCH="refs/heads/main")
         assert "without a base" in result.err
 
-    @pytest.mark.integration
     @each_hook
     def test_branch_that_is_not_checked_out(self, repository: Project, hook: str) -> None:
         git(repository.directory, "switch", "-c", "topic")
@@ -135,7 +133,6 @@ class TestRange:
 
 
 class TestInvalidRules:
-    @pytest.mark.integration_after(1)
     @each_hook
     @pytest.mark.parametrize("name", [".lockwarden.hcl", "no-roots/.lockwarden.hcl", ".lockwarden/approvals.hcl"])
     def test_edit_is_rejected_but_does_not_block_later_commits(self, repository: Project, hook: str, name: str) -> None:
@@ -193,7 +190,6 @@ class TestNewRoot:
         stage(repository, {f"added/{LOCK_FILE}": repository.render("old")})
         assert "uncommitted" in run_for_range(repository, CHECK, 2).err
 
-    @pytest.mark.integration
     @each_hook
     def test_ignored_lock_file(self, repository: Project, hook: str) -> None:
         commit(repository, REQUIRE_LOCK_FILE | {".gitignore": f"added/{LOCK_FILE}\n"})
@@ -239,7 +235,6 @@ class TestFixWithoutNetwork:
         repository.run("fix", "-r", "--changed-only", "--upgrade-all")
         assert '"1.1.0"' in repository.read_lock("app")
 
-    @pytest.mark.integration
     @pytest.mark.parametrize(
         "files",
         [
@@ -259,7 +254,6 @@ class TestFixWithoutNetwork:
         repository.check("-r", "--affected-only", "--base=HEAD")
 
 
-@pytest.mark.integration
 def test_under_real_pre_commit(repository: Project, tmp_path) -> None:
     pre_commit = require_terraform("pre-commit")
     search_path = os.pathsep.join((str(PROGRAM.parent), os.environ["PATH"]))

@@ -17,7 +17,6 @@ def copy_packages(project: Project, name: str, address: str = "") -> MirroredRel
     return MirroredRelease(address=address or release.address, version=release.version, packages=packages)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("constraint", "options"), [("~> 1.1", ["--with-origin"]), ("", ["--upgrade=widget=1.1.0"])])
 def test_hint_for_a_lagging_mirror_leads_to_a_passing_check(project: Project, tmp_path, constraint, options) -> None:
     mirror = tmp_path / "mirror"
@@ -71,8 +70,8 @@ def test_origin_is_not_suggested_offline(project: Project, tmp_path) -> None:
     [
         ("terraform.local", False),
         ("registry.terraform.io", True),
-        pytest.param("terraform.local", True, marks=pytest.mark.thorough),
-        pytest.param("registry.terraform.io", False, marks=pytest.mark.thorough),
+        ("terraform.local", True),
+        ("registry.terraform.io", False),
     ],
 )
 def test_vendored_provider_is_bumped(project: Project, host: str, keeps_old_version: bool) -> None:

@@ -158,7 +158,6 @@ def test_symlinked_terragrunt_cache_is_not_searched(project: Project) -> None:
     assert list_codes(project.check().out) == []
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("is_shared", [False, True])
 def test_advice_ends_the_loop_with_real_terragrunt(project: Project, tmp_path, is_shared: bool) -> None:
     variables = {"TG_TF_PATH": require_terraform()}

@@ -121,6 +121,43 @@ def test_only_a_root_on_a_prerelease_moves_to_a_later_one(roots: PinnedRoots, ke
     assert [row["latest"] for row in json.loads(listed.out)["releases"]] == ["2.1.0-rc1"]
 
 
+def test_only_a_ban_moves_a_root_to_the_previous_prerelease(roots: PinnedRoots, key_maker) -> None:
+    project, key = roots.project, make_key(key_maker, "publisher")
+    versions = "1.0.0", "2.0.0-rc9", "2.0.0-rc10", "2.0.0-rc11"
+    project.releases = {version: make_release(key_maker, key, ADDRESS, version) for version in versions}
+    project.publish(*versions)
+    roots.add("early", "2.0.0-rc11", release="2.0.0-rc11")
+    roots.merge({POLICY: deny_versions("2.0.0-rc11")})
+
+    output = roots.run("check", expected=1).out
+    assert "acme/widget=2.0.0-rc10" in list_commands(output)[0]
+    assert "rc9" not in output
+    roots.run(*list_commands(roots.run("fix", expected=1).out)[0])
+    assert roots.list_versions("early") == ["2.0.0-rc10"]
+
+    # The second upgrade starts from rc10, which is not denied.
+    roots.git("restore", ".")
+    for _ in range(2):
+        roots.upgrade("widget", EDIT)
+        assert roots.list_versions("early") == ["2.0.0-rc10"]
+
+    # The clients sort rc9 after rc10, but the reports follow the publisher's order.
+    for version, is_downgrade in (("2.0.0-rc9", True), ("2.0.0-rc10", False)):
+        roots.merge()
+        for command in (("upgrade", f"widget={version}", EDIT), ("check", "--base=HEAD")):
+            assert ("downgrade" in roots.run(*command).out) is is_downgrade
+
+
+def test_hint_for_a_denied_pin_prefers_a_patch_release(roots: PinnedRoots, key_maker) -> None:
+    project, key = roots.project, make_key(key_maker, "publisher")
+    versions = "1.0.0", "1.0.1", "1.1.0"
+    project.releases = {version: make_release(key_maker, key, ADDRESS, version) for version in versions}
+    project.publish(*versions)
+    roots.add("dev", release="1.0.0")
+    roots.merge({POLICY: deny_versions("1.0.0")})
+    assert "acme/widget=1.0.1" in list_commands(roots.run("check", expected=1).out)[0]
+
+
 def test_recorded_bound_applies_only_if_the_locked_version_meets_it(roots: PinnedRoots) -> None:
     unread = 'module "m" {\n  source = "s3::https://example.test/m.zip"\n}\n'
     roots.add("dev", "", unread, recorded="< 1.0.0, < 2.0.0")

@@ -17,8 +17,6 @@ from end_to_end.rule_changes import BACKEND, Team
 
 from lockwarden.demo.world import Response, World
 
-integration = pytest.mark.integration
-
 STORAGE, OTHER, PUBLIC = "storage.example.test", "other.example.test", "registry.terraform.io"
 GITHUB = "github.example.test"
 """Stands in for github.com, which the test server has no certificate for."""
@@ -241,9 +239,7 @@ def test_nested_call_cannot_leave_its_host(hosts: Hosts, source: str) -> None:
 # Git's redirects and logins
 
 
-@pytest.mark.parametrize(
-    "login", ["rewrite", *(pytest.param(login, marks=integration) for login in LOGINS if login != "rewrite")]
-)
+@pytest.mark.parametrize("login", LOGINS)
 def test_git_follows_redirects_that_need_a_login(hosts: Hosts, login: str) -> None:
     hosts.log_in(MODULE_HOST, login)
     hosts.redirect(f"{MODULE_HOST}/old/info/refs", f"https://{MODULE_HOST}/private/old.git{REFS}")

@@ -80,7 +80,6 @@ def list_hosts(team: Team) -> set[str]:
     return {request.host for request in team.project.server.journal.requests}
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "bump",
     [
@@ -192,7 +191,6 @@ def test_host_of_an_ambiguous_url_is_unknown(url: str, host: str) -> None:
     assert get_contacted_host(url) == host
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("is_inherited", [False, True])
 def test_fix_hook_reads_modules_in_a_merge(team: Team, is_inherited: bool) -> None:
     newer_call = render_call(f"https://{MODULE_HOST}/2.0.0.zip")

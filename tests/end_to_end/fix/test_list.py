@@ -128,7 +128,6 @@ class TestTable:
 
 
 class TestSearch:
-    @pytest.mark.integration_after(3)
     @pytest.mark.parametrize(
         ("arguments", "roots"),
         [
@@ -158,7 +157,6 @@ class TestSearch:
     def test_bad_input_is_rejected(self, repository: Project, argument: str) -> None:
         assert "hint:" in run(repository, argument, expected=2).err
 
-    @pytest.mark.integration
     def test_by_fingerprint_or_key_id(self, repository: Project) -> None:
         key = get_key(repository, "new, other key")
         assert list_roots(repository, "--key", key) == ["search"]
@@ -271,7 +269,6 @@ class TestFilesWithoutRows:
         assert [file["path"] for file in report["unreadable"]] == [f"web/{LOCK_FILE}"]
         assert [row["version"] for row in report["releases"]] == ["1.1.0", "1.0.0"]
 
-    @pytest.mark.integration
     def test_roots_that_do_not_lock_the_provider_are_named(self, repository: Project) -> None:
         (repository.directory / "web" / LOCK_FILE).unlink()
         repository.write({f"search/{LOCK_FILE}": render_header()})
@@ -288,7 +285,6 @@ class TestFilesWithoutRows:
         assert [use["root"] for use in list_rows(project, "-r", "widget@1.1.0")[0]["uses"]] == [None]
 
 
-@pytest.mark.integration
 def test_api(repository: Project) -> None:
     results = []
 

@@ -1,10 +1,7 @@
 """A root cannot lose its lock file through the edits that an ordinary move needs."""
 
-import pytest
 from end_to_end.fix_project import render_rule, require_widget
 from end_to_end.rule_changes import POLICY, Team
-
-pytestmark = pytest.mark.integration
 
 
 def list_errors(team: Team) -> set[str]:

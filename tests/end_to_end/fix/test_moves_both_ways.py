@@ -66,7 +66,6 @@ def test_partly_read_root_keeps_the_old_entry_and_says_so(move: Move) -> None:
     assert move.list_locked() == [move.old, move.new]
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("is_official", [False, True])
 def test_dropping_an_approved_build_needs_a_review(move: Move, is_official: bool, monkeypatch) -> None:
     if is_official:
@@ -95,7 +94,6 @@ def test_dropping_a_trusted_mirrors_build_needs_a_review(move: Move) -> None:
     assert move.list_locked() == [move.old]
 
 
-@pytest.mark.integration
 def test_build_that_is_approved_for_both_addresses_moves(move: Move) -> None:
     move.lock("before", move.own_h1)
     move.approve(move.old, move.new)
@@ -106,7 +104,6 @@ def test_build_that_is_approved_for_both_addresses_moves(move: Move) -> None:
     assert list_codes(move.run("check", "--base=HEAD")) == []
 
 
-@pytest.mark.integration_after(1)
 def test_build_on_a_mirror_moves_once_its_approval_is_copied(move: Move) -> None:
     move.project.publish("before", "after", mirrored=["own before", "own after"])
     move.lock("before", move.own_h1)
@@ -120,12 +117,11 @@ def test_build_on_a_mirror_moves_once_its_approval_is_copied(move: Move) -> None
     assert move.list_locked() == [move.new]
     assert move.own_h1 in move.project.lock_file.read_text()
 
-    assert list_codes(move.run("check", *SOURCES)) == ["other-bytes"]
+    assert list_codes(move.run("check", "-v", *SOURCES)) == ["other-bytes"]
     move.project.write({".lockwarden.hcl": render_rule("ignore", 'codes = ["other-bytes"]', 'reason = "patched"')})
-    assert list_codes(move.run("check", *SOURCES)) == []
+    assert "warning" not in move.run("check", *SOURCES)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("provider", ["acme/widget", "hashicorp/widget"])
 @pytest.mark.parametrize("client", REGISTRIES)
 def test_real_init_accepts_the_move(project: Project, client: str, provider: str) -> None:

@@ -90,7 +90,6 @@ def test_release_refused_for_its_signer_is_locked_under_other_rules_only(two_roo
     assert (two_roots.project.directory / "stage" / LOCK_FILE).exists() is has_own_policy
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("directory", ["envs/test", "sandbox"])
 @pytest.mark.parametrize(
     ("constraint", "denied", "warns"), [("1.0.0", "1.0.0", True), ("", "1.1.0", True), ("", "1.0.0", False)]

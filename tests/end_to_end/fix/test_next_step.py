@@ -47,7 +47,6 @@ def merge_policy_elsewhere(team: Team, policy: str) -> None:
     team.git("reset", "--hard", "HEAD~")
 
 
-@pytest.mark.integration
 def test_dropped_hashes_are_one_finding_but_programs_get_every_code(two_roots: Team) -> None:
     two_roots.merge({POLICY: REQUIRE_ALL})
     lock_one_h1(two_roots, "dev")
@@ -92,7 +91,6 @@ def rotation(two_roots: Team) -> Team:
     return two_roots
 
 
-@pytest.mark.integration
 def test_pin_is_requested_once_and_then_merged_separately(rotation: Team) -> None:
     rotation.lock("dev", "new, other key")
     output = rotation.review(expected=1).out
@@ -114,7 +112,6 @@ def test_pin_on_main_needs_only_an_update(rotation: Team) -> None:
     assert list(map(list_hints, outputs)) == [["update this branch from main"]] * 2
 
 
-@pytest.mark.integration
 def test_pin_on_main_and_on_the_branch_is_not_merged_again(rotation: Team) -> None:
     policy = rotation.render_pins("old", "new, other key") + REQUIRE_ALL
     merge_policy_elsewhere(rotation, policy)
@@ -180,7 +177,6 @@ def test_branch_gets_a_new_ban_before_fix_leaves_a_release(two_roots: Team, prov
     assert list_hints(two_roots.review(expected=1).out)[0].startswith("run ")
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("pinned_on_base", "needs_pin"),
     [(["old", "new, other key"], False), (["new, other key"], False), (["old"], True), ([], True)],
@@ -232,7 +228,6 @@ def test_older_branch_that_moves_a_denied_root_gets_a_command_that_sees_the_ban(
     two_roots.review()
 
 
-@pytest.mark.integration
 def test_moved_root_leaves_the_release_that_its_old_policy_denies(two_roots: Team) -> None:
     two_roots.merge({f"prod/{POLICY}": render_ban("1.0.0")})
     two_roots.git("mv", "prod/app", "app")
@@ -251,7 +246,6 @@ def test_new_root_leaves_the_release_that_a_deleted_roots_policy_denies(two_root
     two_roots.review()
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("backend", [BACKEND, ""])
 @pytest.mark.parametrize("is_deleted", [False, True])
 def test_lock_file_follows_its_moved_root(two_roots: Team, backend: str, is_deleted: bool) -> None:
@@ -269,7 +263,6 @@ def test_lock_file_follows_its_moved_root(two_roots: Team, backend: str, is_dele
     two_roots.review()
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("is_deleted", [False, True])
 def test_hint_restores_the_version_of_the_base(two_roots: Team, is_deleted: bool) -> None:
     two_roots.project.write({f"dev/{LOCK_FILE}": render_header()})
@@ -297,7 +290,6 @@ def test_only_an_existing_root_is_told_to_apply(two_roots: Team, root: str, has_
     assert (list_codes(output), "`apply`" in output) == (["provider-not-required"], has_state)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("banned", "is_merged", "asks"), [("1.1.0", True, False), ("1.1.0", False, True), ("2.0.0", True, True)]
 )
@@ -482,7 +474,6 @@ def test_upgrade_to_a_deleted_release_does_not_offer_the_locked_one(project: Pro
     assert "1.0.0" in list_hints(output)[0]
 
 
-@pytest.mark.integration
 def test_edited_lock_file_of_a_deleted_root_can_be_deleted(two_roots: Team) -> None:
     two_roots.git("rm", "dev/main.tf")
     two_roots.merge()

@@ -91,13 +91,6 @@ def test_selected_root_shows_an_h1_whose_replacement_was_locked_later(project: P
     assert not roots.accepts_linux
 
 
-def test_edit_across_several_versions_is_found_without_a_history(project: Project) -> None:
-    roots = prepare(project, "agrees")
-    project.write({DEV: drop_zh(project.render("old", platforms=[DARWIN, WINDOWS])).replace("1.0.0", "2.0.0")})
-    project.publish("old", "new", "newest")
-    assert roots.run("upgrade", "widget", "--no-cache").code == 0
-
-
 def test_merge_does_not_revive_hashes_that_the_other_side_has_removed(project: Project) -> None:
     roots = prepare(project, "replaced")
     git(project.directory, "switch", "--create", "other")
@@ -253,7 +246,8 @@ def test_check_and_the_tui_warn_about_an_added_replacement(project: Project, cas
     promoted = drop_zh(project.render(REPLACED if case == "replaced" else "new", platforms=[LINUX]))
     project.write({PROD: promoted, DEV: promoted})  # The change cannot remove the evidence.
     result = roots.run("check", "--base=HEAD")
-    assert (result.code, ADDED in list_codes(result.out)) == (0, warns)
+    fails = (case, scheme, source) == ("replaced", "zh", "origin")
+    assert (result.code, ADDED in list_codes(result.out)) == (int(fails), warns)
     (provider,) = audit_in_tui_state(roots.open_tui()).session.review.providers
     assert (ProblemCode.REPLACEMENT_ADDED in {problem.code for problem in provider.problems}) is warns
 

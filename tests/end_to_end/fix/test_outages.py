@@ -13,7 +13,7 @@ from lockwarden.core.git.process import GitOutput
 from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure
 from lockwarden.demo.world import Response
 
-STATUSES = [pytest.param(status, marks=pytest.mark.integration) for status in (401, 404, 429, 503)]
+STATUSES = [401, 404, 429, 503]
 
 
 def reports_outage(project: Project, expected: int | None = None) -> bool:

@@ -145,7 +145,6 @@ def find_h1_hashes(project: Project, text: str) -> dict[str, str]:
     return {platform: package.h1 for platform, package in packages if package.h1 in text}
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_fix_is_safe(project: Project, tmp_path: Path, seed: int) -> None:
     case = generate_case(seed, project)

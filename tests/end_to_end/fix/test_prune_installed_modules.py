@@ -32,7 +32,6 @@ def install_first_version(project: Project, source: str, version: str = "") -> N
     project.lock_file.write_text(project.render("old gadget") + project.render("old").removeprefix(render_header()))
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(
     ("source", "version"),
     [(REGISTRY_MODULE, "~> 1.0"), (f"{GIT_MODULE}?ref=v1.2.0", "")],

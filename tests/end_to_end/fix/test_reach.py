@@ -33,7 +33,6 @@ def review(team: Team, expected: int = 0) -> set[str]:
     return list_alerts(team.review("--format=sarif", expected=expected))
 
 
-@pytest.mark.integration_after(6)
 @pytest.mark.parametrize(
     ("policy", "configuration", "code", "expected"),
     [
@@ -63,7 +62,6 @@ def test_ban_for_one_registry_is_unchecked_if_the_client_is_unknown(two_roots: T
     assert review(two_roots) == {MISSING, "denial-unchecked"}
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("is_key", [False, True])
 def test_nested_policy_does_not_hide_a_ban(two_roots: Team, is_key: bool) -> None:
     team = two_roots
@@ -91,7 +89,6 @@ def test_invalid_enclosing_policy_does_not_stop_a_root(two_roots: Team) -> None:
     assert list_codes(two_roots.run("check", "prod/app").out) == []
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("commands", "is_weaker"),
     [
@@ -144,7 +141,6 @@ def add_clone(team: Team) -> Project:
     return clone
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("command", [("fix", "--upgrade-all"), ("lock", "--platform=all")])
 @pytest.mark.parametrize("is_submodule", [False, True])
 def test_implied_search_writes_only_in_its_own_repository(two_roots: Team, command, is_submodule: bool) -> None:

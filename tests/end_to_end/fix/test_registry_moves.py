@@ -88,7 +88,6 @@ def test_old_registry_is_not_needed_to_compare_archives(project: Project, name: 
     assert list_codes(project.check(BASE, TOFU, expected=len(codes)).out) == codes
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(
     ("old", "new", "codes"),
     [("old", "old", []), ("old", "windows replaced", [SWAPPED]), ("all replaced", "all replaced", [SWAPPED])],
@@ -173,7 +172,6 @@ def make_official(monkeypatch: pytest.MonkeyPatch, fingerprint: str) -> None:
     monkeypatch.setitem(official_keys.OFFICIAL_KEYS, ("registry.opentofu.org", "acme"), key)
 
 
-@pytest.mark.integration
 def test_official_rebuild_needs_no_review(project: Project, rebuilt: str, monkeypatch) -> None:
     project.commit()
     make_official(monkeypatch, "0" * 40)
@@ -206,7 +204,6 @@ def test_withdrawn_version_leaves_the_signers_uncompared(project: Project) -> No
     assert "could not be compared" in project.lockwarden.run("fix", TOFU, folder=project.directory).out
 
 
-@pytest.mark.integration
 def test_entry_that_the_base_already_has_is_not_a_move(project: Project) -> None:
     publish_for_tofu(project, "old", has_key=False)
     both = project.render("moved") + project.render("old").removeprefix(render_header())

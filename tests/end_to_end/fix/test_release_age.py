@@ -175,6 +175,11 @@ class TestCheck:
         assert "signed 2 days ago" in project.check("--base=HEAD").out
         assert count_date_queries(project) == 0
 
+    def test_bundle_is_incomplete_while_the_dates_are_unavailable(self, project: Project, tmp_path) -> None:
+        serve_dates(project, Response(status=503))
+        write_policy(project)
+        assert "release date" in project.run("bundle", f"--output={tmp_path / 'evidence.tar'}", expected=3).err
+
     @pytest.mark.parametrize(("age", "has_rule", "expected"), [(30, True, 0), (1, True, 1), (30, False, 3)])
     def test_signed_bundle_carries_the_dates(self, project: Project, tmp_path, age, has_rule, expected) -> None:
         key, signers, bundle = tmp_path / "key", tmp_path / "signers", tmp_path / "evidence.tar"

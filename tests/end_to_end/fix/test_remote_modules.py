@@ -47,10 +47,7 @@ def count_requests(project: Project) -> Counter:
     return Counter(request.path for request in project.server.journal.to(MODULE_HOST))
 
 
-@pytest.mark.integration
-@pytest.mark.parametrize(
-    "kind", ["archive", "nested", *(pytest.param(kind, marks=pytest.mark.thorough) for kind in ("registry", "git"))]
-)
+@pytest.mark.parametrize("kind", ["archive", "nested", "registry", "git"])
 def test_constraint_in_a_remote_module_is_checked_and_fixed(project: Project, kind: str) -> None:
     project.require("", NEEDS_NEW[kind])
     assert "1 root was only partly read" in project.check().out
@@ -62,7 +59,6 @@ def test_constraint_in_a_remote_module_is_checked_and_fixed(project: Project, ki
     assert project.lockwarden.leftovers() == []
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("source", [f"{GIT_MODULE}//child?ref=v2.0.0", f"tfr://{REGISTRY_MODULE}?version=2.0.0"])
 def test_remote_terragrunt_source_is_read(project: Project, source: str) -> None:
     (project.directory / "main.tf").unlink()
@@ -70,7 +66,6 @@ def test_remote_terragrunt_source_is_read(project: Project, source: str) -> None
     project.assert_fixed(project.render("new", constraints="1.1.0"))
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("installed", ["terraform", "tofu"])
 def test_unit_starts_from_the_lock_file_of_its_remote_source(project: Project, tmp_path, installed: str) -> None:
     programs = tmp_path / "programs"
@@ -89,7 +84,6 @@ def test_module_cannot_read_outside_its_package(project: Project) -> None:
     assert "outside the module's package" in project.check("--fetch-modules").out
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("option", ["--fetch-modules", "--modules"])
 def test_each_revision_is_downloaded_once(project: Project, option: str) -> None:
     for name, version in {"a": "1.0.0", "b": "1.0.0", "c": "~> 1.0"}.items():
@@ -119,7 +113,6 @@ def test_fix_can_leave_modules_unread(project: Project, option: str) -> None:
     assert not count_requests(project)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("source", ["git::https://down.invalid/{}.git", "down.invalid/acme/{}/cloud"])
 def test_unreachable_host_is_tried_once(project: Project, proxy, source: str) -> None:
     def count_attempts(modules: int) -> int:
@@ -147,7 +140,6 @@ def test_changed_only_fetches_for_affected_roots(project: Project) -> None:
     assert not project.server.journal.to(MODULE_HOST, "/2.0.0.zip")
 
 
-@pytest.mark.integration
 def test_tui_fetches_modules_with_one_key(project: Project, world) -> None:
     project.require("", NEEDS_NEW["registry"])
 
@@ -165,9 +157,9 @@ def test_tui_fetches_modules_with_one_key(project: Project, world) -> None:
         ("1.1.0", "old", ">= 1.0.0, 1.0.0", "", "new", ">= 1.0.0, 1.1.0"),
         ("", "old", "< 2.0.0", "widget=1.1.0", "new", "< 2.0.0"),
         (">= 1.0", "old", "< 2.0.0", "widget", "new", ">= 1.0.0, < 2.0.0"),
-        pytest.param("", "old", "", "widget", "newest", "", marks=pytest.mark.thorough),
+        ("", "old", "", "widget", "newest", ""),
         ("", "old", "1.0.0", "widget", "old", "1.0.0"),
-        pytest.param("> 1.0", "old", "", "", "new", "> 1.0.0", marks=pytest.mark.thorough),
+        ("> 1.0", "old", "", "", "new", "> 1.0.0"),
         ("> 1.0", "old", "!= 1.1.0", "", "newest", "> 1.0.0, != 1.1.0"),
         ("< 2.0", "newest", "~> 2.0", "", "new", "< 2.0.0"),
         (">= 1.0", "new", "~> 2.0", "", "new", ">= 1.0.0"),
@@ -200,16 +192,15 @@ def test_no_lock_file_is_created_from_partial_requirements(project: Project) -> 
 S3_MODULE = render_call("s3::https://s3.example.test/modules/net.zip")
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("call", "is_changed", "option", "expected"),
     [
         (REMOTE_MODULE, False, (), 0),
         (REMOTE_MODULE, False, ("--fetch-modules",), 3),
         (REMOTE_MODULE, True, (), 3),
-        pytest.param(REMOTE_MODULE, True, ("--no-fetch-modules",), 0, marks=pytest.mark.thorough),
+        (REMOTE_MODULE, True, ("--no-fetch-modules",), 0),
         (S3_MODULE, True, (), 3),
-        pytest.param(S3_MODULE, False, ("--fetch-modules",), 0, marks=pytest.mark.thorough),
+        (S3_MODULE, False, ("--fetch-modules",), 0),
     ],
 )
 def test_other_repairs_are_written_after_a_failed_download(project: Project, call, is_changed, option, expected):
@@ -228,7 +219,6 @@ def test_committed_call_is_compared_with_the_base(project: Project) -> None:
     assert list_codes(project.assert_unchanged("--base=HEAD~1", expected=3)) == ["module-not-read"]
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("call", "is_changed", "option", "is_upgraded"),
     [

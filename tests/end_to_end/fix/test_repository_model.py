@@ -26,7 +26,6 @@ def test_shared_lock_file_satisfies_every_root(project: Project) -> None:
     assert list_codes(project.check(expected=1).out) == ["version-not-allowed"]
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     "files",
     [
@@ -109,7 +108,6 @@ def test_republished_release_is_refused_across_source_groups(project: Project, o
     assert project.read_lock(other) == render_header()
 
 
-@pytest.mark.integration
 def test_every_command_uses_the_same_plan(project: Project) -> None:
     world = project.publish("old", "old for tofu", mirrored=["darwin replaced"])
     project.write({f"tofu/{LOCK_FILE}": render_for_tofu(project, "old for tofu")})

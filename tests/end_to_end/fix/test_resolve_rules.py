@@ -96,7 +96,6 @@ def test_older_branch_does_not_evade_our_ban(project: Project) -> None:
     assert not read_accepted_hashes(project)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("approver", "codes"), [("base", set()), ("theirs", {"merged-rules-used"}), ("ours", {"merged-rules-used"})]
 )

@@ -35,7 +35,6 @@ def test_swapped_key_needs_a_pin(project: Project) -> None:
     project.assert_fixed(project.render("new, other key"), *UPGRADE)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("part", list(SigningPart))
 def test_matching_issuer_allows_the_upgrade_but_proves_nothing(project: Project, key_maker, part) -> None:
     key = key_maker.make(f"{part.name} <p@example.test>", created=datetime.now(UTC) - timedelta(days=30), use=part)
@@ -91,7 +90,6 @@ def test_unsigned_release_is_not_offered_in_place_of_a_signed_one(project: Proje
         assert find_named_versions(project.check(expected=None).out) == expected
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("pattern", "is_lost"), [(ADDRESS, True), ("*/*/*", False)])
 def test_new_namespace_leaves_a_pin(project: Project, key_maker, pattern: str, is_lost: bool) -> None:
     key = project.releases["old"].offered[0]
@@ -117,7 +115,6 @@ def test_search_by_key_finds_a_pinned_provider_that_was_signed_again(project: Pr
     assert count_releases() == 1
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("is_moved", [True, False])
 def test_signers_are_compared_for_a_moved_and_for_a_new_root(two_roots: Team, is_moved: bool) -> None:
     two_roots.project.publish("old", "new, other key")

@@ -40,7 +40,6 @@ def list_warned(project: Project, names) -> set[str]:
     return warned
 
 
-@pytest.mark.integration
 def test_computed_source_may_be_any_module(project: Project) -> None:
     unit = render_unit('format("%s/modules//%s", get_repo_root(), "a")')
     start(project, {"app/terragrunt.hcl": unit, "app/own.tf": "", "modules/a/main.tf": require_widget()})
@@ -80,7 +79,6 @@ def test_hook_checks_a_root_that_may_read_an_edited_file(project: Project) -> No
         assert list_codes(project.check("--names-follow", "--base", "HEAD", "--", name).out) == expected
 
 
-@pytest.mark.integration
 def test_partly_known_source_counts_its_modules_and_what_they_call(project: Project, tmp_path) -> None:
     files = {
         "app/terragrunt.hcl": render_unit('"../modules/${get_env("A")}"'),
@@ -103,17 +101,12 @@ def test_partly_known_source_counts_its_modules_and_what_they_call(project: Proj
     assert list_codes(check(project, "--affected-only").out) == UNCHECKED
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(
     ("expression", "expected"),
     [
         ('yamldecode(file("../pins/${get_env("A")}.yaml")).a', {"pins/dev.yaml"}),
         ('file(get_env("A"))', {"pins/dev.yaml", "VERSION", "env/a/terragrunt.hcl", "more/a.hcl"}),
-        pytest.param(
-            'read_terragrunt_config("../env/${get_env("A")}/").locals.a',
-            {"env/a/terragrunt.hcl"},
-            marks=pytest.mark.thorough,
-        ),
+        ('read_terragrunt_config("../env/${get_env("A")}/").locals.a', {"env/a/terragrunt.hcl"}),
         (
             'read_terragrunt_config("../more/${get_env("A")}.hcl").locals.a',
             {"pins/dev.yaml", "VERSION", "env/a/terragrunt.hcl", "more/a.hcl"},
@@ -190,7 +183,6 @@ def test_bump_of_a_package_is_checked_in_the_modules_that_are_called_from_it(pro
     assert list_codes(check(project, "--affected-only", "--fetch-modules", expected=1).out) == ["version-not-allowed"]
 
 
-@pytest.mark.integration
 def test_report_counts_every_partly_read_root_and_names_the_option(project: Project) -> None:
     roots = ("a", "b", "c")
     include = 'include {\n  path = "../root.hcl"\n}\n'
@@ -209,7 +201,6 @@ def test_report_counts_every_partly_read_root_and_names_the_option(project: Proj
             assert (option in report, other in report) == (True, False)
 
 
-@pytest.mark.integration
 def test_roots_that_stay_on_a_version_are_listed_completely_or_not_at_all(project: Project) -> None:
     def list_older(*options: str) -> list[str]:
         (upgrade,) = check(project, "--format", "json", *options).report["upgrades"]

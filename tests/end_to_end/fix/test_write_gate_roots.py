@@ -171,24 +171,15 @@ WRITERS = COMMANDS | {
 SETTINGS = list(product(("zh", "h1"), ("origin", "mirror")))
 
 
-def list_cells():
-    """`make test` has each writer with a replaced package, and each row with one writer. CI adds more cells."""
-    rows = product(["replaced", *HONEST], SETTINGS, (False, True))
-    for (row, (case, setting, is_selected)), (column, writer) in product(enumerate(rows), enumerate(WRITERS)):
-        marks = [pytest.mark.thorough]
-        if row == 0 or row % len(WRITERS) == column:
-            marks = []
-        elif case == "replaced" or (row + column) % 5 == 0:
-            marks = [pytest.mark.integration]
-        yield pytest.param(case, *setting, is_selected, writer, marks=marks)
-
-
 def is_refused(case: str, scheme: str, source: str) -> bool:
     """Behind a mirror, dev's `h1` may belong to a platform that the mirror lacks."""
     return case == "replaced" and (scheme, source) != ("h1", "mirror")
 
 
-@pytest.mark.parametrize(("case", "scheme", "source", "is_selected", "writer"), list(list_cells()))
+@pytest.mark.parametrize("writer", WRITERS)
+@pytest.mark.parametrize("is_selected", [False, True])
+@pytest.mark.parametrize(("scheme", "source"), SETTINGS)
+@pytest.mark.parametrize("case", ["replaced", *HONEST])
 def test_writer_beside_a_second_root(project: Project, case, scheme, source, is_selected, writer) -> None:
     roots = prepare(project, case, scheme, source, is_selected=is_selected)
     WRITERS[writer](roots)
@@ -197,8 +188,7 @@ def test_writer_beside_a_second_root(project: Project, case, scheme, source, is_
     assert roots.accepts_linux is not is_refused(case, scheme, source)
 
 
-@pytest.mark.integration
-@pytest.mark.skipif(not shutil.which("terraform"), reason="needs terraform")
+@pytest.mark.needs("terraform")
 @pytest.mark.parametrize(("scheme", "source"), SETTINGS)
 @pytest.mark.parametrize("case", ["replaced", *HONEST])
 def test_real_init_installs_only_what_the_gate_accepts(project: Project, case, scheme, source) -> None:

@@ -13,8 +13,6 @@ from fakes.git_commands import git
 
 from lockwarden.demo.world import Response
 
-thorough = pytest.mark.thorough
-
 TOKEN = "sesame-7f3a9c"
 AUTHORIZATION = "Basic " + base64.b64encode(f"bot:{TOKEN}".encode()).decode()
 NEW_HOST = "git.example.test"
@@ -130,7 +128,6 @@ def setup(project: Project, module_site) -> Setup:
     return setup
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("login", UNSCOPED)
 def test_unscoped_login_reaches_only_the_host_of_the_base(setup: Setup, login: str) -> None:
     output = setup.check(UNSCOPED[login], call(GIT_MODULE), call(NEW_MODULE, name="new"), expected=READ)
@@ -138,7 +135,6 @@ def test_unscoped_login_reaches_only_the_host_of_the_base(setup: Setup, login: s
     assert f"If you trust {NEW_HOST}" in output
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("login", SCOPED)
 def test_scoped_login_reaches_its_host(setup: Setup, login: str) -> None:
     scoped = Login(SCOPED[login].config, ASKPASS.variables, SCOPED[login].files)
@@ -149,13 +145,12 @@ def test_every_host_gets_the_login_without_a_base(setup: Setup) -> None:
     setup.check(ASKPASS, call(NEW_MODULE), base="", expected=READ)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(
     ("remote", "expected"),
     [
         (f"git@{NEW_HOST}:infra.git", READ),
-        pytest.param(f"https://ci:password@{NEW_HOST.upper()}:443/infra.git", READ, marks=thorough),
-        pytest.param(f"ssh://git@{NEW_HOST}:2222/infra.git", READ, marks=thorough),
+        (f"https://ci:password@{NEW_HOST.upper()}:443/infra.git", READ),
+        (f"ssh://git@{NEW_HOST}:2222/infra.git", READ),
         (f"https://{NEW_HOST}:8443/infra.git", NOT_READ),
     ],
 )
@@ -164,7 +159,6 @@ def test_own_remote_gets_the_login(setup: Setup, remote: str, expected: int) -> 
     setup.check(ASKPASS, call(NEW_MODULE), expected=expected)
 
 
-@pytest.mark.integration
 def test_host_of_a_terragrunt_unit_gets_the_login(setup: Setup) -> None:
     unit = f'locals {{\n  host = "{NEW_HOST}"\n}}\nterraform {{\n  source = "git::https://${{local.host}}/a.git"\n}}\n'
     setup.commit_to_base("unit/terragrunt.hcl", unit)
@@ -180,14 +174,12 @@ def test_host_that_the_base_has_stopped_using_gets_no_login(setup: Setup) -> Non
     assert NEW_HOST not in setup.recipients
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("base_call", [call(GIT_MODULE, "v2.0.0"), render_call(REGISTRY_MODULE, "2.0.0")])
 def test_host_behind_a_module_of_the_base_gets_the_login(setup: Setup, base_call: str) -> None:
     setup.commit_to_base("other/main.tf", base_call)
     setup.check(ASKPASS, call(GIT_MODULE, "v2.1.0"), expected=READ)
 
 
-@pytest.mark.integration
 def test_host_behind_an_installed_module_of_the_base_gets_the_login(setup: Setup) -> None:
     project = setup.project
     setup.commit_to_base("other/main.tf", call(GIT_MODULE, "v2.0.0"))
@@ -205,7 +197,6 @@ def test_host_behind_a_module_of_the_change_gets_no_login(setup: Setup) -> None:
     assert setup.recipients == {MODULE_HOST}
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("login", ["GIT_ASKPASS", "header", "netrc"])
 def test_redirect_does_not_carry_the_login_to_another_host(setup: Setup, login: str) -> None:
     output = setup.check(UNSCOPED[login], call(f"git::https://{MODULE_HOST}/moved.git"), expected=NOT_READ)
@@ -213,19 +204,16 @@ def test_redirect_does_not_carry_the_login_to_another_host(setup: Setup, login: 
     assert f"If you trust {NEW_HOST}" in output
 
 
-@pytest.mark.integration
 def test_redirect_carries_the_login_to_an_allowed_host(setup: Setup) -> None:
     git(setup.project.directory, "remote", "add", "origin", f"https://{NEW_HOST}/infra.git")
     setup.check(ASKPASS, call(f"git::https://{MODULE_HOST}/moved.git"), expected=READ)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("name", ["renamed", "hidden"])
 def test_allowed_host_may_redirect_to_itself_or_hide_the_repository(setup: Setup, name: str) -> None:
     setup.check(UNSCOPED["header"], call(f"git::https://{MODULE_HOST}/{name}.git"), expected=READ)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("variables", [{}, {"GIT_SSH": "{home}/ssh"}])
 def test_ssh_server_cannot_prompt_for_the_passphrase(setup: Setup, variables: dict[str, str]) -> None:
     home = Path(setup.project.lockwarden.environment["HOME"])

@@ -14,8 +14,6 @@ from servers.terraform import Workspace
 
 from lockwarden.demo.world import Response
 
-thorough = pytest.mark.thorough
-
 TOKEN = "sesame-7f3a9c"
 AUTHORIZATION = "Basic " + base64.b64encode(f"bot:{TOKEN}".encode()).decode()
 SSH_MODULE = f"git::ssh://git@{MODULE_HOST}/net.git"
@@ -114,14 +112,11 @@ LOGINS = {
 }
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("login", LOGINS)
 def test_login_is_used(setup: Setup, login: str) -> None:
     setup.check(*LOGINS[login], "--base=HEAD", expected=READ)
 
 
-@thorough
-@pytest.mark.integration
 @pytest.mark.parametrize("login", LOGINS)
 def test_terraform_accepts_the_login(setup: Setup, login: str) -> None:
     environment = setup.project.lockwarden.environment
@@ -134,7 +129,6 @@ def test_terraform_accepts_the_login(setup: Setup, login: str) -> None:
 
 
 @pytest.mark.parametrize("login", sorted(LOGINS.keys() - {"GIT_ASKPASS", "core.askPass", "helper"}))
-@thorough
 def test_login_for_one_host_needs_no_use_in_the_base(setup: Setup, login: str) -> None:
     git(setup.project.directory, "remote", "remove", "origin")
     setup.check(*LOGINS[login], "--base=HEAD", expected=READ)
@@ -145,7 +139,6 @@ def test_include_for_another_directory_does_not_apply(setup: Setup) -> None:
     assert "give Git a login" in setup.check(GIT_MODULE, config, {}, "--base=HEAD", expected=NOT_READ)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("source", "config", "variables", "arguments", "ignored"),
     [
@@ -173,7 +166,6 @@ def test_other_settings_survive_the_removal_of_one(setup: Setup) -> None:
     setup.check(GIT_MODULE, config, {"GH_TOKEN": TOKEN}, "--base=HEAD", expected=READ)
 
 
-@pytest.mark.integration
 def test_own_settings_may_name_the_checkout_without_a_base(setup: Setup) -> None:
     setup.check(SSH_MODULE, "", {"GIT_SSH_COMMAND": "{tools}/login -i {checkout}/key"}, expected=READ)
     setup.check(GIT_MODULE, "[include]\npath = {checkout}/gitconfig\n", {}, expected=READ)
@@ -196,7 +188,6 @@ def test_repository_of_a_hook_is_neither_read_nor_written(setup: Setup, tmp_path
     assert sorted(other.rglob("*")) == before
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("config", "variables"),
     [

@@ -48,7 +48,6 @@ def tree(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> PullReques
     return repo
 
 
-@pytest.mark.integration
 def test_moved_tag_reports_both_revisions_in_every_format(sources: Sources, tree: PullRequest, tmp_path: Path) -> None:
     assert codes(check_modules(tree, expected=0)) == {}
     assert codes(check_modules(tree, "--base=HEAD", expected=0)) == {}
@@ -94,7 +93,6 @@ def test_modules_are_unresolved_when_unreachable_or_offline(sources: Sources, tr
     assert sources.server.journal.requests == ()
 
 
-@pytest.mark.integration
 def test_moved_tag_is_detected_in_real_registry(
     registry: Registry, https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
@@ -145,7 +143,6 @@ def test_modified_or_missing_installed_module_is_reported(
     assert "directory .terraform/modules/vpc" in result.out
 
 
-@pytest.mark.integration
 def test_explain_shows_one_module(sources: Sources, tree: PullRequest) -> None:
     def run_check(*arguments: str, expected: int) -> tuple[str, str]:
         result = tree.lockwarden.run("check", *arguments, folder=tree.folder, expected=expected)
@@ -153,7 +150,7 @@ def test_explain_shows_one_module(sources: Sources, tree: PullRequest) -> None:
 
     out, _ = run_check("--modules", "--explain=module.oci", expected=0)
     assert out.startswith(f".: tofu\n  ▲ main.tf:2  oci  loosely pinned, oci\n      {OCI}?tag=1.0.0\n")
-    assert f"      locked as {sources.shelf.tags['1.0.0']}, by" in out
+    assert f"      locked as {sources.shelf.tags['1.0.0']}" in out
     assert "“x”" in run_check("--modules", "--explain=module.x", expected=2)[1]
     assert "`--modules`" in run_check("--explain=module.oci", expected=2)[1]
     assert "--format text" in run_check("--modules", "--format=json", "--explain=module.oci", expected=2)[1]

@@ -82,7 +82,6 @@ def write_git_head(tree: PullRequest, text: str) -> None:
     (directory / "HEAD").write_text(text)
 
 
-@pytest.mark.integration
 def test_installed_modules_are_compared_with_upstream(sources: Sources, tree: PullRequest) -> None:
     text = tree.lockwarden.run("modules", "--compare", folder=tree.folder, expected=0).out
     assert text.count("upstream package: h1:") == 3
@@ -169,7 +168,6 @@ INDIRECT_MODULES = {
 """Source, version and subdirectory, by module name."""
 
 
-@pytest.mark.integration
 def test_registry_and_redirected_modules_are_compared_with_target(
     indirect_sources: Sources, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
@@ -222,7 +220,6 @@ def test_subdirectory_symlink_outside_package_is_not_read(
     assert "symlink" in module_call["comparison"]["reason"]
 
 
-@pytest.mark.integration
 def test_diff_lists_changes_per_file(sources: Sources, tree: PullRequest) -> None:
     output = tree.lockwarden.run("modules", "--lock", "--diff", folder=tree.folder, expected=0).out
     assert output.splitlines()[-1].startswith("No diff to show")
@@ -277,7 +274,6 @@ def test_git_fetch_runs_no_filters_and_rejects_symlinks_and_lfs(sources: Sources
     assert not (home / "ran").exists()
 
 
-@pytest.mark.integration
 def test_invalid_locked_revision_falls_back_to_installed_copy(sources: Sources, tree: PullRequest) -> None:
     run(tree, "--lock", expected=0)
     lock = tree.folder / ".lockwarden" / "modules.hcl"

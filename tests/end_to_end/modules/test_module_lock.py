@@ -53,7 +53,6 @@ def run(lockwarden: Lockwarden, root: Path, *arguments: str, expected: int) -> C
     return lockwarden.run("modules", *arguments, "--format", "json", folder=root, expected=expected)
 
 
-@pytest.mark.integration
 def test_reports_moved_tag_and_modified_file(https_server: HttpsServer, lockwarden: Lockwarden, root: Path) -> None:
     shelf = MemoryRepository()
     first = add_module(shelf, build_zip({"main.tf": b"# main\n", ".hidden": b"hidden\n"}), tag="1.0.0")

@@ -25,6 +25,9 @@ from end_to_end.pull_requests import PullRequest
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 
+from lockwarden.core.modules.model.module_lock import read_module_lock
+from lockwarden.demo.world import Response
+
 FIRST, SECOND = {"main.tf": b"# one\n"}, {"main.tf": b"# two\n"}
 CALL = call("oci", f"{OCI}?tag=1.0.0")
 CALLS = CALL + call("git", f"{GIT}?ref=v1.0.0")
@@ -79,7 +82,6 @@ def test_relocking_moved_tag_fails_against_base(sources: Sources, mixed_tree: Pu
     assert codes(check_modules(mixed_tree, "--base=HEAD", expected=0)) == {}
 
 
-@pytest.mark.integration
 def test_relock_is_detected_under_equivalent_source(sources: Sources, mixed_tree: PullRequest) -> None:
     sources.push({**SECOND, "child/main.tf": b"# child\n"})
     sources.git.commit_files({"main.tf": "# two\n"})
@@ -91,7 +93,6 @@ def test_relock_is_detected_under_equivalent_source(sources: Sources, mixed_tree
     assert "equivalent `source` address" in result.out
 
 
-@pytest.mark.integration
 def test_added_entry_is_verified_against_upstream(sources: Sources, tree: PullRequest, tmp_path: Path) -> None:
     sources.push(SECOND, tag="2.0.0")
     source = f"{OCI}?tag=2.0.0"
@@ -167,7 +168,6 @@ def test_reports_relocked_entry_outside_checked_paths(sources: Sources, tree: Pu
     assert f"{OCI}?tag=1.0.0" in text
 
 
-@pytest.mark.integration
 def test_recursive_includes_configurations_without_lock_file(sources: Sources, tree: PullRequest) -> None:
     tree.write({"hidden/main.tf": call("vpc", f"{OCI}?tag=2.0.0")})
     tree.write({"local/main.tf": call("below", "../below"), "below/main.tf": call("vpc", f"{OCI}?tag=3.0.0")})
@@ -224,7 +224,6 @@ def test_submodule_cannot_override_module_lock(sources: Sources, tree: PullReque
     assert codes(check_modules(tree, "--base=HEAD", "infra", expected=1))["oci"] == ["module-moved"]
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("is_on_main", "exit_code"), [(True, 0), (False, 1)])
 def test_push_hook_accepts_only_an_inherited_relock(
     sources: Sources, tree: PullRequest, is_on_main: bool, exit_code: int
@@ -242,3 +241,96 @@ def test_push_hook_accepts_only_an_inherited_relock(
     push = {"PRE_COMMIT_FROM_REF": "HEAD~3", "PRE_COMMIT_TO_REF": "HEAD", "PRE_COMMIT_REMOTE_NAME": "origin"}
     hook = ("check", "--modules", "--names-follow", "--base=HEAD", "--", LOCK)
     tree.lockwarden.run(*hook, folder=tree.folder, expected=exit_code, **push)
+
+
+def install(tree: PullRequest, text: str) -> None:
+    install_modules(tree.folder, {"oci": f"{OCI}?tag=1.0.0"}, {"oci": {"main.tf": text}})
+
+
+def test_module_that_was_locked_before_init_is_compared_offline(tree: PullRequest) -> None:
+    install(tree, "# one\n")
+    tree.lockwarden.run("modules", folder=tree.folder, expected=0)
+    install(tree, "# edited\n")
+    assert codes(check_modules(tree, expected=1)) == {"oci": ["module-changed"]}
+
+
+def test_entry_without_files_is_compared_with_upstream_and_can_gain_them(tree: PullRequest) -> None:
+    edit_locked_files(tree.folder, lambda _: {})
+    tree.commit("only the revision")
+    install(tree, "# one\n")
+    assert codes(check_modules(tree, expected=0)) == {}
+    assert "module-not-compared" in codes(check_modules(tree, "--offline", expected=3))["oci"]
+    relock(tree)
+    assert codes(check_modules(tree, "--base=HEAD", expected=0)) == {"oci": ["module-lock-added"]}
+
+    install(tree, "# edited\n")
+    edit_locked_files(tree.folder, lambda _: {"main.tf": hashlib.sha256(b"# edited\n").hexdigest()})
+    assert codes(check_modules(tree, "--base=HEAD", expected=1)) == {"oci": ["module-lock-false", "module-changed"]}
+
+
+@pytest.mark.parametrize(
+    ("failing", "status", "is_installed", "is_locked"),
+    [
+        ("/", 503, True, False),
+        ("/manifests/", 404, True, False),
+        ("/manifests/", 403, True, False),
+        ("/blobs/", 503, False, False),
+        ("/blobs/", 404, False, True),
+    ],
+)
+def test_outage_leaves_no_partial_entry(
+    sources: Sources, tree: PullRequest, failing: str, status: int, is_installed: bool, is_locked: bool
+) -> None:
+    def respond(host, path, headers) -> Response:
+        if failing in path:
+            return Response(status=status)
+        return sources.respond(host, path, headers)
+
+    if is_installed:
+        install(tree, "# one\n")
+    sources.server.serve(respond)
+    relock(tree)
+    assert (tree.folder / LOCK).exists() is is_locked
+
+
+def test_large_module_is_locked_by_its_revision(tree: PullRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("lockwarden.core.module_audit.entries.MAX_FILES", 0)
+    relock(tree)
+    (entry,) = read_module_lock((tree.folder / LOCK).read_bytes()).modules
+    assert (bool(entry.revision), entry.files) == (True, ())
+
+
+def test_git_may_convert_line_endings(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    source = f"{GIT}?ref=v1.0.0"
+    sources.git.commit_files({"main.tf": "# one\n# two\n"})
+    tree = create_locked_repo(tmp_path, lockwarden, call("git", source))
+    for text, exit_code in (("# one\r\n# edit\r\n", 1), ("# one\r\n# two\n", 1), ("# one\r\n# two\r\n", 0)):
+        install_modules(tree.folder, {"git": source}, {"git": {"main.tf": text}})
+        lockwarden.run("modules", folder=tree.folder, expected=exit_code)
+
+    relock(tree)
+    assert codes(check_modules(tree, "--base=HEAD", expected=0)) == {}
+    edit_locked_files(tree.folder, lambda _: {})
+    lockwarden.run("modules", "--compare", folder=tree.folder, expected=0)
+
+
+def test_line_endings_of_an_archive_must_not_change(tree: PullRequest) -> None:
+    install(tree, "# one\r\n")
+    assert codes(check_modules(tree, expected=1)) == {"oci": ["module-changed"]}
+
+
+def test_unsupported_package_warns_before_init(sources: Sources, lockwarden: Lockwarden, tmp_path: Path) -> None:
+    source = f"{GIT}?ref=v1.0.0"
+    files = {"main.tf": "# one\n", "logo.png": "version https://git-lfs.github.com/spec/v1\n"}
+    commit = sources.git.commit_files(files)
+    tree = create_repository(tmp_path / "tree", lockwarden, {"main.tf": call("git", source)})
+    assert "LFS" in lockwarden.run("modules", "--lock", folder=tree.folder, expected=0).err
+    tree.commit("only the revision")
+
+    install_modules(tree.folder, {"git": source}, {"git": files})
+    git_directory = tree.folder / ".terraform/modules/git/.git"
+    git_directory.mkdir()
+    (git_directory / "HEAD").write_text(commit)
+    relock(tree)
+    assert "modules --lock" not in check_modules(tree, "--base=HEAD", expected=3).out
+    assert codes(check_modules(tree, expected=0)) == {}

@@ -64,7 +64,6 @@ def served(https_server: HttpsServer, tmp_path: Path) -> tuple[str, str]:
     return digest, bare.first
 
 
-@pytest.mark.integration
 def test_pin_previews_diff_and_writes_only_selected_calls(
     lockwarden: Lockwarden, root: Path, served: tuple[str, str]
 ) -> None:

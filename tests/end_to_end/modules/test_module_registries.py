@@ -11,7 +11,6 @@ from lockwarden.demo.world import Response
 
 FILES = {"main.tf": require_widget("1.1.0"), "modules/child/main.tf": require_widget("1.1.0")}
 DOWNLOAD = "/m/acme/net/cloud/1.0.0/download"
-thorough = pytest.mark.thorough
 
 
 @pytest.fixture(scope="module")
@@ -39,7 +38,6 @@ def list_tokens(project: Project) -> set[str | None]:
     }
 
 
-@pytest.mark.integration
 def test_module_at_a_commit_id_can_be_locked(project: Project, site) -> None:
     project.publish("old", "new", sites=[(MODULE_HOST, site)])
     project.require("", render_call(f"{REGISTRY_MODULE}//modules/child", "1.0.0"))
@@ -54,8 +52,8 @@ def test_module_at_a_commit_id_can_be_locked(project: Project, site) -> None:
     ("location", "subdirectory"),
     [
         (f"https://{MODULE_HOST}/tarball//*?archive=zip", "//modules/child"),
-        pytest.param(f"https://{MODULE_HOST}/tarball//*?archive=zip", "", marks=thorough),
-        pytest.param(f"{GIT_MODULE}//modules?ref=v1.0.0", "//child", marks=thorough),
+        (f"https://{MODULE_HOST}/tarball//*?archive=zip", ""),
+        (f"{GIT_MODULE}//modules?ref=v1.0.0", "//child"),
     ],
 )
 def test_subdirectories_of_registry_and_call_are_joined(project: Project, site, location, subdirectory) -> None:

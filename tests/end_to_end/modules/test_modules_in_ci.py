@@ -66,7 +66,6 @@ def test_lock_records_the_whole_package_of_the_installed_revision(
     assert codes(check_modules(tree, expected=1)) == {"m": ["module-changed"]}
 
 
-@pytest.mark.integration
 def test_new_release_is_an_upgrade_unless_the_locked_one_changed(
     https_server: HttpsServer, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:

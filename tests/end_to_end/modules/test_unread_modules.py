@@ -7,7 +7,6 @@ from end_to_end.remote_modules import GIT_MODULE, MODULE_HOST, REGISTRY_MODULE, 
 from lockwarden.demo.world import Response
 
 S3 = "s3::https://s3.amazonaws.com/bucket/{}.zip"
-thorough = pytest.mark.thorough
 
 
 def refuse(project: Project, status: int) -> None:
@@ -21,8 +20,8 @@ def refuse(project: Project, status: int) -> None:
     ("source", "token", "hint"),
     [
         (REGISTRY_MODULE, "expired", "TF_TOKEN_modules_example_test"),
-        pytest.param(REGISTRY_MODULE, "", "TF_TOKEN_modules_example_test", marks=thorough),
-        pytest.param(f"https://{MODULE_HOST}/net.zip", "", ".netrc", marks=thorough),
+        (REGISTRY_MODULE, "", "TF_TOKEN_modules_example_test"),
+        (f"https://{MODULE_HOST}/net.zip", "", ".netrc"),
         (f"{GIT_MODULE}?ref=v1", "", "credential helper"),
     ],
 )
@@ -37,7 +36,6 @@ def test_failed_download_is_incomplete(project: Project, source: str, token: str
     assert hint in problem["hint"]
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(
     ("name", "template"),
     [

@@ -380,7 +380,6 @@ def list_token_requests(server: HttpsServer) -> list[Request]:
 
 
 class TestTokens:
-    @pytest.mark.integration_after(1)
     @pytest.mark.parametrize("location", TOKEN_LOCATIONS)
     def test_registry_token_is_sent_only_with_metadata_requests(
         self, location: str, lockwarden: Lockwarden, all_sources: HttpsServer, folder: Path, home: Path
@@ -397,7 +396,6 @@ class TestTokens:
         assert any(path.endswith(".zip") for path in anonymous)
         assert not any(path.endswith(("/versions", "/terraform.json", "/linux/amd64")) for path in anonymous)
 
-    @pytest.mark.integration_after(1)
     @pytest.mark.parametrize("location", TOKEN_LOCATIONS)
     def test_mirror_token_is_sent_only_with_json_requests(
         self, location: str, lockwarden: Lockwarden, all_sources: HttpsServer, folder: Path, home: Path

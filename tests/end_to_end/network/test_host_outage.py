@@ -31,7 +31,6 @@ def serve_with_outage(suffix: str, three_providers: ThreeProviders, server: Http
     server.serve(respond)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("suffix", ["terraform.json", "/versions", "/amd64", "SHA256SUMS", ".zip"])
 def test_outage_is_reported_once_for_all_providers(
     suffix: str, lockwarden: Lockwarden, https_server: HttpsServer, three_providers: ThreeProviders, tmp_path: Path

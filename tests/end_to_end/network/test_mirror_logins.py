@@ -126,7 +126,6 @@ def test_only_a_relative_package_url_gets_the_login(mirror: Mirror, host: str, i
     assert mirror.recipients == {HOST}
 
 
-@pytest.mark.integration
 @PACKAGE_HOSTS
 def test_terraform_sends_the_login_to_the_same_urls(mirror: Mirror, host: str, installs: bool) -> None:
     mirror.package_host = host

@@ -93,7 +93,6 @@ def test_settings_inside_reviewed_repository_are_ignored(
     assert "settings.toml" not in result.out
 
 
-@pytest.mark.integration
 def test_theme_follows_terminal_background_unless_set(lockwarden: Lockwarden, folder: Path, settings: Path) -> None:
     args = ("--offline", "--no-cache")
     reply = b"\x1b]11;rgb:ffff/ffff/ffff\x1b\\"

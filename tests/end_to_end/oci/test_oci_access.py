@@ -213,7 +213,6 @@ def has_ipv6() -> bool:
     return True
 
 
-@pytest.mark.integration
 @pytest.mark.skipif(not has_ipv6(), reason="this machine has no IPv6, so registries at IPv6 addresses were NOT tested")
 def test_insecure_http_accepts_ipv6_address(
     three_providers: ThreeProviders, folder: Path, lockwarden: Lockwarden, tmp_path: Path

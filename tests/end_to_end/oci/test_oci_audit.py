@@ -29,7 +29,6 @@ from servers.oci_registry import OCI_INDEX, PASSWORD, Registry, TokenGate, basic
 from lockwarden.demo.world import Response
 
 
-@pytest.mark.integration
 def test_oci_and_filesystem_mirrors_give_same_verdicts(
     folder: Path, registry: Registry, three_providers: ThreeProviders, lockwarden: Lockwarden, tmp_path: Path
 ) -> None:
@@ -63,7 +62,6 @@ def test_oci_and_filesystem_mirrors_give_same_lock_file(
             assert all(f'"{hash_}",' in files["oci"] for hash_ in package.hashes)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("gated", [False, True], ids=["open", "behind a token server"])
 def test_anonymous_audit_over_https(
     folder: Path, registry: Registry, https_server: HttpsServer, lockwarden: Lockwarden, gated: bool
@@ -218,7 +216,6 @@ def test_invalid_template_is_rejected_without_leaking_password(folder: Path, loc
     assert "CLI configuration" in result.err
 
 
-@pytest.mark.integration
 def test_source_picker_lists_registry_repositories(folder: Path, registry: Registry, lockwarden: Lockwarden) -> None:
     with lockwarden.in_terminal("--no-cache", *http_source_args(registry), ".", folder=folder) as terminal:
         terminal.wait_for(b"confirmed", seconds=COMMAND_TIMEOUT)

@@ -66,7 +66,6 @@ def write_policy(folder: Path) -> None:
     (folder / ".lockwarden.hcl").write_text(POLICY)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("source", ["tag", "api"], indirect=True)
 def test_lock_adds_all_signed_hashes_only_with_trusted_key(
     source: tuple[str, ...], release: Release, lockwarden: Lockwarden, tmp_path: Path

@@ -84,7 +84,6 @@ def test_only_true_enables_the_cache(inputs: dict[str, str], code: int, tmp_path
     assert service.calls == []
 
 
-@pytest.mark.integration
 def test_release_that_main_has_checked_costs_no_download(repository: Repository) -> None:
     assert repository.count_downloads(PUSH) == EVERY_PACKAGE
     assert len(list(repository.runner.temporary.rglob("*.zip"))) <= 1
@@ -96,7 +95,6 @@ def test_release_that_main_has_checked_costs_no_download(repository: Repository)
     assert sum(len(content) for content, _ in cache.files.values()) < 1000 * EVERY_PACKAGE
 
 
-@pytest.mark.integration
 def test_cache_grows_only_on_main_and_hides_no_finding(repository: Repository) -> None:
     repository.count_downloads(PUSH)
     repository.lock("prod", "new")
@@ -113,7 +111,6 @@ def test_cache_grows_only_on_main_and_hides_no_finding(repository: Repository) -
     repository.count_downloads(Event("schedule"), expected=1)
 
 
-@pytest.mark.integration
 def test_pull_request_cannot_plant_a_cache_for_the_required_check(repository: Repository) -> None:
     """The planted cache is a valid one with its key, so a run that read it would download nothing."""
     repository.count_downloads(PUSH)

@@ -49,7 +49,6 @@ def push(commit: str, *, merged: bool = False) -> object:
     return {"pull_request": {"head": {"sha": commit}, "merged": merged}}
 
 
-@pytest.mark.integration_after(3)
 @pytest.mark.parametrize(
     ("checked_out", "head", "expected"),
     [
@@ -66,7 +65,6 @@ def test_checkout_must_contain_the_head(project: Project, commits, checked_out: 
     assert run_action(project, project.directory, push(commits[head])) == expected
 
 
-@pytest.mark.integration
 def test_shallow_clone_of_the_merge_commit_in_a_subdirectory(project: Project, commits, tmp_path: Path) -> None:
     git(project.directory, "branch", "merge", commits["merge of second"])
     workspace = tmp_path / "workspace"
@@ -90,7 +88,6 @@ def test_shallow_clone_of_the_merge_commit_in_a_subdirectory(project: Project, c
     assert run_action(project, workspace, push(commits["second"]), paths="infra") == 0
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("event", [{"ref": "refs/heads/main"}, push("a" * 40, merged=True)], ids=["push", "merged"])
 def test_other_events_are_not_compared(project: Project, event: object) -> None:
     project.commit()

@@ -8,7 +8,7 @@ import pytest
 from end_to_end.ci_action import CHECK_STEP, INSTALL_STEP, OFFLINE_PIP, ROOT, RUN_WHEELS, Runner
 from end_to_end.fix_project import Project
 
-pytestmark = [pytest.mark.integration, pytest.mark.skipif(not RUN_WHEELS.exists(), reason="needs `make recipe-tools`")]
+pytestmark = pytest.mark.needs(RUN_WHEELS)
 
 
 def list_members(package: Path) -> set[str]:

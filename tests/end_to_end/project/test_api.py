@@ -67,6 +67,14 @@ def test_check_agrees_with_the_command(lockwarden: Lockwarden) -> None:
         for row in file["providers"][0]["hashes"]
         if row["locked"]
     ]
+    facts = [(list(row.signed_by_gpg_key_ids), row.reported_by_registry, row.verified_locally) for row in result.hashes]
+    assert facts == [
+        (row["signed_by_gpg_key_ids"], row["reported_by_registry"], row["verified_locally"])
+        for file in json.loads(command.out)["lock_files"]
+        for row in file["providers"][0]["hashes"]
+        if row["locked"]
+    ]
+    assert any(map(all, facts))
 
 
 def test_offline_check_does_not_pass() -> None:

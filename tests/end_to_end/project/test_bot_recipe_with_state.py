@@ -5,15 +5,12 @@ import re
 import shlex
 from pathlib import Path
 
-import pytest
 from builders.versioned_releases import render_configuration, render_header
 from end_to_end.ci_action import ROOT
 from end_to_end.fix_project import Project, require_widget
 from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
 from fakes.git_commands import git
 from servers.terraform import Workspace
-
-pytestmark = pytest.mark.integration
 
 GADGET = "registry.terraform.io/acme/gadget"
 VERSIONS = {

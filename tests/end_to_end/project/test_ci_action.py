@@ -139,7 +139,6 @@ def test_planted_hash_fails_job_and_appears_in_summary_and_sarif(
     assert "disowned" in {finding["ruleId"] for finding in report["runs"][0]["results"]}
 
 
-@pytest.mark.integration
 def test_action_runs_no_code_from_checkout(change: PullRequest, runner: Runner, tmp_path: Path) -> None:
     canary = tmp_path / "canary"
     action = tmp_path / "action"
@@ -240,7 +239,6 @@ def test_hook_checks_given_lock_files(change: PullRequest) -> None:
     assert PLANTED in result.out
 
 
-@pytest.mark.integration
 def test_hook_and_action_check_modules_when_enabled(change: PullRequest, runner: Runner) -> None:
     secret = 'module "m" {\n  source = "git::https://ada:s3cret@example.test/m.git"\n}\n'
     change.write({"infra/main.tf": secret, "other/main.tf": "", "other/--help.tf": secret})

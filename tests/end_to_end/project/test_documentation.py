@@ -140,7 +140,6 @@ def _compare_with_sample(example: Example, printed: str) -> None:
         pytest.fail("\n".join(lines))
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("command", RUN)
 def test_example_runs_and_prints_the_documented_output(
     command: str, documented: ExampleEnvironment, tmp_path: Path
@@ -157,7 +156,6 @@ def test_example_runs_and_prints_the_documented_output(
             _compare_with_sample(example, result.out)
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("page", WALKTHROUGHS)
 def test_page_can_be_followed_from_the_top_of_a_repository(
     page: str, documented: ExampleEnvironment, demo_world: DemoWorld, tmp_path: Path

@@ -5,13 +5,14 @@ import shutil
 import subprocess
 
 import pytest
+import yaml
 from end_to_end.ci_action import OFFLINE_PIP, ROOT
 from end_to_end.fix_project import LOCK_FILE, PLANTED_H1, Project
 from fakes.git_commands import git, prepare_repository
 
 PROGRAM = ROOT / "build/gitlab-ci-local/node_modules/.bin/gitlab-ci-local"
 
-pytestmark = [pytest.mark.integration, pytest.mark.skipif(not PROGRAM.exists(), reason="needs `make recipe-tools`")]
+pytestmark = pytest.mark.needs(PROGRAM)
 
 (RECIPE,) = re.findall(r"## GitLab\n.*?```yaml\n(.*?)```", (ROOT / "docs/ci.md").read_text(encoding="utf-8"), re.DOTALL)
 MERGE_REQUEST = (
@@ -89,3 +90,29 @@ def test_branch_pipeline_runs_only_the_other_jobs(project: Project, recipe: str)
     open_merge_request(project, recipe + "lint:\n  script: echo\n", project.render("new"))
     log = run_pipeline(project, "--variable=CI_PIPELINE_SOURCE=push")
     assert re.findall(r"PASS +(.*\S)", log) == ["lint"]
+
+
+@pytest.mark.parametrize(
+    ("branch", "protected", "merge_requests", "has_pipeline"),
+    [
+        ("main", "false", "team/infra!7", True),
+        ("staging", "true", "team/infra!7", True),
+        ("feature", "false", "team/infra!7", False),
+        ("feature", "false", "", True),
+    ],
+)
+def test_merge_request_replaces_only_the_pipeline_of_a_feature_branch(
+    project: Project, branch: str, protected: str, merge_requests: str, has_pipeline: bool
+) -> None:
+    # gitlab-ci-local never skips a pipeline because of `workflow`, so a job gets the same rules.
+    pipeline = {"apply": {"script": "echo", "rules": yaml.safe_load(RECIPE)["workflow"]["rules"]}}
+    open_merge_request(project, yaml.safe_dump(pipeline), project.render("new"))
+    log = run_pipeline(
+        project,
+        "--variable=CI_PIPELINE_SOURCE=push",
+        "--variable=CI_DEFAULT_BRANCH=main",
+        f"--variable=CI_COMMIT_BRANCH={branch}",
+        f"--variable=CI_COMMIT_REF_PROTECTED={protected}",
+        f"--variable=CI_OPEN_MERGE_REQUESTS={merge_requests}",
+    )
+    assert ("PASS" in log) is has_pipeline

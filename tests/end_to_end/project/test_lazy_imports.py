@@ -11,9 +11,6 @@ from pathlib import Path
 import pytest
 from servers.installed import COMMAND_TIMEOUT
 
-pytestmark = pytest.mark.integration
-
-
 LOCK_FILE = '\nprovider "example.test/acme/widget" {\n  version = "1.0.0"\n}\n'
 HEAVY = (
     "asyncio",

@@ -15,14 +15,12 @@ from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.approval import ApprovalScreen
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
-pytestmark = pytest.mark.integration
-
 
 async def approve(driver: Driver) -> None:
     await driver.press("s", "a")
     await driver.fill(MIRROR_URL)
     await driver.press("enter")
-    await driver.until_shown("1 different")
+    await driver.until_shown("1 needs a decision")
     await driver.press("space", "a")
     await driver.reach(ApprovalScreen)
     await driver.fill("our build")

@@ -93,7 +93,6 @@ def take_manual_steps(team: Team, code: str) -> None:
         team.merge()
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("code", list(map(str, EXAMPLES)))
 def test_example(two_roots: Team, code: str) -> None:
     example = EXAMPLES[ProblemCode(code)]

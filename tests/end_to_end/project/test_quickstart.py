@@ -2,7 +2,6 @@
 
 import os
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -30,8 +29,8 @@ def paste(command: str, directory: Path, environment: dict[str, str], expected: 
     return result.stdout
 
 
-@pytest.mark.integration
-@pytest.mark.skipif(not shutil.which("pipx") or not (ROOT / ".git").exists(), reason="needs pipx and a Git checkout")
+@pytest.mark.needs("pipx")
+@pytest.mark.skipif(not (ROOT / ".git").exists(), reason="not a Git checkout")
 def test_first_screen_runs_as_pasted(project: Project, tmp_path: Path) -> None:
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
     setup, sample, *_ = re.findall(r"```\w+\n(.*?)```", readme, re.DOTALL)

@@ -11,9 +11,6 @@ from end_to_end.fix_project import DARWIN, LOCK_FILE, PLANTED_H1, PLANTED_ZH, Pr
 from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
 from fakes.git_commands import git
 
-pytestmark = pytest.mark.integration
-
-
 DOCS = "\n".join((ROOT / "docs" / name).read_text() for name in ("ci.md", "renovate.md", "fix.md"))
 HOOKS = {hook["id"]: hook for hook in yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())}
 UNIT = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'
@@ -117,9 +114,7 @@ def test_command(repository: Project, command: str) -> None:
         repository.lockwarden.run(*arguments, folder=repository.directory, expected=expected)
 
 
-@pytest.mark.parametrize(
-    "base", ["refs/remotes/origin/main", pytest.param("", marks=pytest.mark.thorough)], ids=["pull_request", "push"]
-)
+@pytest.mark.parametrize("base", ["refs/remotes/origin/main", ""], ids=["pull_request", "push"])
 @pytest.mark.parametrize("arguments", ACTION_ARGUMENTS)
 def test_action(repository: Project, tmp_path, arguments: str, base: str) -> None:
     environment = repository.lockwarden.environment

@@ -1,7 +1,6 @@
 """Run the manual's renovate.json with real Renovate and Gitea. `make test-renovate` installs both."""
 
 import json
-import os
 import re
 import subprocess
 from collections.abc import Iterator
@@ -20,9 +19,9 @@ from servers.proxy import Proxy
 
 from lockwarden.demo.keys import KeyMaker
 
-TOOLS = os.environ.get("LOCKWARDEN_TEST_RENOVATE", "")
+TOOLS = Path(__file__).parents[3] / "build/renovate"
 
-pytestmark = [pytest.mark.integration, pytest.mark.skipif(not TOOLS, reason="run by `make test-renovate`")]
+pytestmark = pytest.mark.needs(TOOLS / ".installed")
 
 PAGE = (ROOT / "docs/renovate.md").read_text(encoding="utf-8")
 RECIPE, FOR_LOCAL_MODULES = map(json.loads, re.findall(r"```json\n(.*?)```", PAGE, re.DOTALL))

@@ -1,7 +1,6 @@
 """The scheduled upgrade in the manual, run as written."""
 
 import re
-import shutil
 from dataclasses import replace
 from pathlib import Path
 
@@ -16,7 +15,7 @@ from fakes.git_commands import git
 
 from lockwarden.demo.world import Response, World
 
-pytestmark = [pytest.mark.integration, pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")]
+pytestmark = pytest.mark.needs("jq")
 
 COLLEAGUE = ("-c", "user.name=Colleague", "-c", "user.email=colleague@example.com")
 MODULE = build_zip({"main.tf": render_configuration({"acme/gadget": "< 1.2.0"}).encode()})

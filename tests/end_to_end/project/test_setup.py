@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import trustme
 import truststore
-from end_to_end.ci_action import ROOT
+from end_to_end.ci_action import ROOT, RUN_WHEELS
 
 from lockwarden.core.http.transport.tls import create_tls_context
 from lockwarden.core.signatures.gpg import kill_group
@@ -108,3 +108,41 @@ def test_ci_starts_with_plain_make_test() -> None:
     lines = (ROOT / ".ci/run").read_text(encoding="utf-8").splitlines()
     steps = [line for line in lines if line and not line.startswith(("#", "set ", "cd "))]
     assert steps[0] == "make test"
+
+
+def install_with_stub(directory: Path, *, settings: str = "", fails: str = "nothing") -> tuple[int, list[str]]:
+    """Run venv.sh with a Python that only logs. Return the exit code, and the installers that were given run.txt."""
+    log = directory / "log"
+    script = f"""case "$*" in *"config list"*) echo "{settings}";; esac
+echo "$*" >>"{log}"
+case "$*" in *"{fails}"*) exit 1;; esac"""
+    (directory / "bin").mkdir()
+    write_programs(directory / "bin", python=script)
+    result = subprocess.run([SHELL, ROOT / "scripts/venv.sh", directory / "bin/python", directory, "run.txt"])
+    installs = [line.split() for line in log.read_text().splitlines() if "run.txt" in line]
+    assert all("--require-hashes" in words for words in installs)
+    return result.returncode, [words[2] for words in installs]
+
+
+@pytest.mark.parametrize(
+    ("situation", "expected"),
+    [
+        ({}, (0, ["uv"])),
+        ({"settings": "global.index-url='https://packages.example.test'"}, (0, ["pip"])),
+        ({"settings": ":env:.no-index='1'"}, (0, ["pip"])),
+        ({"fails": "installer.txt"}, (0, ["pip"])),
+        ({"fails": "-m uv"}, (0, ["uv", "pip"])),
+        ({"fails": "run.txt"}, (1, ["uv", "pip"])),
+    ],
+)
+def test_pip_is_the_fallback_for_uv(tmp_path: Path, situation, expected) -> None:
+    assert install_with_stub(tmp_path, **situation) == expected
+
+
+@pytest.mark.needs(RUN_WHEELS)
+def test_fallback_installs_from_the_users_own_wheels(tmp_path: Path) -> None:
+    variables = {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": RUN_WHEELS.as_uri()}
+    command = [SHELL, "scripts/venv.sh", sys.executable, tmp_path, "requirements/run.txt"]
+    subprocess.run(command, cwd=ROOT, env=os.environ | variables, check=True)
+    assert not (tmp_path / "bin/uv").exists()
+    assert subprocess.run([tmp_path / "bin/lockwarden", "--version"]).returncode == 0

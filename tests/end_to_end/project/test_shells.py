@@ -17,7 +17,7 @@ ZSH = ("zsh", "-f", "-i")
 _BLOCK = re.compile(r"^ *```(?:console|sh)\n(.*?)^ *```", re.DOTALL | re.MULTILINE)
 _INLINE = re.compile(r"`((?:lockwarden|git|make|pipx?|uvx?) [^`…<]+)`")
 _PROGRAM = re.compile(r"(?:^|\||&&|\$\()\s*(?:\w+=\S* )*([\w.][\w./-]*)", re.MULTILINE)
-needs_zsh = pytest.mark.skipif(shutil.which("zsh") is None, reason="needs zsh")
+needs_zsh = pytest.mark.needs("zsh")
 
 
 def find_commands() -> list[str]:
@@ -64,7 +64,6 @@ def test_shell_blocks_have_no_comments() -> None:
 
 
 @needs_zsh
-@pytest.mark.integration
 def test_documented_commands_get_the_same_arguments_in_both_shells(tmp_path: Path) -> None:
     directory = tmp_path / "repository"
     directory.mkdir()
@@ -75,14 +74,12 @@ def test_documented_commands_get_the_same_arguments_in_both_shells(tmp_path: Pat
 
 
 @needs_zsh
-@pytest.mark.integration
 @pytest.mark.parametrize("command", ["make test  # runs the tests", "pipx install .[serve]", "lockwarden fix =prod"])
 def test_difference_between_the_shells_is_detected(command: str, tmp_path: Path) -> None:
     assert paste(command, ZSH, tmp_path) != paste(command, BASH, tmp_path)
 
 
 @needs_zsh
-@pytest.mark.integration
 @pytest.mark.parametrize("root", ["=prod", "env[1]", "a b", "it's", "~prod", "#1", "a!b", "*"])
 def test_path_in_a_hint_reaches_the_command(root: str, tmp_path: Path) -> None:
     command = complete_commands(quote_command("fix"), [f"{root}/.terraform.lock.hcl"]).strip("`")

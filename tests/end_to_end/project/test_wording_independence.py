@@ -94,13 +94,12 @@ def compare_with_scrambled(lockwarden: Lockwarden, project: Path, *options: str,
     return Counter(expected["codes"])
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(
     ("suffix", "options"),
     [
         (".zip", ()),
-        pytest.param("/versions", (), marks=pytest.mark.thorough),
-        pytest.param(".zip", ("--source", MIRROR), marks=pytest.mark.thorough),
+        ("/versions", ()),
+        (".zip", ("--source", MIRROR)),
     ],
 )
 def test_rewording_preserves_grouped_failures(
@@ -115,7 +114,6 @@ def test_rewording_preserves_grouped_failures(
     assert compare_with_scrambled(lockwarden, project, *options, exit_code=3)["http-status"] == 1
 
 
-@pytest.mark.integration
 def test_rewording_preserves_syntax_errors_and_offline_results(lockwarden: Lockwarden, project: Path) -> None:
     (project / ".terraform.lock.hcl").write_text(
         f'provider "{HOST}/acme/one" {{\n  version = "1.4.0"\n  version = "1.4.0"\n}}\n'
@@ -124,7 +122,6 @@ def test_rewording_preserves_syntax_errors_and_offline_results(lockwarden: Lockw
     assert (codes["attribute-redefined"], codes["unchecked"]) == (1, 3)
 
 
-@pytest.mark.integration
 @pytest.mark.usefixtures("served")
 def test_rewording_preserves_verdicts_and_changes(lockwarden: Lockwarden, project: Path) -> None:
     write_lock_file(project / "network", "three", version="1.5.0")
@@ -136,7 +133,6 @@ def test_rewording_preserves_verdicts_and_changes(lockwarden: Lockwarden, projec
     assert {"disowned", "unexplained", "change-version-down"} <= codes.keys()
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(("suffix", "status"), [("/versions", 403), ("SHA256SUMS", 503), (".zip", 403)])
 def test_request_ids_in_server_errors_do_not_split_a_failure(
     suffix: str,

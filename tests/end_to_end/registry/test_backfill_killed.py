@@ -102,7 +102,6 @@ def test_killed_run_resumes_to_same_result(authority: Authority, tmp_path: Path)
         resume_and_verify(run, journal, files)
 
 
-@pytest.mark.skipif(not THOROUGH, reason="50 kills take minutes: HYPOTHESIS_PROFILE=thorough")
 @pytest.mark.parametrize("workers", [(), ("--workers", "2")])
 def test_run_killed_at_random_times_resumes_to_same_result(
     authority: Authority, tmp_path: Path, workers: tuple[str, ...], capsys: pytest.CaptureFixture[str]
@@ -115,9 +114,10 @@ def test_run_killed_at_random_times_resumes_to_same_result(
         assert not kill_after_delay(run, COMMAND_TIMEOUT, *options)
         duration = time.monotonic() - start
     rng = random.Random(20261129)
+    kills = 50 if THOROUGH else 1
     outcomes: list[str] = []
     for number in count():
-        if len(outcomes) == 50:
+        if len(outcomes) == kills:
             break
         with registry_run(tmp_path / str(number), authority) as run:
             run.serve(build_registry())
@@ -131,10 +131,9 @@ def test_run_killed_at_random_times_resumes_to_same_result(
             outcomes.append(f"{progress} lines, {filled} of {len(files)} files")
     with capsys.disabled():
         summary = "; ".join(f"{times} x {outcome}" for outcome, times in sorted(Counter(outcomes).items()))
-        sys.stdout.write(f"\n{' '.join(workers) or 'here'}: 50 kills within {duration:.1f} s, after {summary}\n")
+        sys.stdout.write(f"\n{' '.join(workers) or 'here'}: {kills} kills within {duration:.1f} s, after {summary}\n")
 
 
-@pytest.mark.integration
 def test_run_recovers_from_killed_worker(authority: Authority, tmp_path: Path) -> None:
     journal, files = run_uninterrupted(tmp_path / "unbroken", authority)
     with registry_run(tmp_path / "run", authority) as run:
@@ -161,7 +160,6 @@ def test_run_recovers_from_killed_worker(authority: Authority, tmp_path: Path) -
         assert run.lockwarden.leftovers() == []
 
 
-@pytest.mark.integration
 def test_unreachable_scheduler_or_missing_library_is_an_error(
     refusing_address: str, backfilled: RegistryRun, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -19,9 +19,6 @@ from servers.socket_bypass import use_real_connections
 
 from lockwarden.demo.world import Response
 
-pytestmark = pytest.mark.integration
-
-
 FORMATS = ("text", "json", "markdown")
 
 

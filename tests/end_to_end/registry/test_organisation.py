@@ -40,7 +40,6 @@ def index_by_label(report: Any) -> dict[str, Any]:
     return {row["label"]: row for row in report["repositories"]}
 
 
-@pytest.mark.integration
 def test_each_release_is_audited_once_across_repositories(
     clones: Clones, texts: Mapping[str, str], lockwarden: Lockwarden, served: HttpsServer
 ) -> None:

@@ -68,7 +68,6 @@ def test_cached_package_is_compared_with_the_current_one(lockwarden: Lockwarden,
     assert "changed: terraform-provider-one_v1.4.0 (" in output
 
 
-@pytest.mark.integration
 def test_tui_hash_details_show_republished_release(lockwarden: Lockwarden, replaced: RepublishedRelease) -> None:
     with run_in_terminal((PROGRAM, *OPTIONS), folder=replaced.folder, environment=lockwarden.environment) as terminal:
         terminal.wait_for(b"Keep or drop", seconds=COMMAND_TIMEOUT)

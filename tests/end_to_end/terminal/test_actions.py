@@ -13,6 +13,7 @@ from end_to_end.live_review import POLICY, LiveRepository, follow_disk
 from end_to_end.pinned_roots import CALL, SHARED
 from fakes.driver import Driver
 from fakes.git_commands import git
+from tiers import report_missing_tool
 
 from lockwarden.core.fix.version_choices import Obstacle
 from lockwarden.core.values import ProblemCode, ProviderAddress
@@ -57,7 +58,6 @@ async def list_choices(d: Driver) -> dict[str, tuple[set[Obstacle], int, bool]]:
     return {str(item.version): (set(item.obstacles), len(item.newest_allowed_in), item.is_latest) for item in choices}
 
 
-@pytest.mark.integration
 def test_version_is_chosen_for_every_root_of_the_release(repository: LiveRepository) -> None:
     repository.add_root("storage")
     repository.lock("storage", "new, other key")
@@ -82,7 +82,6 @@ def test_version_is_chosen_for_every_root_of_the_release(repository: LiveReposit
     repository.open(scenario)
 
 
-@pytest.mark.integration
 def test_root_that_shares_the_constraint_moves_too_from_another_release(project: Project) -> None:
     repository = LiveRepository.create(project, "old", "new", "newest")
     repository.add_root("storage")
@@ -225,7 +224,7 @@ def test_denied_key_fails_its_releases_and_is_not_offered_for_pinning(repository
         await d.press("escape")
         assert "to pin it" not in d.detail
         await d.press("K", "t")
-        assert "is denied" in d.lines[-1]
+        assert "is denied" in d.message
 
     repository.open(scenario, size=(140, 40))
 
@@ -260,7 +259,6 @@ def test_unpinning_warns_about_a_needed_key_and_about_the_last_pin(repository: L
     repository.open(scenario)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(("base", "directory"), [("", "."), ("", "billing"), ("main", ".")])
 def test_deleted_lock_file_is_restored_from_the_base(repository: LiveRepository, base: str, directory: str) -> None:
     committed = repository.project.read_lock("billing")
@@ -314,7 +312,6 @@ def test_version_list_is_wrapped_again_in_a_narrower_terminal(repository: LiveRe
     repository.open(scenario)
 
 
-@pytest.mark.integration
 def test_upgrade_preview_shows_the_evidence_and_keeps_the_raw_diff(repository: LiveRepository) -> None:
     new_h1 = repository.project.releases["newest"].packages[LINUX].h1
 
@@ -335,7 +332,6 @@ def test_upgrade_preview_shows_the_evidence_and_keeps_the_raw_diff(repository: L
     repository.open(scenario)
 
 
-@pytest.mark.integration
 def test_next_problem_opens_the_key_tab_and_details_explain_the_code(repository: LiveRepository) -> None:
     repository.pin("old")
     repository.project.commit()
@@ -367,10 +363,10 @@ def test_ban_reaches_a_nested_policy(repository: LiveRepository) -> None:
         assert repository.fingerprint("old") in (repository.project.directory / name).read_text()
 
 
-@pytest.mark.parametrize("client", [None, pytest.param("terraform", marks=pytest.mark.integration)])
+@pytest.mark.parametrize("client", [None, "terraform"])
 def test_leaked_key_is_replaced_without_leaving(repository: LiveRepository, client: str | None) -> None:
     if client and not shutil.which(client):
-        pytest.skip(f"needs {client}")
+        report_missing_tool(client)
     project = repository.project
     repository.pin("old")
     project.commit()
@@ -425,7 +421,6 @@ def test_denied_version_can_be_left_without_a_new_key(project: Project) -> None:
     assert project.read_lock("billing") == project.read_lock("network") == project.render("new")
 
 
-@pytest.mark.integration
 def test_other_roots_of_the_commit_are_opened_on_request(repository: LiveRepository) -> None:
     repository.add_root("storage")
     repository.project.commit()
@@ -444,7 +439,6 @@ def test_other_roots_of_the_commit_are_opened_on_request(repository: LiveReposit
     repository.open(scenario, directory="network")
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("width", [120, 140])
 def test_long_row_does_not_narrow_the_evidence(repository: LiveRepository, width: int) -> None:
     repository.add_root("a_root_with_a_name_that_is_long_enough_to_fill_half_of_a_wide_terminal")

@@ -12,7 +12,6 @@ from fakes.driver import Driver
 from lockwarden.core.values import ProviderAddress
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(
     ("witness", "published"),
     [("other root", "windows replaced"), ("HEAD", "windows replaced"), ("other root", "old"), ("HEAD", "old")],

@@ -42,7 +42,6 @@ def lock_beside_bad_gadget(project: Project, root: str, release: str, *extra: st
     project.write({f"{root}/{LOCK_FILE}": text, f"{root}/main.tf": configuration})
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("base", [None, "HEAD", MAIN])
 def test_older_problems_come_after_the_change_and_keep_the_exit_code(two_roots: Team, base: str | None) -> None:
     lock_beside_bad_gadget(two_roots.project, "dev", "old")

@@ -6,11 +6,7 @@ import json
 import re
 from pathlib import Path
 
-import pytest
 from servers.installed import COMMAND_TIMEOUT, Lockwarden
-
-pytestmark = pytest.mark.integration
-
 
 REVERSED = re.compile(rb"\x1b\[(?:\d+;)*7(?:;\d+)*m")
 OFFLINE = ("check", "--offline", "--no-cache")

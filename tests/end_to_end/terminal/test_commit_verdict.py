@@ -123,7 +123,6 @@ def move_to_unsigned_release(team: Team) -> None:
     move_to_opentofu(team, offered=())
 
 
-@pytest.mark.integration_after(5)
 @pytest.mark.parametrize(
     ("change", "verdict", "hook"),
     [
@@ -154,7 +153,6 @@ def test_verdict_is_the_hooks(two_roots: Team, change, verdict: str, hook: int) 
     two_roots.run_hook(expected=hook)
 
 
-@pytest.mark.integration
 def test_no_verdict_without_a_change_or_with_another_base(two_roots: Team) -> None:
     assert ask(two_roots) == ""
     upgrade(two_roots)
@@ -168,7 +166,6 @@ def test_change_outside_the_review_is_not_called_ready(two_roots: Team) -> None:
     assert ask(two_roots, "dev") == "Not reviewed"
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("name", [f"dev/{LOCK_FILE}", POLICY])
 @pytest.mark.parametrize("is_removed", [False, True])
 def test_third_version_in_the_index_must_be_replaced(two_roots: Team, name: str, is_removed: bool) -> None:
@@ -192,7 +189,6 @@ def test_intent_to_add_stages_no_version(two_roots: Team) -> None:
     assert ask(two_roots) == "Ready to commit"
 
 
-@pytest.mark.integration
 def test_commit_that_would_be_incomplete_is_marked(two_roots: Team) -> None:
     """HEAD's pin needs the origin registry. The working tree has dropped the pin, and passes with the mirror."""
     project = two_roots.project
@@ -237,7 +233,6 @@ def upgrade_with_constraint(team: Team) -> None:
     team.project.write({"dev/main.tf": require_widget("1.1.0") + BACKEND})
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("staged", "missing"), [("main.tf", LOCK_FILE), (LOCK_FILE, "main.tf")])
 def test_half_of_an_upgrade_names_the_other_half(two_roots: Team, staged: str, missing: str) -> None:
     upgrade_with_constraint(two_roots)
@@ -261,7 +256,6 @@ def test_untracked_lock_file_of_a_staged_root_is_named(two_roots: Team) -> None:
     assert read_header(two_roots) == f"Partly staged: git add stage/{LOCK_FILE}"
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("has_lock_file", [False, True])
 def test_untracked_root_is_no_part_of_what_is_staged(two_roots: Team, has_lock_file: bool) -> None:
     upgrade(two_roots)
@@ -321,7 +315,6 @@ def test_unmerged_index_is_not_ready(two_roots: Team) -> None:
     assert read_header(two_roots) == "Finish the merge: git add NOTES.md"
 
 
-@pytest.mark.integration
 def test_root_that_shares_a_changed_module_is_named_and_can_be_opened(two_roots: Team) -> None:
     calls = {
         "dev/app.tf": 'module "app" { source = "../modules/app" }\n',
@@ -382,7 +375,6 @@ def list_changed_roots(team: Team, *paths: str) -> set[str]:
     return {path.parent.name for path, session in files.sessions.items() if session.changed}
 
 
-@pytest.mark.integration
 def test_new_lock_file_is_a_change(two_roots: Team) -> None:
     two_roots.lock("stage", "old")
     assert list_changed_roots(two_roots, "dev", "stage") == {"stage"}
@@ -396,7 +388,6 @@ def test_ignored_lock_file_is_no_change(two_roots: Team) -> None:
     assert list_changed_roots(two_roots, "dev", "stage") == set()
 
 
-@pytest.mark.integration_after(2)
 @pytest.mark.parametrize(
     ("is_required", "is_forced", "extra", "exit_code"),
     [(False, False, [PLANTED_ZH], 0), (False, True, [PLANTED_ZH], 1), (True, False, [], 1), (True, True, [], 0)],
@@ -433,7 +424,6 @@ def test_staged_edit_of_an_unread_generate_block_needs_its_lock_file(two_roots: 
     assert read_header(two_roots) == f"Partly staged: git add dev/{LOCK_FILE}"
 
 
-@pytest.mark.integration
 def test_every_lock_file_of_the_first_commit_is_a_change(two_roots: Team) -> None:
     two_roots.git("checkout", "--orphan", "first")
     assert list_changed_roots(two_roots, "dev", "prod/app") == {"dev", "app"}

@@ -3,7 +3,6 @@
 import os
 from datetime import UTC, datetime
 
-import pytest
 from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.demo import prepare_story
@@ -57,7 +56,6 @@ async def approve_package(driver: Driver) -> None:
     await expect(driver, "All solved")
 
 
-@pytest.mark.integration
 def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
     story = build_story(tmp_path, now=datetime.now(UTC), search_path=os.environ["PATH"])
     monkeypatch.chdir(story.repository)

@@ -9,8 +9,6 @@ from fakes.driver import Driver
 from lockwarden.demo.world import Response
 from lockwarden.tui.render.reasons import describe_unsigned_package
 
-pytestmark = pytest.mark.integration
-
 
 def test_only_the_rebuilt_package_is_called_unsigned(project: Project) -> None:
     repository = open_repository(project, "old", mirrored=["linux replaced"])

@@ -3,7 +3,6 @@
 import asyncio
 from contextlib import chdir
 
-import pytest
 from builders.versioned_releases import DARWIN, LINUX
 from end_to_end.fix_project import MIRROR_URL, Project
 from end_to_end.hint_following import approve, open_repository
@@ -17,7 +16,7 @@ from lockwarden.tui.review.screen import ReviewScreen
 
 def read_cells(d: Driver, hash_: str) -> list[str]:
     """Return the words after the hash in its row of the table."""
-    return d.text.rpartition(hash_[:9])[2].partition("│")[0].split()[1:]
+    return d.text.partition("Diff since")[0].rpartition(hash_[:9])[2].partition("│")[0].split()[1:]
 
 
 def test_facts_appear_during_the_downloads_but_nothing_passes(project: Project, monkeypatch) -> None:
@@ -38,6 +37,10 @@ def test_facts_appear_during_the_downloads_but_nothing_passes(project: Project, 
     async def scenario(d: Driver) -> None:
         key_id = repository.fingerprint("old")[-16:]
         await d.until(lambda: read_cells(d, linux.zh) == [LINUX, key_id, "yes", "waiting"])
+        await d.press("K", "t", "X")
+        assert d.shows(ReviewScreen)
+        assert repository.fingerprint("old") in d.text.replace(" ", "")
+        await d.press("K")
         gates[LINUX].set()
         await d.until(lambda: read_cells(d, linux.h1)[-1] == "yes")
         assert read_cells(d, darwin.h1)[-1] == "waiting"
@@ -55,7 +58,6 @@ def test_facts_appear_during_the_downloads_but_nothing_passes(project: Project, 
         drive(LockwardenApp(setup), scenario, size=(100, 30), settled=False)
 
 
-@pytest.mark.integration
 def test_approved_hash_is_verified_only_in_the_session_that_downloaded_it(project: Project) -> None:
     repository = open_repository(project, "old", "linux only", mirrored=["old", "new"])
     own_build = project.releases["new"].packages[DARWIN].h1
@@ -70,5 +72,6 @@ def test_approved_hash_is_verified_only_in_the_session_that_downloaded_it(projec
         await d.apply_filter("verdict:approved")
         assert read_cells(d, own_build)[-2:] == ["skipped", "approved"]
 
-    for scenario in (approve_build, look_again):
-        repository.open(scenario, source=("direct", MIRROR_URL), size=(100, 40))
+    repository.open(approve_build, source=("direct", MIRROR_URL), size=(100, 40))
+    # Without a named platform, every run would download the approved build.
+    repository.open(look_again, source=("direct", MIRROR_URL), platform=(LINUX,), size=(100, 40))

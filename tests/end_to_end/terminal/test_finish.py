@@ -49,7 +49,6 @@ def run_line(team: Team, line: str) -> None:
         team.git(name, *arguments)
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("is_staged", [False, True])
 def test_commands_commit_the_rules_and_then_the_roots(two_roots: Team, is_staged: bool) -> None:
     rotate_key(two_roots)
@@ -120,7 +119,6 @@ def test_command_on_a_narrow_screen_has_the_same_words_or_is_not_shown() -> None
     assert not any("git add" in line.plain for line in render_finish(overview, 14))
 
 
-@pytest.mark.integration
 def test_approved_mismatch_is_solved_only_with_the_sources_that_the_policy_saves(project: Project) -> None:
     repository = LiveRepository.create(project)
     repository.world = project.publish("old", "new", mirrored=["old", "new, darwin replaced"])
@@ -136,3 +134,21 @@ def test_approved_mismatch_is_solved_only_with_the_sources_that_the_policy_saves
         assert not state_commit_verdict(replace(d.app.files, hook_sources=hook_sources)).steps
 
     repository.open(scenario, source=(MIRROR_URL,))
+
+
+def test_header_counts_a_remaining_error_at_any_width(project: Project) -> None:
+    repository = LiveRepository.create(project, "old", "new")
+    repository.lock("billing", "old", "zh:" + "e" * 64)
+    repository.git("add", "--all")
+    repository.git("commit", "--message=Plant")
+    repository.lock("network", "new", PLANTED_ZH)
+    repository.git("add", "--all")
+
+    async def scenario(d: Driver) -> None:
+        await d.press("f")
+        await d.until_shown("Write (y)")
+        await d.press("y")
+        await d.until_shown("git commit")
+        assert "Change solved, 1 older problem" in d.lines[0]
+
+    repository.open(scenario, size=(50, 24))

@@ -3,6 +3,7 @@
 import inspect
 import re
 from collections.abc import Callable
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -17,8 +18,11 @@ from fakes.modules import configuration, get_module_lock_path, modules_app, open
 from msgspec.structs import replace
 
 from lockwarden.core.review.gate.hints import InspectRelease
+from lockwarden.core.values import Hash
+from lockwarden.core.values.approval_remedies import ApproveVersion, RenewApproval
 from lockwarden.core.values.hints import Command, Remedy
 from lockwarden.core.values.remedies import (
+    DenyVersion,
     DropLeftovers,
     FillMirror,
     LeaveRelease,
@@ -124,6 +128,50 @@ def version_behind_a_constraint(project: Project) -> None:
     assert project.read_lock("network") == project.render("new", constraints="1.1.0")
 
 
+@covers(DenyVersion, "deny version")
+def replaced_release(project: Project) -> None:
+    repository = open_repository(project, "all replaced", "new")
+
+    async def scenario(d: Driver) -> None:
+        # In the Key tab, the same key would deny the signing key.
+        await d.press("K")
+        await follow(d, "go back")
+        await deny(d, "1.0.0")
+        await follow(d, "lock 1.1.0")
+        await d.reach(VersionPickerScreen)
+        await d.press("enter")
+        await confirm(d)
+
+    repository.open(scenario, size=(80, 24))
+    assert '"= 1.0.0"' in (project.directory / POLICY).read_text()
+    assert '"1.1.0"' in project.read_lock("network")
+
+
+@covers(DenyVersion, "deny version")
+def promoted_replacement(project: Project) -> None:
+    repository = open_repository(project, "old", "new, linux replaced")
+    repository.lock("billing", "new")
+    project.commit()
+    repository.lock("network", "new, linux replaced")
+
+    async def scenario(d: Driver) -> None:
+        await d.select(d.provider.address, Path("network", LOCK_FILE))
+        await deny(d, "1.1.0")
+        await follow(d, "move to a version")
+        await confirm(d)
+
+    repository.open(scenario)
+    assert project.read_lock("network") == project.render("old")
+
+
+async def deny(d: Driver, version: str) -> None:
+    await follow(d, f"deny {version}")
+    await d.fill("replaced")
+    await d.press("enter")
+    await confirm(d)
+    assert "to deny" not in d.detail
+
+
 @covers(ReviewMismatch, "with origin", "approve package")
 def mismatch_that_is_not_locked(project: Project) -> None:
     repository = open_repository(project, "old", mirrored=["linux replaced"], pinned="old")
@@ -200,6 +248,29 @@ def version_that_a_refusal_suggests(project: Project) -> None:
 async def follow_and_confirm(d: Driver) -> None:
     await follow(d)
     await confirm(d)
+
+
+@covers(LockVersion, "versions")
+def every_package_rebuilt(project: Project) -> None:
+    async def scenario(d: Driver) -> None:
+        assert not any(group.is_fixable for group in d.view.overview.groups)
+        await follow(d, "lock 1.1.0")
+        await d.reach(VersionPickerScreen)
+        await d.press("enter")
+        await confirm(d)
+
+    open_repository(project, "all replaced", "new").open(scenario)
+    assert 'version = "1.1.0"' in project.read_lock("network")
+
+
+@covers("fix")
+def committed_edit_of_the_version(project: Project) -> None:
+    repository = open_repository(project, "old", "new", "newest")
+    for root in ("network", "billing"):
+        project.write({f"{root}/{LOCK_FILE}": project.render("old").replace("1.0.0", "2.0.0")})
+    repository.git("commit", "--all", "--amend", "--no-edit")  # As in a shallow clone, Git lacks the old version.
+    repository.open(follow_and_confirm)
+    assert project.read_lock("network") == project.render("newest")
 
 
 @covers(LeaveRelease, "fix")
@@ -315,6 +386,36 @@ def rule_that_breaks_a_root(project: Project) -> None:
     repository.open(scenario, base="HEAD")
 
 
+@covers(ApproveVersion, RenewApproval, "record")
+def own_build_of_the_next_version(project: Project) -> None:
+    repository = open_repository(project, "old", "new", mirrored=["new, linux replaced"])
+    repository.require("network", "1.1.0")
+    repository.lock("billing", "old", PLANTED_H1)
+    approvals = project.directory / ".lockwarden/approvals.hcl"
+
+    async def approve_version(d: Driver) -> None:
+        await d.press("f")
+        await d.reach(FixScreen)
+        await follow(d, "review and approve")
+        await d.until_shown("Packages:")
+        await approve(d, "A")
+
+    async def renew(d: Driver) -> None:
+        await d.select_hash(d.provider.address, Hash(build.h1))
+        await follow(d, "renew")
+        await approve(d)
+        assert "approval-expiring" not in d.codes
+
+    repository.open(approve_version, source=(MIRROR_URL, "direct"))
+    build = project.releases["new, linux replaced"].packages[LINUX]
+    assert build.h1 in project.read_lock("network")
+
+    expiring = approvals.read_text().replace("\n}", f'\n  until = "{datetime.now(UTC).date() + timedelta(days=5)}"\n}}')
+    for sources in ((MIRROR_URL, "direct"), ("direct",)):
+        approvals.write_text(expiring)
+        repository.open(renew, directory="network", source=sources)
+
+
 @covers("fetch modules")
 def unread_module(project: Project) -> None:
     site = build_module_site({"1.0.0": {"main.tf": require_widget(">= 1.1")}}, project.directory.parent / "module")
@@ -367,7 +468,6 @@ def merge_conflict(_: Project) -> None:
     assert b'"2.2.0"' in disk.saved[0]
 
 
-@pytest.mark.integration_after(2)
 @pytest.mark.parametrize("walk", WALKS)
 def test_hint_leads_to_its_result(walk: Walk, project: Project) -> None:
     walk(project)

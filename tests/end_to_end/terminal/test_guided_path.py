@@ -15,7 +15,6 @@ from lockwarden.tui.review.review_list import ReviewList
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize(("keys", "exit_code"), [("o", 0), ("", 1), ("oo", 1)])
 def test_pin_names_the_root_that_it_breaks_and_offers_its_key(project: Project, keys: str, exit_code: int) -> None:
     repository = open_repository(project, "old", "new, other key")
@@ -63,7 +62,6 @@ def test_conflict_row_resolves_each_root_under_its_own_rules(project: Project) -
     assert "<<<<<<<" in project.read_lock("zones")
 
 
-@pytest.mark.integration
 def test_footer_offers_what_can_help_without_a_network(project: Project) -> None:
     repository = open_repository(project, "old", "new")
     repository.lock("network", "new")
@@ -77,7 +75,6 @@ def test_footer_offers_what_can_help_without_a_network(project: Project) -> None
     repository.open(scenario, size=(80, 24))
 
 
-@pytest.mark.integration
 def test_list_that_grows_after_scrolling_is_repainted(project: Project, monkeypatch) -> None:
     repository = open_repository(project, "old", "new")
     for number in range(6):

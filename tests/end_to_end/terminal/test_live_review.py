@@ -32,7 +32,6 @@ def get_audit(driver: Driver, path: Path):
     return driver.app.files.sessions[path].review.providers[0].audit
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(("base", "code"), [("HEAD", 1), ("", 0)])
 def test_deleted_lock_file_is_a_row_with_its_diff(repository: LiveRepository, base: str, code: int) -> None:
     repository.delete(str(BILLING))
@@ -48,7 +47,6 @@ def test_deleted_lock_file_is_a_row_with_its_diff(repository: LiveRepository, ba
     assert repository.open(scenario, base=base) == code
 
 
-@pytest.mark.integration
 def test_reload_keeps_audits_and_filter_but_rerun_queries_again(repository: LiveRepository) -> None:
     async def scenario(d: Driver) -> None:
         audit = get_audit(d, NETWORK)
@@ -89,7 +87,6 @@ def test_unsaved_decision_defers_the_reload_and_quitting_does_not_pass(repositor
     assert repository.open(scenario) == 3
 
 
-@pytest.mark.integration
 def test_edit_just_before_quitting_decides_the_exit_code(repository: LiveRepository) -> None:
     async def scenario(d: Driver) -> None:
         repository.require("billing", ">= 2.0")
@@ -99,7 +96,6 @@ def test_edit_just_before_quitting_decides_the_exit_code(repository: LiveReposit
     assert repository.open(scenario) == 1
 
 
-@pytest.mark.integration
 def test_pin_that_comes_with_a_new_key_is_shown(repository: LiveRepository) -> None:
     repository.pin("old")
     repository.project.commit()
@@ -129,7 +125,6 @@ def test_pin_that_comes_with_a_new_key_is_shown(repository: LiveRepository) -> N
     repository.open(scenario)
 
 
-@pytest.mark.integration
 def test_commits_of_the_branch_are_offered_when_nothing_is_uncommitted(repository: LiveRepository) -> None:
     repository.git("checkout", "-b", "feature")
     repository.lock("network", "newest")
@@ -146,7 +141,6 @@ def test_commits_of_the_branch_are_offered_when_nothing_is_uncommitted(repositor
     repository.open(scenario)
 
 
-@pytest.mark.integration
 def test_undo_reverts_every_file_of_a_fix(repository: LiveRepository) -> None:
     repository.delete(str(BILLING))
     repository.project.commit()
@@ -171,7 +165,6 @@ def test_undo_reverts_every_file_of_a_fix(repository: LiveRepository) -> None:
     repository.open(scenario)
 
 
-@pytest.mark.integration
 def test_changed_release_is_audited_before_any_other(repository: LiveRepository, monkeypatch) -> None:
     repository.lock("network", "newest")
     paths, respond = [], WorldTransport.handle_async_request
@@ -191,7 +184,6 @@ def test_changed_release_is_audited_before_any_other(repository: LiveRepository,
     assert max(changed) < min(unchanged_packages)
 
 
-@pytest.mark.integration
 def test_problem_of_the_change_comes_before_an_older_error(repository: LiveRepository) -> None:
     repository.require("billing", ">= 2.0")
     repository.project.commit()
@@ -208,7 +200,6 @@ def test_problem_of_the_change_comes_before_an_older_error(repository: LiveRepos
     repository.open(scenario, base="HEAD")
 
 
-@pytest.mark.integration
 def test_reused_audit_is_still_compared_with_the_signer_at_the_base(repository: LiveRepository) -> None:
     repository.lock("billing", "new, other key")
     repository.project.commit()
@@ -230,7 +221,6 @@ async def pin_selected_key(d: Driver) -> None:
     await d.press("escape")
 
 
-@pytest.mark.integration
 def test_pin_that_head_lacks_needs_its_own_commit(repository: LiveRepository) -> None:
     repository.pin("old")
     repository.project.commit()
@@ -285,7 +275,6 @@ def test_unchanged_entry_is_marked_once_audited_if_only_the_policy_of_head_rejec
     repository.open(scenario)
 
 
-@pytest.mark.integration
 def test_reload_selects_a_new_problem_or_change_unless_a_decision_is_under_way(repository: LiveRepository) -> None:
     repository.add_root("storage")
     repository.project.commit()
@@ -329,7 +318,6 @@ def test_revert_is_refused_if_head_changes_under_its_preview(repository: LiveRep
     repository.open(scenario)
 
 
-@pytest.mark.integration
 def test_results_stay_while_a_preview_is_open(repository: LiveRepository) -> None:
     repository.lock("billing", "old", PLANTED_H1)
 
@@ -349,7 +337,6 @@ def test_results_stay_while_a_preview_is_open(repository: LiveRepository) -> Non
     repository.open(scenario)
 
 
-@pytest.mark.integration
 def test_reload_audits_again_if_the_policy_changes_the_sources(repository: LiveRepository) -> None:
     repository.project.write({"mirror/README": ""})
     repository.lock("billing", "newest")

@@ -212,7 +212,6 @@ class Sequence:
         )
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize("seed", SEEDS)
 def test_tui_agrees_with_check_after_every_step(project: Project, seed: int) -> None:
     repository = LiveRepository.create(project, "old", "new, other key", "newest")
@@ -224,7 +223,6 @@ def test_tui_agrees_with_check_after_every_step(project: Project, seed: int) -> 
     repository.open(scenario, base=("", "HEAD", "main")[seed % 3], size=(160, 30))
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("change_of_head", ["commit", "switch_branch", "create_branch"])
 def test_undo_stops_at_a_change_of_head(project: Project, change_of_head: str) -> None:
     """Random sequences rarely get this far."""

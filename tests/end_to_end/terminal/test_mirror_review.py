@@ -2,16 +2,18 @@
 
 import asyncio
 import dataclasses
-from types import SimpleNamespace
+import re
+from functools import partial
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS, render_configuration
 from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, Project, render_rule
-from end_to_end.hint_following import approve, confirm, open_repository, read_approved
+from end_to_end.hint_following import approve, confirm, deny_version, open_repository, read_approved
 from end_to_end.live_review import BACKEND, POLICY, LiveRepository
 from fakes.driver import Driver
 from msgspec.structs import replace
 
+from lockwarden.tui.mirrors.package_list import PackageList
 from lockwarden.tui.screens.approval import ApprovalScreen
 
 WITH_MIRROR = ("direct", MIRROR_URL)
@@ -34,6 +36,12 @@ def list_selected(d: Driver) -> set[tuple[str, str]]:
     return {(item.provider.address.type, str(item.platforms[0])) for item in d.screen.compared.selection}
 
 
+def replace_access(d: Driver, **methods) -> None:
+    access = d.app.setup.mirrors()
+    vars(access).update(methods)
+    d.app.setup = replace(d.app.setup, mirrors=lambda: access)
+
+
 def hold_other_packages(d: Driver) -> asyncio.Event:
     """Let the comparison of the whole mirror wait for the returned event."""
     access, gate = d.app.setup.mirrors(), asyncio.Event()
@@ -43,7 +51,7 @@ def hold_other_packages(d: Driver) -> asyncio.Event:
             await gate.wait()
         return await access.audit(reviews, mirror, platforms, report, only)
 
-    d.app.setup = replace(d.app.setup, mirrors=lambda: SimpleNamespace(audit=audit, diff=access.diff))
+    replace_access(d, audit=audit)
     return gate
 
 
@@ -55,12 +63,16 @@ def test_five_of_six_packages_need_one_reason_and_one_write(project: Project) ->
         await d.press("C")
         await d.settle()
         assert list_selected(d) == {(provider, LINUX)}
-        assert d.text.count("EXECUTABLE") == 6
-        await d.press("A", "end", "space", "a")
+        assert "6 have another executable" in d.text
+        await d.press("A", "end", "space", "A")
+        await d.until_shown("needs its own decision", "5 of 6 selected", "Selected: 5 have another executable")
+        await d.press("a")
         await d.reach(ApprovalScreen)
-        assert d.text.count("EXECUTABLE") == 5
+        assert "5 have another executable" in d.text
         await approve(d)
         assert len(d.app.files.history) == 1
+        assert "Cannot commit: mismatch in acme/widget" in d.lines[0]
+        assert d.provider.address.type == "widget"
 
     repository.open(scenario, source=WITH_MIRROR, size=(80, 24))
     widget, gadget = (project.releases[name].packages for name in ("own widget", "own gadget"))
@@ -89,7 +101,6 @@ def test_all_takes_a_partial_mirror_but_no_possible_replacement(project: Project
     repository.open(scenario, source=WITH_MIRROR)
 
 
-@pytest.mark.integration
 def test_problem_can_be_approved_while_the_other_packages_download(project: Project) -> None:
     repository = mirror_own_builds(project)
 
@@ -108,14 +119,15 @@ def test_problem_can_be_approved_while_the_other_packages_download(project: Proj
     assert len(read_approved(project)) == 2
 
 
-@pytest.mark.integration
 def test_all_also_selects_the_packages_that_are_still_downloading(project: Project) -> None:
     async def scenario(d: Driver) -> None:
         gate = hold_other_packages(d)
         await d.press("C")
         await d.until_shown("[x] ✗")
         first = list_selected(d)
-        await d.press("A", "a", "space")
+        await d.press("A")
+        assert "Press a" not in d.prose
+        await d.press("a", "space")
         gate.set()
         await d.settle()
         assert len(list_selected(d)) == 5
@@ -124,7 +136,6 @@ def test_all_also_selects_the_packages_that_are_still_downloading(project: Proje
     mirror_own_builds(project).open(scenario, source=WITH_MIRROR)
 
 
-@pytest.mark.integration
 def test_root_that_does_not_use_the_mirror_gains_no_hash(project: Project) -> None:
     repository = open_repository(project, "old", mirrored=["all replaced"])
     project.write({f"network/{POLICY}": render_rule("sources", f'mirrors = ["{MIRROR_URL}"]')})
@@ -139,7 +150,6 @@ def test_root_that_does_not_use_the_mirror_gains_no_hash(project: Project) -> No
     assert project.read_lock("billing") == project.render("old")
 
 
-@pytest.mark.integration
 def test_extra_platforms_stay_in_the_roots_that_lock_them(project: Project) -> None:
     repository = open_repository(project, "linux only", mirrored=["new"])
     repository.lock("billing", "linux only", platforms=[LINUX])
@@ -157,7 +167,6 @@ def test_extra_platforms_stay_in_the_roots_that_lock_them(project: Project) -> N
     assert not repository.git("diff", "--name-only")
 
 
-@pytest.mark.integration
 def test_added_mirror_ends_with_commands_that_name_the_files(project: Project) -> None:
     repository = mirror_own_builds(project)
     project.write({"network/terraform.tfvars": "size = 1\n", "network/user.tftpl": "old"})
@@ -176,3 +185,158 @@ def test_added_mirror_ends_with_commands_that_name_the_files(project: Project) -
         assert finish.left_out == ("network/terraform.tfvars", "network/user.tftpl")
 
     repository.open(scenario)
+
+
+def test_refused_provider_is_named_and_stays_compared(project: Project) -> None:
+    repository = mirror_own_builds(project, [LINUX])
+
+    async def scenario(d: Driver) -> None:
+        await d.press("C")
+        await d.settle()
+        rows = d.screen.query_one(PackageList)
+        await d.press("G")
+        assert rows.highlighted == rows.option_count - 1
+        await d.press("g")
+        assert rows.highlighted == 0
+
+        await d.click(PackageList, offset=(30, 2))
+        assert (rows.highlighted, len(list_selected(d))) == (1, 1)
+        await d.click(PackageList, offset=(3, 2))
+        assert len(list_selected(d)) == 2
+        await d.press("space", "A", "a")
+        await d.reach(ApprovalScreen)
+        await d.fill("patched")
+        await d.press("tab")
+        await d.fill("2999-01-31")
+
+        # Go back from the dialog, and then from the preview.
+        for _ in range(2):
+            await d.press("escape", "a")
+            await d.reach(ApprovalScreen)
+            await d.press("enter")
+            await d.until_shown("patched (valid until 2999-01-31)")
+        assert "acme/widget 1.0.0 (linux_amd64)" in d.prose.partition("Leave out 1 package")[2]
+        await confirm(d)
+
+    repository.open(scenario, source=WITH_MIRROR, size=(80, 24))
+    project.check("billing")
+    assert "other-bytes" in project.check("network", expected=1).out
+
+
+def test_all_skips_a_denied_provider_and_a_swap_that_another_root_shows(project: Project) -> None:
+    repository = open_repository(project, "old", mirrored=["linux replaced"])
+
+    async def approve_first_build(d: Driver) -> None:
+        await d.press("C")
+        await approve(d)
+
+    async def expect_mark(mark: str, d: Driver) -> None:
+        await d.press("s", "a", "enter")
+        await d.settle()
+        await d.press("A")
+        assert mark in d.text
+        assert ("widget", LINUX) not in list_selected(d)
+
+    project.write({POLICY: deny_version("1.0.0")})
+    repository.open(partial(expect_mark, "DENIED"), source=WITH_MIRROR)
+    repository.delete(POLICY)
+
+    repository.open(approve_first_build, directory="network", source=WITH_MIRROR)
+    project.commit()
+    releases = project.releases
+    releases["swapped"] = dataclasses.replace(releases["old"], packages={LINUX: releases["new"].packages[LINUX]})
+    repository.world = project.publish("old", mirrored=["swapped"])
+    repository.open(partial(expect_mark, "REPLACEMENT"), directory="billing", source=WITH_MIRROR)
+
+
+def test_reason_dialog_shows_a_difference_that_is_found_while_it_is_open(project: Project) -> None:
+    async def scenario(d: Driver) -> None:
+        access, gate = d.app.setup.mirrors(), asyncio.Event()
+
+        async def diff(*arguments):
+            await gate.wait()
+            return await access.diff(*arguments)
+
+        replace_access(d, diff=diff)
+        await d.press("s", "a", "enter")
+        await d.until_shown("2 need a decision")
+        await d.press("A", "a")
+        await d.until_shown("Reason", "not compared yet")
+        gate.set()
+        await d.until_shown("Reason", "2 have another executable")
+
+    mirror_own_builds(project, [LINUX]).open(scenario, source=WITH_MIRROR)
+
+
+async def open_preview(d: Driver) -> None:
+    await d.press("C")
+    await d.settle()
+    await d.press("A", "a")
+    await d.reach(ApprovalScreen)
+    await d.fill("patched")
+    await d.press("enter")
+    await d.until_shown("Write (y)")
+
+
+def test_mirror_is_saved_although_every_package_is_refused(project: Project) -> None:
+    repository = mirror_own_builds(project, [LINUX])
+
+    async def scenario(d: Driver) -> None:
+        await d.press("C")
+        await d.settle()
+        await d.press("space", "p", "a")
+        await d.until_shown("select at least one")
+        await d.press("p", "a")
+        await confirm(d)
+        await d.press("C")
+        await d.until_shown("already saved")
+
+    repository.open(scenario, source=WITH_MIRROR)
+    assert repository.git("status", "--short").split() == ["??", POLICY]
+    assert "other-bytes" in project.check("network", expected=1).out
+
+
+def test_approval_continues_after_an_edit_during_the_preview(project: Project) -> None:
+    async def scenario(d: Driver) -> None:
+        await open_preview(d)
+        assert "differs from origin, linux_amd64" in d.prose
+        assert "package differs" in d.prose
+        assert "only on" not in d.prose
+        assert re.search(r"valid until \d{4}-", d.prose)
+        project.write({f"billing/{LOCK_FILE}": project.read_lock("billing") + "# note\n"})
+        await d.press("y")
+        await d.until_shown("press a to reload")
+        assert not read_approved(project)
+        await d.press("a")
+        await d.settle()
+        await d.press("a")
+        await d.reach(ApprovalScreen)
+        await d.press("enter")
+        await confirm(d)
+
+        # Once they are committed, the approved mismatches are no problem for the next change.
+        project.commit()
+        project.write({POLICY: (project.directory / POLICY).read_text() + "# note\n"})
+        await d.press("r")
+        await d.until_shown("Ready to commit")
+        assert "older problem" not in d.lines[0]
+
+    mirror_own_builds(project, [LINUX]).open(scenario, source=WITH_MIRROR)
+    assert len(read_approved(project)) == 4
+    assert project.read_lock("billing").endswith("# note\n")
+
+
+@pytest.mark.parametrize(("height", "fits"), [(23, True), (22, False)])
+def test_preview_shows_every_warning_or_says_to_scroll(project: Project, height: int, fits: bool) -> None:
+    repository = mirror_own_builds(project)
+    repository.lock("network", "old", PLANTED_H1)
+
+    async def scenario(d: Driver) -> None:
+        replace_access(d, list_proxied_hosts=lambda _: {d.provider.address.hostname.ascii})
+        await open_preview(d)
+        assert (d.screen.query_one("#summary").max_scroll_y == 0) is fits, d.text
+        assert ("Scroll down" not in d.text) is fits
+        await d.press("end")
+        await d.until_shown("swapped package can pass", "add `with_origin = true`")
+
+    repository.open(scenario, source=WITH_MIRROR, size=(80, height))

@@ -5,13 +5,9 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-import pytest
 from servers.installed import COMMAND_TIMEOUT, Lockwarden
 from servers.terminal import Terminal
 from servers.terraform import Workspace
-
-pytestmark = pytest.mark.integration
-
 
 _ALTERNATE_SCREEN_LEFT = b"\x1b[?1049l"
 _TOO_EARLY = b"results just changed"
@@ -35,7 +31,7 @@ def _drop_hash(terminal: Terminal, text: bytes) -> None:
     A redrawn rejection notice can hide a successful drop. The next press then undoes it, and one more redoes it.
     """
     while b"drop zh:" not in _press_and_read(terminal, b" ", text, _TOO_EARLY):
-        _press_and_read(terminal, b"\x1b[B\x1b[A", b"Keep or drop")
+        _press_and_read(terminal, b"\x1b[B\x1b[A", "╰".encode())  # The notice has covered the border.
 
 
 def _press_and_read(terminal: Terminal, keys: bytes, *texts: bytes) -> bytes:

@@ -48,7 +48,6 @@ def test_interrupted_check_restores_cursor(
     assert lockwarden.leftovers() == []
 
 
-@pytest.mark.integration
 def test_progress_reports_stalled_server(
     workspace: Workspace, lockwarden: Lockwarden, stalled: threading.Event
 ) -> None:
@@ -59,8 +58,7 @@ def test_progress_reports_stalled_server(
         assert wait_for_exit(terminal) == 130
 
 
-@pytest.mark.integration_after(2)
-@pytest.mark.parametrize("trigger", ["q", "SIGINT", "SIGTERM", pytest.param("SIGHUP", marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("trigger", ["q", "SIGINT", "SIGTERM", "SIGHUP"])
 def test_quitting_during_audit_cleans_up(
     workspace: Workspace, lockwarden: Lockwarden, stalled: threading.Event, trigger: str
 ) -> None:

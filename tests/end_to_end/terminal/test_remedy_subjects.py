@@ -4,7 +4,6 @@ import dataclasses
 import re
 from pathlib import Path
 
-import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, render_configuration
 from end_to_end.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, Project
 from end_to_end.hint_following import approve, confirm, deny_version, follow, open_repository, read_approved
@@ -61,7 +60,7 @@ def test_package_that_the_mirror_has_replaced_since_the_audit_is_not_selected(pr
         d.app.setup = replace(d.app.setup, mirrors=later.mirrors)
         await d.select(WIDGET, NETWORK)
         await follow(d, "review and approve")
-        await d.until_shown("1 different")
+        await d.until_shown("1 has another executable")
         await d.press("a")
         assert d.shows(MirrorScreen)
         assert "[ ] ✗ different" in d.text
@@ -69,7 +68,6 @@ def test_package_that_the_mirror_has_replaced_since_the_audit_is_not_selected(pr
     repository.open(scenario, source=WITH_MIRROR)
 
 
-@pytest.mark.integration
 def test_approval_needs_a_reason_and_leaves_a_planted_hash_failing(project: Project) -> None:
     repository = open_repository(project, "old", "old gadget", mirrored=["windows replaced", "old gadget"])
     rebuilt = project.releases["windows replaced"].packages[WINDOWS]
@@ -93,7 +91,6 @@ def test_approval_needs_a_reason_and_leaves_a_planted_hash_failing(project: Proj
     assert (project.read_lock("network"), project.read_lock("billing")) == (locked, project.render("old"))
 
 
-@pytest.mark.integration
 def test_only_the_named_one_of_several_mismatches_is_approved(project: Project) -> None:
     repository = open_repository(project, "old", mirrored=["all replaced"])
 
@@ -109,7 +106,6 @@ def test_only_the_named_one_of_several_mismatches_is_approved(project: Project) 
     repository.open(scenario, source=WITH_MIRROR, platform=(LINUX, DARWIN), size=(120, 50))
 
 
-@pytest.mark.integration
 def test_key_of_a_denied_release_is_not_offered(project: Project) -> None:
     repository = open_repository(project, "old", "new, other key", pinned="old", policy=deny_version("1.1.0"))
     repository.lock("network", "new, other key")
@@ -122,7 +118,6 @@ def test_key_of_a_denied_release_is_not_offered(project: Project) -> None:
     repository.open(scenario, size=(120, 50))
 
 
-@pytest.mark.integration
 def test_preview_has_no_key_for_two_different_pins(project: Project) -> None:
     repository = open_repository(project, "old", "new, other key", "newest, other key", pinned="old")
     repository.add_root("storage")
@@ -142,7 +137,6 @@ def test_preview_has_no_key_for_two_different_pins(project: Project) -> None:
     repository.open(scenario, size=(120, 70))
 
 
-@pytest.mark.integration
 def test_root_with_the_same_mismatch_gets_the_hash_too(project: Project) -> None:
     repository = open_repository(project, "old", "new", mirrored=["linux replaced", "new, rebuilt"])
     rebuilt = project.releases["linux replaced"].packages[LINUX]

@@ -2,7 +2,6 @@
 
 from pathlib import Path
 
-import pytest
 from end_to_end.fix_project import Project, render_rule
 from end_to_end.live_review import POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
@@ -25,7 +24,6 @@ def create(project: Project) -> LiveRepository:
     return repository
 
 
-@pytest.mark.integration
 def test_comparison_with_a_base_follows_the_edits(project: Project) -> None:
     repository = create(project)
 

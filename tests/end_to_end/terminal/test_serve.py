@@ -122,7 +122,6 @@ def open_review(address: str) -> Iterator[Screen]:
         assert {urlsplit(url).netloc for url in browser.requested_urls if not url.startswith("data:")} == {host}
 
 
-@pytest.mark.integration
 def test_drops_hash_and_writes_lock_file_in_browser(workspace: Workspace, lockwarden: Lockwarden) -> None:
     before = plant_hash(workspace.lock_file)
     with serving(lockwarden, workspace.folder, "--write") as address, open_review(address) as screen:

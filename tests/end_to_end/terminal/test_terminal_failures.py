@@ -13,9 +13,6 @@ from servers.installed import COMMAND_TIMEOUT, Lockwarden
 from servers.terminal import Terminal, run_in_terminal
 from servers.warm import start_forked
 
-pytestmark = pytest.mark.integration
-
-
 INVALID_INPUT = (
     b"\x1b[<0;5",
     b"\xff\xfe",
@@ -71,7 +68,8 @@ def drop_hash_and_quit(terminal: Terminal, *, reviewed: bytes = REVIEWED) -> Non
     while DROPPED not in terminal.shown[start:]:
         start = len(terminal.shown)
         terminal.press(b"\x1b[B\x1b[A")
-        terminal.wait_until(lambda shown: b"Keep or drop" in shown[start:], seconds=COMMAND_TIMEOUT)  # noqa: B023
+        # The notice has covered the border.
+        terminal.wait_until(lambda shown: "╰".encode() in shown[start:], seconds=COMMAND_TIMEOUT)  # noqa: B023
         start = len(terminal.shown)
         terminal.press(b" ")
         terminal.wait_until(

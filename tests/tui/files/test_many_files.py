@@ -153,8 +153,8 @@ async def check_drift_details(d: Driver) -> None:
     [
         ((OLD, LONE), 0),
         ((BROKEN, PROD), 2),
-        pytest.param((OLD, PROD), 1, marks=pytest.mark.thorough),
-        pytest.param((LONE, OLD, BROKEN), 2, marks=pytest.mark.thorough),
+        ((OLD, PROD), 1),
+        ((LONE, OLD, BROKEN), 2),
     ],
 )
 def test_exit_code_reflects_worst_file(paths: tuple[object, ...], code: int) -> None:
@@ -165,7 +165,6 @@ def test_exit_code_reflects_worst_file(paths: tuple[object, ...], code: int) -> 
     assert drive(files_app({path: data for path, data in repository().items() if path in paths}), scenario) == code
 
 
-@pytest.mark.integration
 def test_source_change_applies_to_all_files() -> None:
     audit = PreparedAudit(AUDITS)
 
@@ -176,7 +175,7 @@ def test_source_change_applies_to_all_files() -> None:
         await d.settle()
         assert audit.runs[-1][0] == SOURCES[:1]
         assert {session.sources for session in d.app.files.sessions.values()} == {SOURCES[:1]}
-        assert "re-running the audit" in d.lines[-1]
+        assert "re-running the audit" in d.message
 
     drive(files_app(repository(), audit=audit), scenario)
 
@@ -194,8 +193,7 @@ def test_audit_failure_is_shown_and_no_root_passes() -> None:
     drive(files_app(repository(), audit=audit), scenario)
 
 
-@pytest.mark.integration
-@pytest.mark.parametrize("count", [100, pytest.param(1000, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("count", [100, 1000])
 def test_decision_and_undo_scale_to_many_files(count: int) -> None:
     disk = FilesOnDisk(identical_files(count))
     audit = PreparedAudit(AUDITS)
@@ -252,7 +250,6 @@ def test_filter_matches_decomposed_unicode_path() -> None:
     drive(files_app({OLD: join_entries(EDGE_ENTRY), decomposed: join_entries(NULL_ENTRY)}), scenario)
 
 
-@pytest.mark.thorough
 def test_drift_variants_are_truncated() -> None:
     files = {
         PROD.parent / f"stack-{number}" / PROD.name: join_entries(EDGE_ENTRY.replace('"2.0.0"', f'"2.0.{number}"'))
@@ -275,7 +272,6 @@ async def check_n_cycles_through_problems(d: Driver) -> None:
     assert stops == [(PROD, EDGE.address), (STAGE, TIME.address), (BROKEN, None), (STAGE, TIME.address)]
 
 
-@pytest.mark.integration
 def test_navigation_in_several_roots() -> None:
     drive(
         files_app(repository()),

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from fakes.audit_runner import Disk
 from fakes.conflicts import CONFLICT, ConflictsInMemory
 from fakes.driver import Driver, drive
@@ -67,7 +66,6 @@ async def check_path_filter(d: Driver) -> None:
     assert len(list_roots(d)) == 6
 
 
-@pytest.mark.integration
 def test_list_marks_and_filters_changed_files() -> None:
     drive(
         make_app_with_two_changes(),
@@ -93,12 +91,11 @@ def test_conflicted_file_comes_first() -> None:
         await d.press("m")
         await d.until(lambda: d.shows(ConflictScreen))
         await d.press("escape", "G", "m")
-        assert "this lock file has no merge conflict" in d.lines[-1]
+        assert "this lock file has no merge conflict" in d.message
 
     drive(app, scenario)
 
 
-@pytest.mark.integration
 def test_v_lists_the_unchanged_releases() -> None:
     unchanged = join_entries(NULL_ENTRY, TIME_ENTRY)
     before = {PROD: unchanged, OLD: join_entries(NULL_ENTRY)}

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import threading
 
-import pytest
 from fakes.driver import Driver, drive
 from fakes.lock_files import EDGE, NULL, PLANTED, block, signed
 from fakes.many_files import (
@@ -29,7 +28,7 @@ from lockwarden.tui.screens.confirm import ConfirmScreen
 
 async def check_decision_and_undo_propagate(d: Driver) -> None:
     await drop_the_planted_hash(d)
-    assert "also applied to 2 other lock files" in d.lines[-1]
+    assert "also applied to 2 other lock files" in d.message
     assert d.decision is Decision.DROP
     # These roots share a row because of the bad hash, although their lock files differ.
     assert list(d.app.files.unwritten) == list(d.view.row.paths) == [PROD, STAGE, TEST]
@@ -37,11 +36,11 @@ async def check_decision_and_undo_propagate(d: Driver) -> None:
     await d.select(EDGE.address, TEST)
     assert d.decided(SUSPECT) is Decision.DROP
     await d.press("z")
-    assert d.lines[-1].startswith(" undone: drop ")
-    assert "of corp/edge; also applied to 2 other lock files" in d.lines[-1]
+    assert d.message.startswith("undone: drop ")
+    assert "of corp/edge; also applied to 2 other lock files" in d.message
     assert "unsaved" not in d.text
     await d.press("w")
-    assert "no unsaved changes" in d.lines[-1]
+    assert "no unsaved changes" in d.message
 
 
 def test_decisions_and_filter_survive_pending_reload() -> None:
@@ -81,7 +80,6 @@ def test_dropping_a_bad_hash_reaches_roots_that_lock_other_hashes_too() -> None:
     assert disk.data == {path: data.replace(planted_line, b"") for path, data in before.items()}
 
 
-@pytest.mark.integration
 def test_write_shows_diff_and_saves_all_files() -> None:
     disk = FilesOnDisk(repository())
 
@@ -99,7 +97,7 @@ def test_write_shows_diff_and_saves_all_files() -> None:
         await d.press("right", "enter")
         await d.settle()
         assert disk.saved == [PROD, STAGE, TEST]
-        assert "wrote 3 lock files" in d.lines[-1]
+        assert "wrote 3 lock files" in d.message
         assert "unsaved" not in d.text
         await d.press("q")
         await d.settle()
@@ -110,7 +108,7 @@ def test_write_shows_diff_and_saves_all_files() -> None:
     assert not any(PLANTED.text.encode() in data for data in disk.data.values())
 
 
-def test_write_skips_file_changed_on_disk() -> None:
+def test_file_changed_on_disk_stops_the_write() -> None:
     disk = FilesOnDisk(repository())
 
     async def scenario(d: Driver) -> None:
@@ -120,17 +118,17 @@ def test_write_skips_file_changed_on_disk() -> None:
         await d.press("right", "enter")
         await d.settle()
         assert d.shows(ConfirmScreen)
-        assert "Only 2 of 3 files could be written" in d.prose
+        assert disk.saved == []
         assert "infra/stage/.terraform.lock.hcl has changed since it was read" in d.prose
-        await d.press("enter")
-        assert d.app.files.unwritten == (STAGE,)
+        await d.press("y")
+        await d.settle()
         await d.press("w")
         await d.press("right", "enter")
         await d.settle()
-        assert "wrote 1 lock file" in d.lines[-1]
+        assert "wrote 3 lock files" in d.message
 
     drive(files_app(disk), scenario)
-    assert disk.saved == [PROD, TEST, STAGE]
+    assert disk.saved == [PROD, STAGE, TEST]
     assert disk.data[STAGE].endswith(b"# somebody else was here\n")
     assert PLANTED.text.encode() not in disk.data[STAGE]
 
@@ -162,7 +160,6 @@ async def check_decisions_survive_rerun(d: Driver) -> None:
     assert d.app.files.session.review.get_provider(NULL.address).audit is not None
 
 
-@pytest.mark.integration
 def test_decisions_are_shared_between_files() -> None:
     drive(
         files_app(repository()),

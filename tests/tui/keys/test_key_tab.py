@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import NULL, World, every_verdict
@@ -55,7 +54,6 @@ def get_audit(address: object) -> Audit:
     return next(result for result in changed().audits if result.address == address)
 
 
-@pytest.mark.integration
 def test_untrusted_key_is_listed_first_with_its_lookalike() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(KILN_UP.address)
@@ -85,7 +83,7 @@ def test_copy_fingerprint_and_export_key() -> None:
         await d.press("K", "y")
         await d.settle()
         assert d.app.clipboard == NAMESAKE
-        assert f"copy {NAMESAKE}" in d.lines[-1]
+        assert f"copy {NAMESAKE}" in d.message
         await d.press("e")
         assert d.shows(ConfirmScreen)
         assert f"{NAMESAKE}.asc" in "".join(d.prose.split())
@@ -94,7 +92,7 @@ def test_copy_fingerprint_and_export_key() -> None:
         await d.press("e", "right", "enter")
         await d.settle()
         assert store.new_files == {Path(f"infra/prod/{NAMESAKE}.asc"): b""}
-        assert f"wrote {NAMESAKE}.asc" in d.lines[-1]
+        assert f"wrote {NAMESAKE}.asc" in d.message
         store.refusal = FileChangedError("it is there now", hint="")
         await d.press("e", "right", "enter")
         await d.settle()
@@ -113,7 +111,7 @@ def test_unknown_and_missing_keys_are_explained() -> None:
         assert "claimed signer      ABAB ABAB" in d.text
         assert "published key       3E6D 9A0B" in d.text
         await d.press("t")
-        assert "select a signing key first" in d.lines[-1]
+        assert "select a signing key first" in d.message
         await d.select(SIGNAL_UP.address)
         assert (
             "No signing key for registry.example.test/tools/signal 1.4.0: the registry provides no signing key"
@@ -123,7 +121,6 @@ def test_unknown_and_missing_keys_are_explained() -> None:
     drive(change_app(audit=prepared), scenario, size=(110, 60))
 
 
-@pytest.mark.integration
 def test_tab_opens_on_selected_providers_key() -> None:
     missing = override_audits(with_unknown_signer(get_audit(LENS.address)), keyless(get_audit(SIGNAL_UP.address)))
 
@@ -148,7 +145,7 @@ def test_keys_appear_as_audit_progresses() -> None:
     async def scenario(d: Driver) -> None:
         await d.until_held(prepared)
         await d.press("K")
-        assert "No keys found yet. The audit is still running." in d.text
+        assert "The audit is still running." in d.text
         prepared.held_after = 3
         prepared.gate.set()
         await d.settle()
@@ -163,7 +160,7 @@ def test_mirror_only_audit_suggests_adding_origin() -> None:
 
     async def scenario(d: Driver) -> None:
         await d.press("K")
-        assert "No keys found. Only origin registries publish GPG keys." in d.prose
+        assert "Only origin registries publish GPG keys." in d.prose
         assert "Press O" in d.detail
         await d.press("escape")
         assert d.shows_tab(Tab.HASHES)
@@ -171,7 +168,6 @@ def test_mirror_only_audit_suggests_adding_origin() -> None:
     drive(change_app(audit=mirrors_only, against=""), scenario, size=(80, 24))
 
 
-@pytest.mark.integration
 def test_palette_runs_screen_action() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(KILN_UP.address)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from fakes.driver import Driver, drive
 from fakes.pull_request import BUILDS, GAUGE, KILN, NAMESAKE, POLICY, SIGNAL, TOOLS, build_change_store, change_app
 
@@ -49,7 +48,7 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
         await d.press("right", "enter")
         await d.settle()
         assert store.policy == POLICY + BLOCK.encode()
-        assert "wrote repository/.lockwarden.hcl" in d.lines[-1]
+        assert "wrote repository/.lockwarden.hcl" in d.message
         assert "pinned for registry.example.test/tools/signal by .lockwarden.hcl line 7" in d.prose
         await d.press("escape")
         assert d.review.context.policy.keys_for(SIGNAL.address)
@@ -58,7 +57,6 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
     drive(change_app(store), scenario, size=(110, 60))
 
 
-@pytest.mark.integration
 def test_trusting_changed_key_warns_then_clears_finding() -> None:
     store = build_change_store()
 
@@ -113,7 +111,7 @@ def test_policy_write_guards_and_mirror_trust() -> None:
 
     async def check_trust_mirror(d: Driver) -> None:
         await d.press("s", "t")
-        assert "only mirrors can be marked as trusted" in d.lines[-1]
+        assert "only mirrors can be marked as trusted" in d.message
         await d.press("j", "t")
         assert "Trust mirror.example.test for which providers?" in d.text
         await d.press("tab", "right", "enter")
@@ -124,7 +122,7 @@ def test_policy_write_guards_and_mirror_trust() -> None:
         assert b'mirror "https://mirror.example.test/providers/" {\n  trusted = true\n' in store.policy
         assert store.policy.startswith(POLICY)
         assert d.shows(SourcesScreen)
-        assert "wrote repository/.lockwarden.hcl" in d.lines[-1]
+        assert "wrote repository/.lockwarden.hcl" in d.message
 
     drive(
         change_app(store),

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import pytest
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
 from fakes.modules import (
@@ -37,7 +36,7 @@ def test_moved_module_must_be_accepted_individually(tmp_path: Path) -> None:
 
     async def scenario(d: Driver) -> None:
         await open_modules_screen(d, "a")
-        assert "has not been queried yet; press r" in d.lines[-1]
+        assert "has not been queried yet; press r" in d.message
         await press_and_settle(d, "r")
         assert "press d to see the changes" in d.prose
         await d.press("j")
@@ -64,7 +63,7 @@ def test_moved_module_must_be_accepted_individually(tmp_path: Path) -> None:
         ).replace("2026-05-01T08", "2026-06-01T12")
         assert "✓ at locked revision" in d.text
         await d.press("a")
-        assert "already accepted" in d.lines[-1]
+        assert "already accepted" in d.message
 
     drive(modules_app(directory), scenario, size=(120, 50))
 
@@ -74,7 +73,7 @@ def test_moved_module_diff_lists_changed_files(tmp_path: Path) -> None:
 
     async def scenario(d: Driver) -> None:
         await open_modules_screen(d, "d")
-        assert "no diff to show" in d.lines[-1]
+        assert "no diff to show" in d.message
         await d.press("r")
         await d.settle()
         files.held = True
@@ -82,7 +81,7 @@ def test_moved_module_diff_lists_changed_files(tmp_path: Path) -> None:
         await d.until_shown("downloading packages")
         await d.press("escape")
         await d.settle()
-        assert "cancelled" in d.lines[-1]
+        assert "cancelled" in d.message
         files.gate.set()
         d.hit("d")
         await d.reach(FileDiffScreen)
@@ -101,13 +100,12 @@ def test_moved_module_diff_lists_changed_files(tmp_path: Path) -> None:
     drive(modules_app(configuration(tmp_path), files), scenario, size=(120, 40))
 
 
-@pytest.mark.integration
 def test_pin_shows_diff_and_rewrites_source_line(tmp_path: Path) -> None:
     directory = configuration(tmp_path, main=SECRET + MAIN)
 
     async def scenario(d: Driver) -> None:
         await open_modules_screen(d, "r", "j", "p")
-        assert "the module changed upstream" in d.lines[-1]
+        assert "the module changed upstream" in d.message
         await d.press("j")
         d.hit("p")
         await d.reach(FileDiffScreen)
@@ -122,11 +120,11 @@ def test_pin_shows_diff_and_rewrites_source_line(tmp_path: Path) -> None:
         await d.press("right", "enter")
         await d.settle()
         assert (directory / "main.tf").read_text() == SECRET + MAIN.replace("?tag=2.0", f"?digest={DIGEST}")
-        assert "wrote " in d.lines[-1]
+        assert "wrote " in d.message
         assert get_selected_key(d) == "cluster"
         assert "✓ immutable, oci" in d.text
         await d.press("p")
-        assert "already pinned" in d.lines[-1]
+        assert "already pinned" in d.message
 
     drive(modules_app(directory), scenario, size=(120, 40))
 
@@ -153,7 +151,7 @@ def test_stale_diff_is_not_written(tmp_path: Path) -> None:
         d.app.modules = replace(d.app.modules, loaded=replace(loaded, listing=replace(loaded.listing, calls=calls)))
         await d.press("right", "enter")
         await d.settle()
-        assert RESULTS_CHANGED in d.lines[-1]
+        assert RESULTS_CHANGED in d.message
         assert get_module_lock_path(directory).read_text() == LOCK
 
     drive(modules_app(directory), scenario, size=(120, 40))
@@ -175,7 +173,6 @@ def commit_lock_change(directory: Path, text: str) -> Path:
     return directory
 
 
-@pytest.mark.integration
 def test_module_lock_changes_are_shown_with_key_hints(tmp_path: Path) -> None:
     added = LOCK.replace(f"{GIT}?ref=v1.2.0", f"{OCI}?tag=2.0").replace(SECOND, DIGEST)
     directory = commit_lock_change(configuration(tmp_path), LOCK.replace(SECOND, FIRST) + added)

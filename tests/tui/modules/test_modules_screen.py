@@ -37,7 +37,6 @@ from lockwarden.tui.screens.help import HelpScreen
 SECRET = 'module "secret" {\n  source = "https://ada:s3cret@example.test/vpc.zip"\n}\n'
 
 
-@pytest.mark.integration
 def test_lists_module_calls_with_details(tmp_path: Path) -> None:
     directory = configuration(tmp_path, main=MAIN + SECRET)
 
@@ -78,11 +77,11 @@ def test_query_shows_progress_and_can_be_cancelled(tmp_path: Path) -> None:
         d.hit("r")
         await d.until_shown("queried 1 of 3", "querying")
         await d.press("r")
-        assert "sources are being queried; press esc to cancel" in d.lines[-1]
+        assert "sources are being queried; press esc to cancel" in d.message
         await d.press("escape")
         await d.settle()
         assert d.shows(ModulesScreen)
-        assert "cancelled; press r to retry" in d.lines[-1]
+        assert "cancelled; press r to retry" in d.message
         assert "not queried yet" in d.text
         files.gate.set()
         await d.press("r")
@@ -166,11 +165,11 @@ def test_unavailable_actions_show_reason(tmp_path: Path) -> None:
             ("P", "no modules can be pinned; press r"),
         ):
             await d.press(key)
-            assert reason in d.lines[-1]
+            assert reason in d.message
         await d.press("j", "a")
-        assert "nothing to accept:" in d.lines[-1]
+        assert "nothing to accept:" in d.message
         await d.run_from_palette("Query all", "Query all module sources for current revisions, or retry a failed load")
-        await d.until(lambda: "finished querying sources" in d.lines[-1])
+        await d.until(lambda: "finished querying sources" in d.message)
 
     drive(modules_app(directory), scenario, size=(120, 40))
 
@@ -183,7 +182,7 @@ def test_loading_error_and_empty_states(tmp_path: Path) -> None:
         await d.press("M")
         assert f"Reading the module calls in {directory}" in "".join(d.prose.splitlines())
         await d.press("a")
-        assert "no module calls are listed" in d.lines[-1]
+        assert "no module calls are listed" in d.message
         files.may_read.set()
         await d.settle()
         assert "Cannot check the modules" in d.text
@@ -218,7 +217,6 @@ def test_modules_are_those_of_the_selected_root() -> None:
     drive(app, scenario, size=(140, 40))
 
 
-@pytest.mark.integration
 def test_directory_without_configuration_shows_error(tmp_path: Path) -> None:
     async def scenario(d: Driver) -> None:
         await open_modules_screen(d)
@@ -231,14 +229,12 @@ def test_modules_key_reports_missing_configuration() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("M")
         assert d.shows(ReviewScreen)
-        assert "cannot list modules" in d.lines[-1]
+        assert "cannot list modules" in d.message
 
     drive(app_of(every_verdict()), scenario)
 
 
-@pytest.mark.parametrize(
-    "size", [(80, 24), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((120, 40), (60, 20)))]
-)
+@pytest.mark.parametrize("size", [(80, 24), (120, 40), (60, 20)])
 def test_hostile_text_is_inert(tmp_path: Path, size: tuple[int, int]) -> None:
     directory = configuration(
         tmp_path, main=f'module "m[/b]" {{\n  source = "{OCI}//[@click=app.quit]x[/]?tag=2.0"\n}}\n'

@@ -5,7 +5,6 @@ from __future__ import annotations
 import threading
 from unittest.mock import patch
 
-import pytest
 from fakes.driver import Driver, drive
 from fakes.lock_files import MADE_UP
 from fakes.pull_request import ANVIL, GAUGE, KILN, UNPUBLISHED_H1, build_change_store, change_app, record
@@ -65,7 +64,6 @@ def test_approval_is_validated_written_and_applied() -> None:
     drive(change_app(store), scenario)
 
 
-@pytest.mark.integration
 def test_approval_in_signed_file_prompts_to_sign_again() -> None:
     store = build_change_store(approvals=b"document {\n  serial = 3\n}\n")
 
@@ -106,11 +104,11 @@ def test_approval_requires_single_finding_and_author() -> None:
         # Mark a range of hashes in a provider whose signing key changed.
         await d.select_hash(KILN.address)
         await d.press("x", "j", "R")
-        assert "must be approved one at a time" in d.lines[-1]
+        assert "must be approved one at a time" in d.message
         await d.press("x")
         await d.select_hash(ANVIL.address)
         await d.press("j", "R")
-        assert "needs no approval" in d.lines[-1]
+        assert "needs no approval" in d.message
         assert d.shows(ReviewScreen)
         await d.press("k", "R")
         await d.settle()
@@ -132,7 +130,6 @@ def test_approval_requires_single_finding_and_author() -> None:
     drive(change_app(store), scenario)
 
 
-@pytest.mark.integration
 def test_form_receives_input_during_identity_lookup() -> None:
     store, ready = build_change_store(), threading.Event()
 

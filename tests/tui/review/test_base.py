@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from datetime import UTC, datetime
 
-import pytest
 from fakes.audit_runner import PreparedAudit
 from fakes.driver import Driver, drive
 from fakes.pull_request import (
@@ -139,7 +138,6 @@ def test_policy_change_is_an_error_row_and_problem_codes_filter() -> None:
     drive(change_app(build_change_store(problems=(POLICY_CHANGED, RENAMED))), scenario, size=(150, 36))
 
 
-@pytest.mark.integration
 def test_base_picker_selects_and_clears_revision() -> None:
     runs = PreparedAudit(changed().audits, earlier=earlier())
 
@@ -172,7 +170,6 @@ def test_base_picker_selects_and_clears_revision() -> None:
     drive(change_app(build_change_store(suggested=(SUGGESTED,), past=(PAST,)), against="", audit=runs), scenario)
 
 
-@pytest.mark.thorough
 def test_base_picker_uses_full_commit_id() -> None:
     async def scenario(d: Driver) -> None:
         await d.press("b")
@@ -224,7 +221,6 @@ def test_invalid_policy_is_reported_with_line() -> None:
     )
 
 
-@pytest.mark.integration
 def test_verdicts_and_top_finding_fit_small_terminals() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(GAUGE.address)
@@ -240,7 +236,6 @@ def test_verdicts_and_top_finding_fit_small_terminals() -> None:
     drive(change_app(), scenario, size=(100, 30))
 
 
-@pytest.mark.integration
 def test_changed_providers_and_hashes_are_marked() -> None:
     drive(
         change_app(),

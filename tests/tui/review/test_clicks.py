@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, every_verdict
 from fakes.many_files import STAGE, files_app, repository
@@ -44,7 +43,6 @@ async def check_tabs_are_clickable(d: Driver) -> None:
         assert d.state.pane is Pane.DETAIL
 
 
-@pytest.mark.integration
 def test_review_screen_clicks() -> None:
     drive(
         app_of(every_verdict()),

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, NULL, PLANTED, TIME, every_verdict
 
@@ -57,7 +56,6 @@ def test_hash_actions_are_disabled_in_provider_details() -> None:
     drive(app_of(every_verdict()), scenario, size=(80, 24))
 
 
-@pytest.mark.integration
 def test_status_line_names_decided_hash_and_provider() -> None:
     async def scenario(d: Driver) -> None:
         await d.select(EDGE.address)
@@ -70,12 +68,12 @@ def test_status_line_names_decided_hash_and_provider() -> None:
             ("Z", f" redone: leave {start}"),
         ):
             await d.press(key)
-            line = next(text for text in d.lines[-2:] if text.startswith(expected))
-            assert "of corp/edge" in f"{line.rstrip()} {d.lines[-1].strip()}"
+            assert d.message.startswith(expected.lstrip())
+            assert "of corp/edge" in d.message
         await d.press("A")
         assert "added 5 hashes for 1 provider" in d.prose
         await d.press("z")
-        assert any(text.startswith(" undone: add ") for text in d.lines[-2:])
+        assert d.message.startswith("undone: add ")
 
     drive(app_of(every_verdict()), scenario, size=(60, 20))
 
@@ -84,7 +82,7 @@ async def check_detail_screen_reports_decision(d: Driver) -> None:
     await d.select_hash(EDGE.address)
     await d.press("enter", "space")
     assert d.shows(DetailScreen)
-    assert d.lines[-1].startswith(f" drop {PLANTED.text[:8]}")
+    assert d.message.startswith(f"drop {PLANTED.text[:8]}")
 
 
 def test_accept_all_skips_filtered_hashes() -> None:
@@ -93,7 +91,7 @@ def test_accept_all_skips_filtered_hashes() -> None:
         await d.write("verdict:confirmed")
         await d.press("enter", "A")
         assert not d.review.decisions.current
-        assert "hidden hashes" in d.lines[-1]
+        assert "hidden hashes" in d.message
         await d.press("escape", "A")
         assert str(NULL.address) in {key.address for key in d.review.decisions.current}
 

@@ -22,9 +22,7 @@ from lockwarden.tui.state.progress import Phase
 MIRROR = "https://new.example.test/"
 
 
-@pytest.mark.parametrize(
-    "size", [(60, 20), *(pytest.param(size, marks=pytest.mark.thorough) for size in ((80, 24), (120, 40)))]
-)
+@pytest.mark.parametrize("size", [(60, 20), (80, 24), (120, 40)])
 def test_unsaved_count_is_visible(size: tuple[int, int]) -> None:
     async def scenario(d: Driver) -> None:
         assert "unsaved" not in d.text
@@ -38,7 +36,6 @@ def test_unsaved_count_is_visible(size: tuple[int, int]) -> None:
     drive(app_of(every_verdict()), scenario, size=size)
 
 
-@pytest.mark.integration
 def test_quit_prompt_offers_cancel_write_and_quit() -> None:
     disk = Disk(every_verdict().data)
 
@@ -83,10 +80,9 @@ async def check_typing_and_pasting_focus_input(d: Driver) -> None:
     assert d.screen.focused.value == MIRROR
 
 
-@pytest.mark.integration
 @pytest.mark.parametrize(
     ("submit_before_discard", "submit_before_rerun"),
-    [(True, False), pytest.param(False, True, marks=pytest.mark.thorough)],
+    [(True, False), (False, True)],
 )
 def test_unapplied_source_changes_prompt_on_close(submit_before_discard: bool, submit_before_rerun: bool) -> None:
     audit = PreparedAudit(every_verdict().audits)
@@ -178,7 +174,6 @@ def test_audit_finished_during_prompt_is_not_cancelled() -> None:
     drive(app, scenario, settled=False)
 
 
-@pytest.mark.integration
 def test_source_input_is_not_lost() -> None:
     drive(
         app_of(every_verdict()),

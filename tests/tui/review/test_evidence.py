@@ -5,7 +5,6 @@ from __future__ import annotations
 from datetime import UTC, datetime
 from pathlib import Path
 
-import pytest
 from builders.evidence import Case, make_loaded_file, make_opened_evidence
 from builders.three_providers import ThreeProviders
 from fakes.driver import Driver, app_of, drive
@@ -29,7 +28,6 @@ DOWNLOAD = DownloadRecord(
 )
 
 
-@pytest.mark.integration
 def test_review_shows_evidence_bundle_and_its_age(key_maker: KeyMaker, tmp_path: Path) -> None:
     three = ThreeProviders.make(key_maker, platforms=("linux_amd64",))
     entries = [
@@ -98,6 +96,6 @@ def test_hash_details_show_earlier_cached_package() -> None:
         assert "? cannot compare with the current package: its bytes are not kept any more" in d.prose
         await d.press("space", "z", "escape", "enter")
         assert lookups[1:] == [lookups[0]]
-        assert "cannot use the cached package: the cache is gone" in d.lines[-1]
+        assert "cannot use the cached package: the cache is gone" in d.message
 
     drive(app_of(every_verdict()), scenario, size=(140, 60))

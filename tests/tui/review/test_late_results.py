@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from fakes.audit_runner import Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, NULL, PLANTED, RELAY, every_verdict
@@ -69,7 +68,6 @@ def test_marked_range_ignores_new_results() -> None:
     drive(app, scenario, settled=False)
 
 
-@pytest.mark.integration
 def test_extending_range_skips_newly_inserted_rows() -> None:
     audit, app = make_paused_app()
 
@@ -148,7 +146,6 @@ def test_accept_all_skips_unseen_suggestions() -> None:
     drive(app, scenario, settled=False)
 
 
-@pytest.mark.integration
 def test_palette_ignores_results_that_arrive_while_open() -> None:
     audit, app = make_paused_app()
 
@@ -224,7 +221,6 @@ def test_stale_multi_file_diff_is_not_written() -> None:
     drive(app, scenario)
 
 
-@pytest.mark.integration
 def test_decision_targets_selected_hash() -> None:
     drive(
         app_of(every_verdict()),

@@ -4,7 +4,6 @@ import os
 from datetime import UTC, datetime
 from pathlib import Path
 
-import pytest
 from builders.reading import SECOND_READER
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
@@ -49,7 +48,6 @@ def build_app(root: Path, *names: str) -> LockwardenApp:
     )
 
 
-@pytest.mark.integration
 def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
         assert "Cannot commit" in driver.lines[0]
@@ -75,7 +73,6 @@ def test_opens_on_the_change_and_warns_before_writing(tmp_path: Path) -> None:
     drive(build_app(tmp_path, "prod"), scenario, size=(80, 24))
 
 
-@pytest.mark.integration
 def test_several_roots_open_on_the_modified_one(tmp_path: Path) -> None:
     async def scenario(driver: Driver) -> None:
         assert "1 of 2 roots changed since HEAD" in driver.lines[0]
@@ -86,7 +83,6 @@ def test_several_roots_open_on_the_modified_one(tmp_path: Path) -> None:
     drive(build_app(tmp_path, "prod", "dev"), scenario)
 
 
-@pytest.mark.thorough
 def test_y_and_enter_continue_from_the_key_dialog() -> None:
     async def scenario(driver: Driver) -> None:
         await driver.press("K")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import pytest
 from builders.reading import parse
 from fakes.audit_runner import Disk
 from fakes.driver import Driver, app_of, drive
@@ -76,7 +75,7 @@ def test_removing_protection_needs_second_confirmation() -> None:
         assert not disk.saved
         await d.press("w", "right", "enter", "right", "enter")
         await d.settle()
-        assert "wrote 1 lock file" in d.lines[-1]
+        assert "wrote 1 lock file" in d.message
 
     drive(app_of(every_verdict(), disk=disk), scenario, size=(80, 24))
     assert len(disk.saved) == 1
@@ -106,7 +105,6 @@ async def check_platforms_include_unsaved_decisions(d: Driver) -> None:
     assert "✗ linux_amd64 none" in d.detail
 
 
-@pytest.mark.integration
 def test_undo_reverts_write_and_restores_decisions() -> None:
     disk = Disk(every_verdict().data)
 
@@ -117,25 +115,24 @@ def test_undo_reverts_write_and_restores_decisions() -> None:
         await d.press("right", "enter")
         await d.settle()
         assert PLANTED not in {row.hash for row in d.provider.rows}
-        assert "wrote 1 lock file" in d.lines[-1]
+        assert "wrote 1 lock file" in d.message
         assert not d.review.changes
         await d.press("z")
         assert d.shows(FileDiffScreen)
         assert f'+     "{PLANTED.text}",' in d.text
         await d.press("right", "enter")
         await d.settle()
-        assert "reverted the write" in d.lines[-1]
+        assert "reverted the write" in d.message
         assert d.decided(HashKey.from_hash(d.review.providers[4].address, PLANTED)) is Decision.DROP
         assert len(d.review.changes) == 1
         await d.press("z", "z")
-        assert "nothing to undo" in d.lines[-1]
+        assert "nothing to undo" in d.message
 
     drive(app_of(every_verdict(), disk=disk), scenario, size=(120, 40))
     line = f'    "{PLANTED.text}",\n'.encode()
     assert disk.saved == [every_verdict().data.replace(line, b""), every_verdict().data]
 
 
-@pytest.mark.integration
 def test_revert_warns_about_removing_protection() -> None:
     begin, end = (every_verdict().data.index(marker) for marker in (b"  hashes = [", b"  ]\n"))
     data = every_verdict().data[:begin] + every_verdict().data[end + len(b"  ]\n") :]
@@ -173,7 +170,7 @@ def test_externally_modified_file_is_not_reverted() -> None:
         await d.settle()
         await d.press("z")
         assert d.shows(ReviewScreen)
-        assert "cannot undo the last write" in d.lines[-1]
+        assert "cannot undo the last write" in d.message
 
     drive(app_of(every_verdict(), disk=disk), scenario)
     assert len(disk.saved) == 1

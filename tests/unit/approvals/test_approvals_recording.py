@@ -14,7 +14,7 @@ from servers.terraform import require_terraform
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.approvals.record import append_approval
+from lockwarden.core.approvals.record import append_approval, append_approvals
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, FileChangedError, OwnFileEditError, SaveError
 from lockwarden.core.values.hashes import Hash
@@ -80,6 +80,7 @@ def test_multiple_hashes_are_written_one_per_line() -> None:
 
 
 @pytest.mark.parametrize("hashes", [{H1}, {H1, ZH}])
+@pytest.mark.integration
 def test_output_matches_terraform_fmt(hashes: set[Hash]) -> None:
     data = append_approval(NO_APPROVALS, replace(APPROVAL, hashes=frozenset(hashes), reason='"${x}"\nthen %{y}'))
     result = subprocess.run([require_terraform(), "fmt", "-"], input=data, capture_output=True, timeout=60)
@@ -176,3 +177,22 @@ class TestUnsafePaths:
         with pytest.raises(SaveError, match="cannot create"):
             save_approvals(locate_approvals(lock_file, root=None), b"# x\n", before=NO_APPROVALS)
         assert (lock_file.parent / ".lockwarden").read_bytes() == b"mine"
+
+
+def test_several_records_are_appended_in_order() -> None:
+    second = replace(APPROVAL, reason="patched")
+    data = append_approvals(read_approvals(BLOCK.encode(), path="p"), [APPROVAL, second])
+    assert data.decode() == "\n".join([BLOCK, BLOCK, BLOCK.replace(APPROVAL.reason, "patched")])
+
+
+@pytest.mark.parametrize("line_end", ["\n", "\r\n"])
+@pytest.mark.parametrize("first", ["", BLOCK + "\n"])
+def test_record_goes_before_the_next_provider_and_its_comment(first: str, line_end: str) -> None:
+    following = "# Ticket 7\n" + BLOCK.replace("widget", "zephyr")
+    before = read_approvals((first + following).replace("\n", line_end).encode(), path=APPROVALS_FILE)
+    assert append_approval(before, APPROVAL).decode() == f"{first}{BLOCK}\n{following}".replace("\n", line_end)
+
+
+def test_record_goes_last_if_its_place_is_inside_a_comment() -> None:
+    text = "/*\n*/ " + BLOCK.replace("widget", "zephyr")
+    assert append_approval(read_approvals(text.encode(), path=APPROVALS_FILE), APPROVAL).decode() == f"{text}\n{BLOCK}"

@@ -105,7 +105,7 @@ def test_missing_or_looping_root_is_unreadable(tmp_path: Path) -> None:
     assert get_error_code(tmp_path / "loop") == "unreadable"
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
+@pytest.mark.usefixtures("file_permissions")
 @pytest.mark.parametrize("name", ["LICENSE.txt", "docs"])
 def test_permission_denied_is_reported_as_unreadable(name: str, package: Path) -> None:
     (package / "docs").mkdir()

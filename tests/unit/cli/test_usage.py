@@ -77,6 +77,14 @@ def test_main_help_is_short_and_starts_with_check(tmp_path: Path) -> None:
         ("keys -json", "--format json"),
         ("--json", "lockwarden check --format json"),
         ("-version", "lockwarden --version"),
+        ("approve", "C"),
+        ("trust", "lockwarden init --write"),
+        ("show", "lockwarden check -v"),
+        ("check --mirror=providers", "--source providers"),
+        ("fill-mirror --mirror providers", "--output"),
+        ("check --lockfile a.hcl", "lockwarden check envs/dev"),
+        ("--staged", "lockwarden check --affected-only"),
+        ("demo -v check", "lockwarden demo check -v"),
         ("audit", "lockwarden check"),
         ("diff", "lockwarden check --base HEAD"),
         ("help chekc", "lockwarden check"),
@@ -140,9 +148,37 @@ def test_missing_repository_is_reported_once(output_format: str, tmp_path: Path)
     assert bool(stderr) is (output_format != "text")
 
 
+@pytest.mark.parametrize("command", ["", "check", "check -r", "lock", "list", "keys", "fill-mirror --output mirror"])
+def test_empty_directory_is_reported_once(command: str, tmp_path: Path) -> None:
+    code, stdout, stderr = run(command, tmp_path)
+    assert (code, stdout) == (2, "")
+    assert stderr.count(ProblemCode.LOCK_FILE_UNREADABLE) == 1
+    assert "`lockwarden demo`" in stderr
+
+
+def test_missing_lock_file_stays_in_the_other_reports(tmp_path: Path) -> None:
+    (tmp_path / "a").mkdir()
+    (tmp_path / "a/.terraform.lock.hcl").touch()
+    assert "Failed" in run("check --offline missing a", tmp_path)[1]
+    assert ProblemCode.LOCK_FILE_UNREADABLE in run("check missing --format json --report text:out", tmp_path)[1]
+    assert ProblemCode.LOCK_FILE_UNREADABLE in (tmp_path / "out").read_text()
+
+
+def test_mirror_with_the_wrong_layout_shows_the_expected_one(tmp_path: Path) -> None:
+    address, package = "example.test/acme/one", "terraform-provider-one_1.0.0_{}.zip"
+    entry = f'provider "{address}" {{\n  version = "1.0.0"\n  hashes = ["zh:{"0" * 64}"]\n}}\n'
+    (tmp_path / ".terraform.lock.hcl").write_text(entry)
+    (tmp_path / "mirror").mkdir()
+    (tmp_path / "mirror" / package.format("linux_amd64")).touch()
+    assert f"{address}/{package.format('OS_ARCH')}" in run("check --offline --source mirror", tmp_path)[1]
+
+
 def test_piped_demo_is_a_short_summary(tmp_path: Path) -> None:
     code, stdout, _ = run("demo", tmp_path)
     assert code == 1
-    assert len(stdout.splitlines()) <= 85
+    assert len(stdout.splitlines()) <= 105
+    rows = [line.split() for line in stdout.splitlines()]
+    assert sum(row[3:7] == ["Signed", "by", "Listed", "Verified"] for row in rows) == 1
+    assert any(row[:2] == ["disowned", "unknown"] for row in rows)
     assert "error[disowned]" in stdout
     assert "warning[unchecked]" in stdout

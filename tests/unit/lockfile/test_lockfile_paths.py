@@ -89,7 +89,7 @@ def test_invalid_path_is_rejected() -> None:
     assert "cannot read" in str(get_read_error(Path("x" * 300)))
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
+@pytest.mark.usefixtures("file_permissions")
 def test_unreadable_file_is_rejected(tmp_path: Path) -> None:
     (tmp_path / LOCK_FILE_NAME).write_bytes(CONTENT)
     (tmp_path / LOCK_FILE_NAME).chmod(0)

@@ -197,7 +197,7 @@ def test_temporary_file_failure_preserves_original(tmp_path: Path) -> None:
     assert longest.read_bytes() == OLD
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may write everywhere")
+@pytest.mark.usefixtures("file_permissions")
 def test_read_only_directory_raises_save_error(lock: Path) -> None:
     lock.parent.chmod(0o555)
     try:

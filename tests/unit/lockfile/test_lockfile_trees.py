@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 from pathlib import Path
 
 import pytest
@@ -68,7 +67,7 @@ def test_files_record_nearest_repository(tmp_path: Path) -> None:
     assert roots == {"own/a": tmp_path / "own", "own/inner/b": tmp_path / "own" / "inner", "none": None}
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
+@pytest.mark.usefixtures("file_permissions")
 def test_unreadable_directory_does_not_stop_walk(tmp_path: Path) -> None:
     add_lock_files(tmp_path, "closed", "open")
     (tmp_path / "closed").chmod(0)

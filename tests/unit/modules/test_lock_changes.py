@@ -15,6 +15,7 @@ ONE = LockedModule(source="git::https://example.test/vpc?ref=v1", revision="a" *
 TWO = replace(ONE, revision="b" * 40)
 RESPELLED = replace(TWO, source="git::https://example.test/vpc.git?ref=tags/v1")
 FILES = replace(ONE, files=(("main.tf", "c" * 64),))
+EDITED = replace(ONE, files=(("main.tf", "d" * 64),))
 KEY = (ONE.source, "")
 
 
@@ -28,7 +29,10 @@ def lock(*entries: LockedModule) -> ModuleLock:
         ([ONE], [ONE], [ONE], None),
         ([replace(ONE, by="Eve", line=9)], [ONE], [ONE], None),
         ([TWO], [ONE], [ONE], (LockChangeKind.RELOCKED, ONE, TWO)),
-        ([FILES], [ONE], [ONE], (LockChangeKind.RELOCKED, ONE, FILES)),
+        ([FILES], [ONE], [ONE], (LockChangeKind.ADDED, None, FILES)),
+        ([ONE], [FILES], [FILES], (LockChangeKind.RELOCKED, FILES, ONE)),
+        ([FILES], [TWO], [TWO], (LockChangeKind.RELOCKED, TWO, FILES)),
+        ([EDITED], [FILES], [FILES], (LockChangeKind.RELOCKED, FILES, EDITED)),
         ([TWO], [], [], (LockChangeKind.ADDED, None, TWO)),
         ([], [ONE], [ONE], (LockChangeKind.REMOVED, ONE, None)),
         ([ONE], [TWO], [ONE], None),  # only the base branch changed
@@ -67,6 +71,13 @@ def test_respelled_source_with_new_revision_is_relocked() -> None:
     same = replace(RESPELLED, revision=ONE.revision)
     (change,) = diff_module_locks(lock(ONE, same), tip=lock(ONE), ancestors=[lock(ONE)]).values()
     assert (change.kind, change.before, change.is_respelled) == (LockChangeKind.ADDED, None, False)
+
+
+@table(("entry", "kind"), [(ONE, LockChangeKind.ADDED), (EDITED, LockChangeKind.RELOCKED)])
+def test_respelled_source_may_omit_files_but_not_change_them(entry: LockedModule, kind: LockChangeKind) -> None:
+    current = lock(FILES, replace(entry, source=RESPELLED.source))
+    (change,) = diff_module_locks(current, tip=lock(FILES), ancestors=[lock(FILES)]).values()
+    assert change.kind is kind
 
 
 def test_difference_describes_changed_field() -> None:

@@ -322,7 +322,8 @@ class TestNoValidSignature:
         assert problem.code == "pinned-key-missing"
         assert FINGERPRINT in problem.message
         assert ".lockwarden.hcl line 1" in problem.message
-        assert {verdict(hash_, release) for hash_ in LOCKED[:2]} == {Verdict.UNEXPLAINED}
+        assert {verdict(hash_, release) for hash_ in LOCKED[:2]} == {Verdict.UNCHECKED}
+        assert verdict(zh("planted"), release) is Verdict.UNEXPLAINED
         assert not apply_policy(PINNED, release).alarmed
 
     def test_bad_signature_by_other_key_reports_missing_pin(self) -> None:

@@ -226,7 +226,7 @@ class TestInvalidPolicyFile:
         with pytest.raises(PolicyError, match="symlink"):
             find(root, option=str(tmp_path / "circle"))
 
-    @pytest.mark.skipif(os.geteuid() == 0, reason="the superuser may read everything")
+    @pytest.mark.usefixtures("file_permissions")
     def test_unreadable_policy_is_an_error(self, root: Path) -> None:
         write_policy(root).chmod(0)
         with pytest.raises(PolicyError, match="Permission denied"):

@@ -158,6 +158,7 @@ LONG = tuple(
 
 @pytest.mark.parametrize("patterns", [ACME, LONG], ids=["short", "long"])
 @pytest.mark.parametrize("owner", ["", "Acme ${x} %{y}"])
+@pytest.mark.integration
 def test_added_blocks_match_terraform_fmt(owner: str, patterns: tuple[ProviderPattern, ...]) -> None:
     first = read(with_signing_key(NO_POLICY, FINGERPRINT, owner, patterns))
     data = with_mirror(first, "https://m.example.test/", True, patterns)

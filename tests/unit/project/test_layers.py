@@ -41,7 +41,6 @@ def find_violations(graph: ImportGraph, container: str, layers: Layers) -> set[t
     return {(dependency.importer, dependency.imported) for dependency in violations}
 
 
-@pytest.mark.integration_after(1)
 @pytest.mark.parametrize("name", ["top-level", "core", "sources", "tui"])
 def test_reversed_import_breaks_the_contract(graph: ImportGraph, name: str) -> None:
     container, layers = read_contract(name)

@@ -14,7 +14,7 @@ from packaging.requirements import Requirement
 ROOT = Path(__file__).parents[3]
 PINNED = re.compile(r"[a-z0-9]([a-z0-9._-]*[a-z0-9])?(\[[a-z0-9,_-]+\])?==\S+( ; [^\\]+)?")
 HASHES = re.compile(r"( \\\n    --hash=sha256:[0-9a-f]{64})+\Z")
-INSTALLATION = re.compile(r"(?:pip|\{pip\[@\]\}\") install\b((?:[^\n\\]|\\\n)*)")
+INSTALLATION = re.compile(r"(?:pip\"?|\{pip\[@\]\}\") install\b((?:[^\n\\]|\\\n)*)")
 BY_NAME = re.compile(r"""(?:\b(?:pipx?|tool|pip3) install|uvx)(?: --?[\w-]+)* ["'“]?lockwarden\b(?!\.whl)""")
 PARTS = ("cli", "core", "demo", "src", "tui", "scripts")
 AUDIT_HOOK = """

@@ -23,12 +23,17 @@ from lockwarden.core.review.mirrors.comparison import (
     find_mismatching_providers,
     find_unsettled_platforms,
 )
+from lockwarden.core.review.mirrors.saving import OriginCheck, is_fully_saved, save_mirror, select_saved_providers
+from lockwarden.core.review.replacements.model import LockRecord, ReleaseEvidence
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
+from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
+from lockwarden.core.values.versions import Version
 
 LINUX, MAC = "linux_amd64", "darwin_arm64"
 ADDRESS = "registry.opentofu.org/acme/widget"
@@ -156,10 +161,17 @@ def record_rebuilt_package():
     return record_mismatches(review, compare_mirror(review)[:1], reason="patched", by="Ann", at=NOW, until=None)
 
 
-def test_one_approved_hash_of_two_does_not_approve_a_package() -> None:
-    context = build_context(approvals=read_approvals(record_rebuilt_package(), path="approvals"), today=NOW.date())
+@pytest.mark.parametrize(("kind", "is_approved"), [(SourceKind.NETWORK_MIRROR, True), (SourceKind.OCI_MIRROR, False)])
+def test_approved_files_in_another_zip_need_a_new_approval_only_for_oci(kind: SourceKind, is_approved: bool) -> None:
     repacked = change_package(REBUILT, zh=WIDGET.zh(LINUX, build="repacked"))
-    assert not compare_mirror(build_review(DOWNLOADED, repacked, context=context))[0].approved
+    repacked = replace(repacked, source=replace(MIRROR, kind=kind))
+    package = compare_mirror(build_review(absent(DIRECT), repacked, context=approve_rebuilt_package()))[0]
+    assert (package.status, package.approved) == (MirrorStatus.MIRROR_ONLY, is_approved)
+
+
+def test_approved_archive_needs_a_record_for_the_h1_that_gets_locked() -> None:
+    context = approve_rebuilt_package(hashes=frozenset({REBUILT.packages[0].zh}))
+    assert compare_mirror(build_review(DOWNLOADED, REBUILT, context=context))[0].needs_record
 
 
 def test_mismatch_record_names_no_signer() -> None:
@@ -231,3 +243,123 @@ def test_approval_of_a_second_build_ends_the_doubt() -> None:
 def test_identical_package_can_be_approved_but_needs_no_decision() -> None:
     identical, missing = compare_mirror(build_review(CHECKSUMS, FAITHFUL))
     assert (identical.can_be_approved, identical.needs_decision, missing.can_be_approved) == (True, False, False)
+
+
+def approve_rebuilt_package(days_ago: int = 0, **fields: object) -> ReviewContext:
+    approvals = read_approvals(record_rebuilt_package(), path="approvals")
+    approvals = replace(approvals, records=(replace(approvals.records[0], **fields),))
+    return build_context(approvals=approvals, today=NOW.date() + timedelta(days_ago))
+
+
+@pytest.mark.parametrize("days_ago", [0, 400])
+@pytest.mark.parametrize(("build", "doubted"), [("again", {LINUX}), ("rebuilt", set())])
+def test_approved_build_of_a_root_that_is_not_open_is_evidence(build: str, doubted: set[str], days_ago: int) -> None:
+    hashes = frozenset({*signed(WIDGET), WIDGET.h1(LINUX, build="rebuilt")})
+    record = LockRecord(hashes=hashes, paths=("dev",), rules=approve_rebuilt_package(days_ago))
+    evidence = {WIDGET.address: ReleaseEvidence(records=(record,), cached=())}
+    assert list_doubted(replace(review_own_builds(build=build), evidence=evidence)) == doubted
+
+
+@pytest.mark.parametrize(
+    ("fields", "doubted"),
+    [
+        ({}, {LINUX}),
+        ({"version": Version(0, 9, 0)}, set()),
+        ({"platform": None}, set()),
+        ({"hashes": frozenset({WIDGET.h1(LINUX), WIDGET.zh(LINUX, build="zipped")})}, set()),
+        ({"hashes": frozenset({WIDGET.h1(LINUX, build="rebuilt"), WIDGET.h1(LINUX, build="again")})}, set()),
+    ],
+    ids=["swapped", "other version", "unknown platform", "the origin's files", "approved files in a new zip"],
+)
+def test_approval_is_evidence_before_a_root_locks_it(fields: dict, doubted: set[str]) -> None:
+    assert list_doubted(review_own_builds(build="again", context=approve_rebuilt_package(**fields))) == doubted
+
+
+def test_denied_release_needs_its_own_decision() -> None:
+    banned = load_context('deny {\n providers = ["acme/*"]\n reason = "abandoned"\n}\n')
+    for context in (banned, replace(EMPTY_CONTEXT, proposed_rules=banned.rules)):
+        reviews = [build_review(DOWNLOADED, REBUILT), build_review(DOWNLOADED, REBUILT, context=context)]
+        assert compare_mirror_for_roots(reviews)[0].needs_own_decision
+
+
+def test_unknown_signer_is_not_marked_as_denied() -> None:
+    context = load_context(f'deny {{\n signing_key = "{"AB" * 20}"\n reason = "leaked"\n}}\n')
+    assert not compare_mirror(build_review(absent(DIRECT), REBUILT, context=context))[0].denial
+
+
+@pytest.mark.parametrize(
+    ("at_origin", "on_mirror", "with_origin"),
+    [
+        (CHECKSUMS, FAITHFUL, [True]),
+        (DOWNLOADED, REBUILT, [True]),
+        (CHECKSUMS, change_package(FAITHFUL, h1_directory=None), [True]),
+        (absent(DIRECT), REBUILT, [True]),
+        (replace(absent(DIRECT), ended_at=Stage.DISCOVERY), REBUILT, [False]),
+        (silent(DIRECT, "no such host"), REBUILT, [False]),
+        (CHECKSUMS, silent(MIRROR, "403"), []),
+        (CHECKSUMS, absent(MIRROR), []),
+    ],
+)
+def test_mirror_is_saved_for_what_it_serves(at_origin, on_mirror, with_origin: list[bool]) -> None:
+    packages = compare_mirror(build_review(at_origin, on_mirror))
+    providers = select_saved_providers(packages, (), ())
+    saved = load_context(save_mirror(EMPTY_CONTEXT.policy, Path("/"), MIRROR.location, providers).decode())
+    assert [rule.with_origin for rule in saved.policy.sources] == with_origin
+    assert save_mirror(saved.policy, Path("/"), MIRROR.location, providers) == saved.policy.data
+    for context, expected in ((EMPTY_CONTEXT, False), (saved, bool(with_origin))):
+        packages = compare_mirror_for_roots([build_review(at_origin, on_mirror, context=context)])
+        assert is_fully_saved(MIRROR.location, packages, ()) is expected
+
+
+def compare_on_host(host: str, at_origin: SourceResult, on_mirror: SourceResult):
+    package, *_ = compare_mirror(build_review(at_origin, on_mirror))
+    entry = replace(package.provider.entry, address=ProviderAddress.parse(f"{host}/acme/widget"))
+    return replace(package, provider=replace(package.provider, entry=entry))
+
+
+@pytest.mark.parametrize(("host", "with_origin"), [("registry.terraform.io", False), ("private.example.test", True)])
+def test_origin_is_not_saved_if_it_would_skip_a_proxy(host: str, with_origin: bool) -> None:
+    package = compare_on_host(host, replace(CHECKSUMS, proxy="nexus.example.test"), FAITHFUL)
+    [check] = select_saved_providers([package], (), {"registry.terraform.io"}).values()
+    assert check.is_on is with_origin
+
+
+@pytest.mark.parametrize(
+    ("host", "builds", "is_selected", "expected"),
+    [
+        ("private.example.test", [FAITHFUL], False, OriginCheck.OFF_FOR_TOKEN),
+        ("private.example.test", [FAITHFUL], True, OriginCheck.ON_WITH_TOKEN),
+        ("private.example.test", [FAITHFUL, REBUILT], False, OriginCheck.ON_WITH_TOKEN),
+        ("registry.terraform.io", [FAITHFUL], False, OriginCheck.ON),
+    ],
+)
+def test_only_a_decision_makes_ci_need_a_token(host: str, builds, is_selected: bool, expected: OriginCheck) -> None:
+    packages = [compare_on_host(host, replace(DOWNLOADED, token_hosts=(host,)), build) for build in builds]
+    [check] = select_saved_providers(packages, packages if is_selected else (), ()).values()
+    assert check is expected
+    assert check.is_on is (expected is not OriginCheck.OFF_FOR_TOKEN)
+
+
+@pytest.mark.parametrize(
+    ("provider", "location", "with_origin"),
+    [(ADDRESS, "./mirror", "false"), (ADDRESS, "./other", "true"), ("acme/other", "./mirror", "true")],
+)
+def test_similar_block_does_not_prevent_saving(provider: str, location: str, with_origin: str) -> None:
+    text = f'sources {{\n providers = ["{provider}"]\n mirrors = ["{location}"]\n with_origin = {with_origin}\n}}\n'
+    packages = compare_mirror(build_review(DOWNLOADED, REBUILT))
+    providers = select_saved_providers(packages, (), ())
+    added = save_mirror(load_context(text).policy, Path("/"), "/mirror", providers).decode().removeprefix(text)
+    assert '"./mirror"' in added
+
+
+def test_lost_build_of_an_unknown_platform_puts_every_package_in_doubt() -> None:
+    context = approve_rebuilt_package(platform=None)
+    review = review_own_builds(WIDGET.h1(LINUX, build="rebuilt"), build="again", context=context)
+    assert list_doubted(review) == {LINUX, MAC}
+
+
+def test_one_failed_release_does_not_turn_off_the_origin_check() -> None:
+    host = "private.example.test"
+    origins = (silent(DIRECT, "timed out"), replace(CHECKSUMS, token_hosts=(host,)))
+    packages = [compare_on_host(host, at_origin, FAITHFUL) for at_origin in origins]
+    assert list(select_saved_providers(packages, (), ()).values()) == [OriginCheck.ON_WITH_TOKEN]

@@ -11,13 +11,16 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.policy.read import read_policy
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+)
 from lockwarden.core.review.context import EMPTY_CONTEXT
 from lockwarden.core.review.mirrors.platforms import MirrorPlatforms
 from lockwarden.core.review.mirrors.roots import lacks_requirement, select_configuration_problems
 from lockwarden.core.review.mirrors.selection import (
     FillStatus,
     compare_with_existing,
-    is_approved,
+    keeps_existing,
     list_missing_downloads,
     report_omissions,
     report_uncovered_platform,
@@ -57,6 +60,13 @@ def require(setting: str):
 def approve_rebuilt(**fields):
     record = replace(approval(OTHER.zh, OTHER.h1_directory, address=WIDGET.address), version=WIDGET.version, **fields)
     return make_review_context(approvals=[record])
+
+
+def is_approved(review, provider, facts):
+    package = DownloadedPackage(
+        address=WIDGET.address, version=WIDGET.version, source=REBUILT.source, facts=facts, is_executable=True
+    )
+    return keeps_existing(review, provider, package)
 
 
 def change_package(result, **fields):

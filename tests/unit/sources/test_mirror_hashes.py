@@ -137,7 +137,7 @@ def test_excess_hash_problems_are_summarized() -> None:
 def test_missing_hashes_are_reported_once() -> None:
     bare = [archive(key=f"os{number}_arch") for number in range(7)]
     (problem,) = find_listing_problems([archive(ZH), *bare], "m")
-    assert (problem.code, problem.severity) == ("mirror-offers-no-hash", Severity.WARNING)
+    assert (problem.code, problem.severity) == ("mirror-offers-no-hash", Severity.NOTE)
     assert "os0_arch, os1_arch, os2_arch, os3_arch, os4_arch, and 2 more" in problem.message
 
 

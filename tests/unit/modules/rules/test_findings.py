@@ -182,6 +182,7 @@ def test_removing_entry_of_existing_call_is_an_error() -> None:
         (LOCKED, LockedFilesStatus.NONE, SAME, "module-lock-added", ExitCode.OK),
         (WITH_FILES, LockedFilesStatus.MATCH, SAME, "module-lock-added", ExitCode.OK),
         (WITH_FILES, LockedFilesStatus.UNCHECKED, SAME, "module-lock-unchecked", ExitCode.INCOMPLETE),
+        (WITH_FILES, LockedFilesStatus.UNSUPPORTED, SAME, "module-lock-unchecked", ExitCode.INCOMPLETE),
         (WITH_FILES, LockedFilesStatus.MISMATCH, SAME, "module-lock-false", ExitCode.FINDINGS),
         (LOCKED, LockedFilesStatus.NONE, MOVED, "module-lock-false", ExitCode.FINDINGS),
         (replace(LOCKED, revision=""), LockedFilesStatus.NONE, SAME, "module-lock-unchecked", ExitCode.INCOMPLETE),
@@ -270,3 +271,14 @@ def test_upgrade_is_an_error_until_a_verified_change_locks_it() -> None:
     call = replace(call, lock_change=change, lock_comparison=LockComparison(entry=new))
     assert summarize(call) == ["note module-upgraded"]
     assert summarize(replace(call, locked_files=LockedFilesStatus.MISMATCH)) == ["error module-lock-false"]
+
+
+def test_change_that_adds_unverifiable_files_is_not_told_to_lock_again() -> None:
+    call = replace(
+        PLAIN,
+        lock_comparison=LockComparison(entry=LOCKED, unchecked_reason="no files"),
+        lock_change=make_change(LockChangeKind.ADDED, None, WITH_FILES),
+        resolution=SAME,
+        locked_files=LockedFilesStatus.UNSUPPORTED,
+    )
+    assert ["--lock" in finding.hint for finding in collect_module_findings(call)] == [False, False]

@@ -10,8 +10,10 @@ from msgspec.structs import replace
 
 from lockwarden.cli.commands.organisation import render_organisation_report
 from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.organisation.reports.html_page import render_organisation_html
 from lockwarden.core.organisation.reports.rows import OrganisationTables
+from lockwarden.core.values import Severity
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.problem_codes import ProblemCode
 
@@ -49,3 +51,16 @@ def test_default_registry_host_is_omitted(output_format: str) -> None:
 def test_different_or_unknown_causes_stay_separate(causes: tuple[Cause | None, ...]) -> None:
     tables = build_tables(*causes)
     assert {finding.labels for finding in tables.grouped_findings} == {("r0",), ("r1",)}
+
+
+@pytest.mark.parametrize("output_format", ["text", "markdown"])
+def test_error_names_every_failing_root(output_format: str) -> None:
+    review = review_entries([locked(LINUX_ZH)], audit(unresponsive_origin()))
+    (provider,) = review.providers
+    denial = Problem(code=ProblemCode.VERSION_DENIED, severity=Severity.ERROR, message="denied")
+    failing = replace(review, providers=(replace(provider, problems=(denial,)),))
+    files = {f"{'environments/' * 20}root{index}/lock": failing for index in range(60)}
+    tables = OrganisationTables(result=organisation(repository("shop", files)))
+    report = render_organisation_report(tables, output_format)
+    error = report.partition("version-denied")[2].partition("warning[")[0]
+    assert [path for path in files if path not in error] == []

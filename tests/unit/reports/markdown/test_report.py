@@ -159,12 +159,12 @@ def test_failed_download_is_reported() -> None:
     assert "`registry.example.test`, `darwin_arm64` package: unavailable: status 503" in render(partial_review())
 
 
-def test_approved_hash_shows_author_and_expiry() -> None:
+def test_approved_hash_shows_its_expiry() -> None:
     context = make_review_context(approvals=[approval(UNKNOWN_H1, until=date(2026, 12, 31))])
     output = render_lines(review_entries([locked(*GOOD_HASHES, UNKNOWN_H1)], audit(origin()), standards=context))
     assert output[-1].startswith("**Passed**")
     assert "1 unexplained hash accepted by approval" in output[-1]
-    assert "approved by Ada Example `<ada@example.test>` on `2026-05-20`, valid until `2026-12-31`" in "\n".join(output)
+    assert "approved until `2026-12-31`" in "\n".join(output)
 
 
 def test_warnings_come_before_notes() -> None:
@@ -202,7 +202,7 @@ def make_large_review(count: int) -> Review:
     return review_entries([locked(*(h1(f"strange {number}") for number in range(count)))], audit(origin()))
 
 
-@pytest.mark.parametrize("count", [300, pytest.param(900, marks=pytest.mark.thorough)])
+@pytest.mark.parametrize("count", [300, 900])
 def test_large_report_fits_a_comment_and_counts_omissions(count: int) -> None:
     text = markdown_report(make_run_result(make_large_review(count)))
     assert len(text.encode()) <= LIMIT < 65_536

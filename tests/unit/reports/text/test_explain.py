@@ -167,7 +167,10 @@ def test_sources_section_lists_each_result() -> None:
 def test_keys_section_shows_trust_and_signatures(policy: Policy, expected: str) -> None:
     lines = get_section(clean_review(make_review_context(policy=policy)), "Keys")
     assert lines[0].startswith("0123 4567 89AB CDEF 0123 4567 89AB CDEF 0123 4567  Example Releases")
-    assert lines[1:] == [f"  {expected}", "  SHA256SUMS from registry.example.test: good, covers 1 hash"]
+    assert lines[1:] == [
+        f"  {expected}",
+        "  SHA256SUMS from registry.example.test: good, signs 1 published hash, 1 of them locked",
+    ]
 
 
 def test_keys_section_shows_bad_signature_and_unknown_issuer() -> None:

@@ -32,7 +32,7 @@ def collect_uses(signature: DocumentSignature = SIGNATURE, *keys: KeySeen) -> tu
 
 
 def format_keys(uses, standings=None):
-    return key_report.format_keys(uses, lambda _use: standings or {})
+    return key_report.format_keys(uses, lambda _use: standings or {}, {})
 
 
 def make_signature(**changes: Any) -> DocumentSignature:
@@ -57,7 +57,7 @@ def test_output_has_fingerprint_owner_dates_and_signatures() -> None:
             "on 2026-05-01: good"
             ", key valid at signing time"
         ),
-        "    covers 2 hashes",
+        "    signs 2 published hashes",
     ]
 
 

@@ -139,11 +139,12 @@ def test_context_problems_come_first_and_are_counted() -> None:
 def test_approved_hash_is_a_note_with_author_and_expiry() -> None:
     context = make_review_context(approvals=[approval(UNKNOWN_H1)])
     result = make_run_result(review_entries([locked(*GOOD_HASHES, UNKNOWN_H1)], audit(origin()), standards=context))
-    text = render_text_report(result)
+    assert "approved until 2026-12-31" in render_text_report(result)
+    text = render_text_report(result, every_hash=True)
     assert list_labels(text.splitlines()) == ["note[unexplained]"]
     assert "1 hash accepted by an approval" in text
     assert "approved by Ada Example <ada@example.test> on 2026-05-20, valid until 2026-12-31" in text
-    assert ".lockwarden/approvals.hcl line 2" in render_text_report(result, every_hash=True)
+    assert ".lockwarden/approvals.hcl line 2" in text
 
 
 def test_approved_unsigned_hash_is_noted() -> None:
@@ -151,7 +152,7 @@ def test_approved_unsigned_hash_is_noted() -> None:
     lines = render_lines(
         review_entries([locked(*GOOD_HASHES)], audit(origin_with(LINUX, authenticated=False)), standards=context)
     )
-    assert f"note[approved]: {ADDRESS} 1.2.3: 1 hash accepted by an approval" in lines
+    assert "approved until 2026-12-31; no accepted signature" in lines[0]
 
 
 def test_expired_approval_is_noted_and_keeps_the_error() -> None:

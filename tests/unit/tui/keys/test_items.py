@@ -1,11 +1,13 @@
 """The Key tab lists each key once, and shows a rotation with the old key beside the new one."""
 
+import re
+
 import pytest
 from fakes.repositories import NEW_KEY, OLD, OTHERS, ROTATED, WIDGET, Root, audit_roots, entry, pin
 
 from lockwarden.core.review.verdicts.reasons import format_fingerprint
 from lockwarden.tui.keys.items import collect_key_items, rank_for_release
-from lockwarden.tui.keys.render import render_key_row
+from lockwarden.tui.keys.render import render_key_detail, render_key_row
 from lockwarden.tui.keys.rotation import render_rotation
 from lockwarden.tui.state.files import iter_reviews
 
@@ -66,3 +68,11 @@ def test_no_rotation_without_a_replaced_key():
     assert render(Root(entry(WIDGET), entry(OLD)), OLD_KEY) == []
     assert render(Root(entry(ROTATED), policy=pin(NEW_KEY.fingerprint)), NEW_KEY) == []
     assert render(Root(entry(ROTATED), entry(OLD)), OLD_KEY) == []
+
+
+def test_key_details_count_the_signed_hashes_that_are_locked():
+    foreign = re.sub(r"zh:\w{8}", "zh:00000000", entry(OLD))
+    for text, is_covered in ((entry(OLD), True), (foreign, False)):
+        (item,) = list_items(a=Root(text)).values()
+        (count,) = re.findall(r"(\w+) of them locked", render_key_detail(item.use, (), item.scopes, 76).plain)
+        assert count.isdigit() is is_covered

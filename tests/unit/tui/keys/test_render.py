@@ -80,7 +80,7 @@ def test_valid_key_details() -> None:
     assert "expires             2031-01-02" in text
     assert "valid now           ✓ yes" in text
     assert "✓ acme/kiln 2.2.0: good signature (SHA256SUMS from registry.opentofu.org)" in text
-    assert "signed on 2025-03-01, key valid at signing time  covers 2 hashes" in text
+    assert "signed on 2025-03-01, key valid at signing time\n  signs 2 published hashes" in text
     assert zh("a").text in text
 
 
@@ -106,7 +106,7 @@ def test_key_expired_before_signing() -> None:
     )
     text = detail_text(EXPIRED, late)
 
-    assert "signed on 2026-02-01, key not valid at signing time  covers 0 hashes" in text
+    assert "signed on 2026-02-01, key not valid at signing time\n  signs 0 published hashes" in text
     assert "valid now           ! no, expired" in text
 
 

@@ -27,7 +27,7 @@ POLICY = pin(OLD.key.fingerprint) + pin(NEW_KEY.fingerprint)
 
 
 def read_facts(view):
-    return {label: value.plain for label, value in list_facts(view.review, view.entry, view.upgrade)}
+    return {label: value.plain for label, value, _ in list_facts(view.review, view.entry, view.upgrade)}
 
 
 def read_list(view, width=78):

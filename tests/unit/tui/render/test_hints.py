@@ -82,6 +82,7 @@ CLI_ONLY_TERMS: Final = {
     "core/module_audit/fetch/git_logins.py": "--fetch-known-modules",  # only `check` has this option
     "core/review/checks/configuration_rules.py": "lockwarden fix, --prune",  # no key in the TUI prunes
     "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
+    "core/modules/rules/findings.py": "lockwarden modules",  # a maintainer runs it in another clone
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
     "core/fix/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
@@ -93,6 +94,8 @@ CLI_ONLY_TERMS: Final = {
     "core/review/skipped_entries.py": "lockwarden check",  # only the hooks print this warning
     "core/review/planner.py": "--upgrade",  # replaces a command inside a `Hint`
     "core/review/gate/platforms.py": "--drop-platform",  # interpolated into a `Hint`
+    "core/review/checks/approved_installs.py": "--base",  # interpolated into a `Hint`
+    "core/workspace/files/lock_file_reading.py": "lockwarden demo",  # the TUI cannot start the demo
     "core/review/own_builds.py": "--source, --accept-unmatched-mirror",  # interpolated into a `Hint`
     "core/review/changes/protection_rules.py": "--platform",  # interpolated into a `Hint`
 }

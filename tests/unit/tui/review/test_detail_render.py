@@ -58,9 +58,7 @@ def edge() -> ProviderReview:
     return require_review(audited()).get_provider(EDGE.address)
 
 
-@pytest.mark.parametrize(
-    "width", [16, 40, 200, *(pytest.param(width, marks=pytest.mark.thorough) for width in (24, 60, 80, 120))]
-)
+@pytest.mark.parametrize("width", [16, 40, 200, 24, 60, 80, 120])
 def test_lines_fit_width(width: int) -> None:
     for provider in require_review(audited()).providers:
         contents: list[Content] = [render_provider_detail(provider, WAITING, (FileNote.from_problem(WARNING),), width)]

@@ -48,7 +48,7 @@ FILTER: Final = {"/": "text, verdict:new"}
 TASKS: Final = (
     task("acme/ledger 1.0.3", "Not in the signed checksums"),
     task("acme/ledger 1.0.3", "Not in the signed checksums"),
-    task("Verification", back=("esc",)),
+    task("Reasons", "SHA256SUMS sha256", back=("esc",)),
     task("repeated after a temporary failure", back=("esc", "esc"), **{"/": "search for a term"}),
     task("hashes shown", "esc to clear", back=("esc",), **FILTER),
     task("hashes shown", "esc to clear", back=("esc",), **FILTER),
@@ -139,9 +139,8 @@ def run_task(window: Window, cell: str, spec: Task) -> None:
     window.wait_until_idle()
 
 
-# Both layouts use the same keys, and the per-screen tests already cover the wide one.
 @pytest.mark.parametrize(
-    "size", [(80, 24), pytest.param((120, 40), marks=pytest.mark.thorough)], ids=["80x24", "120x40"]
+    "size", [(80, 24), pytest.param((120, 40), marks=pytest.mark.integration)], ids=["80x24", "120x40"]
 )
 def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tuple[int, int], tmp_path: Path) -> None:
     home = tmp_path / "home"

@@ -1,0 +1,1 @@
+"""`lockwarden demo COMMAND`: run the real commands on sample data."""

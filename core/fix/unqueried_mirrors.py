@@ -1,0 +1,52 @@
+"""Warn if a fix locks a release that `init` must get from a mirror, although `--source` has bypassed that mirror."""
+
+from collections.abc import Iterator, Sequence
+
+from lockwarden.core.audit.configured_sources import select_serving_sources
+from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceKind
+from lockwarden.core.fix.model import EntryFix
+from lockwarden.core.fix.releases import Releases
+from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values.mirror_locations import comparable_location
+from lockwarden.core.values.remedies import FillMirror
+
+
+def check_unqueried_mirrors(fix: EntryFix, configured: Sequence[SourceSpec], releases: Releases) -> Iterator[Problem]:
+    """`configured` are the installation methods of the CLI configuration. This sends no request."""
+    address = fix.after.address
+    if not fix.is_relocked:
+        return
+
+    by_id = {ref.id: spec for ref, spec in zip(name_sources(configured), configured, strict=True)}
+    results = releases.get_audit(fix.after).source_answers
+    outcomes = {comparable_location(result.source.location): result.outcome for result in results}
+    unqueried = {}
+    # `init` tries the methods in order, as `core/coverage/chain.py` describes.
+    for id_, method in select_serving_sources(address, by_id, reader=releases.settings.reader).items():
+        outcome = outcomes.get(comparable_location(method.location))
+        if method.kind is SourceKind.DIRECT or outcome is Outcome.ANSWERED:
+            return
+        if outcome is None:
+            unqueried[id_] = method
+        # `init` skips a directory that lacks the version, but fails at a server that lacks it.
+        if method.kind.traits.is_remote:
+            break
+
+    # The message names no release, so that a report shows it once for all providers.
+    if unqueried:
+        first = next(iter(unqueried.values()))
+        yield Problem(
+            code=ProblemCode.MIRROR_NOT_QUERIED,
+            severity=Severity.WARNING,
+            message=f"`init` will fail unless {' or '.join(unqueried)} has the new version. The CLI configuration "
+            "installs from that mirror, which was not queried",
+            hint="make sure that the mirror has the release. To copy the publisher's packages, "
+            + _suggest_copying(first),
+        )
+
+
+def _suggest_copying(mirror: SourceSpec) -> str:
+    if mirror.kind is SourceKind.FILESYSTEM_MIRROR:
+        return FillMirror(mirror.location).offer()
+    return FillMirror().offer() + " and publish that directory on the mirror"

@@ -1,0 +1,99 @@
+"""Shorten the report of a passing entry to one row if approvals explain its findings. `-v` lists those findings."""
+
+from collections.abc import Iterable
+
+from lockwarden.core.approvals.model import Approval
+from lockwarden.core.reports.model.concerns import Concern
+from lockwarden.core.reports.model.findings import Finding, LocatedFinding
+from lockwarden.core.reports.model.problems import group_problems
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.text.signers import Entries
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+    find_approved_packages,
+    list_downloaded_packages,
+)
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.unapproved_builds import list_unapproved_builds
+from lockwarden.core.values import ProblemCode, Severity
+
+
+def is_settled(located: LocatedFinding, result: RunResult) -> bool:
+    """Return whether a finding only repeats what an earlier approval has accepted."""
+    finding, review, provider = located.finding, located.file.review, located.provider
+    if review is None or provider is None or provider.exit_code is not ExitCode.OK:
+        return False
+
+    # A reviewer must see what a write or a change starts to rely on.
+    edits_approvals = review.context.has_base and any(not file.commit for file in review.context.rules.approval_files)
+    if result.edits is not None or provider.changes or edits_approvals:
+        return False
+
+    is_approved_hash = finding.approval is not None and finding.severity is Severity.NOTE
+    return is_approved_hash or _is_approved_warning(finding, review, provider)
+
+
+def count_settled_warnings(result: RunResult) -> int:
+    if not any(review.context.approvals.records for review in result.reviews):
+        return 0
+    count = 0
+    for problem, findings in group_problems(result.files, folds=True).items():
+        counted = [located for located in findings if located.finding.ignored_by is None]
+        if problem.severity is Severity.WARNING and counted:
+            count += all(is_settled(located, result) for located in counted)
+    return count
+
+
+def are_all_approved(concerns: Iterable[Concern], entries: Entries) -> bool:
+    return all(_is_approved_warning(concern, review, provider) for concern in concerns for review, provider in entries)
+
+
+def describe_approvals(entries: Entries) -> str:
+    """Return text such as "approved until 2027-01-31 on mirror.example", or nothing if an entry does not pass."""
+    approvals: list[Approval] = []
+    mirrors: set[str] = set()
+    for review, provider in entries:
+        if provider.exit_code is not ExitCode.OK:
+            return ""
+        approvals += (row.approval for row in provider.rows if row.approval is not None)
+        for package, approval in _find_approved_packages(review, provider).items():
+            if package.source.kind.traits.is_mirror:
+                approvals.append(approval)
+                mirrors.add(package.source.name)
+    if not approvals:
+        return ""
+
+    text = f"approved until {min(approval.expires_on for approval in approvals)}"
+    if any(_locks_unapproved_build(review, provider) for review, provider in entries):
+        text = f"partly {text}"
+    if mirrors:
+        text += f" on {' and '.join(sorted(mirrors))}"
+    return text
+
+
+def _locks_unapproved_build(review: Review, provider: ProviderReview) -> bool:
+    """A mirror alone confirms an in-house package, so such a package passes without an approval."""
+    if provider.audit is None:
+        return False
+    builds = list_unapproved_builds(provider.audit, review.context)
+    return any(build.facts.hashes & provider.entry.hash_set for build in builds)
+
+
+def _is_approved_warning(warning: Finding | Concern, review: Review, provider: ProviderReview) -> bool:
+    # Only an approved mismatch has no remedy. That of a trusted mirror has one.
+    if warning.code is ProblemCode.OTHER_BYTES:
+        return not warning.hint
+    if warning.code is not ProblemCode.NOT_AT_ORIGIN or provider.audit is None:
+        return False
+
+    # Whoever approved every package of an in-house provider knows that the registry lacks it.
+    approved = _find_approved_packages(review, provider)
+    return bool(approved) and all(package in approved for package in list_downloaded_packages(provider.audit))
+
+
+def _find_approved_packages(review: Review, provider: ProviderReview) -> dict[DownloadedPackage, Approval]:
+    if provider.audit is None:
+        return {}
+    return find_approved_packages(provider.audit, review.context.approvals, review.context.today)

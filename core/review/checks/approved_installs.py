@@ -1,0 +1,124 @@
+"""Check that a root which uses approved builds can still install what the mirror serves.
+
+These rules do not depend on this machine's platform or installation methods.
+CI may know the mirror only from the policy.
+"""
+
+from collections.abc import Collection, Iterator, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.approved_packages import (
+    DownloadedPackage,
+    list_downloaded_packages,
+)
+from lockwarden.core.review.approved_platforms import (
+    find_expected_builds,
+    find_locked_builds,
+    iter_replaced_versions,
+)
+from lockwarden.core.review.changes.model import BaseSide
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.locked_platforms import format_platforms
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.values import Platform, ProblemCode, Severity
+from lockwarden.core.values.hints import suggest_fix
+from lockwarden.core.values.remedies import ReviewMismatch
+from lockwarden.core.values.shell_words import quote_word
+
+LEAVE_APPROVED_BUILD: Final = (
+    "first remove the approved hash from the old version's entry, and merge that as a change of its own"
+)
+_PURPOSE: Final = "lock the mirror's approved package"
+
+
+def check_approved_installs(
+    entry: LockedProvider, evidence: Evidence, approved: Collection[DownloadedPackage], context: ReviewContext
+) -> Iterator[Problem]:
+    if not context.approvals.records:
+        return
+    downloaded = list_downloaded_packages(evidence.before_policy)
+    mirrored = [package for package in downloaded if package.source.kind.traits.is_mirror]
+    # With several mirrors, the root is taken to use the one whose package it locks.
+    accepted = {package.platform for package in mirrored if package.facts.hashes & entry.hash_set}
+    rejected = [package for package in mirrored if package.platform not in accepted]
+
+    # 1. The mirror serves another package in place of the approved and locked one.
+    locked = find_locked_builds(entry, context.approvals).platforms
+    for package in _select_one_per_platform(rejected, locked):
+        if package in approved:
+            yield _report(package, "a newly approved build, which is not locked", suggest_fix(_PURPOSE))
+        elif not _is_judged_by_origin(package, evidence):
+            review = ReviewMismatch(package.source.id, package.platform).offer()
+            yield _report(package, "another package than the approved one that is locked", review)
+
+    for side, old in iter_replaced_versions(entry, context):
+        lost = find_locked_builds(old, context.approvals).platforms - locked - accepted
+
+        # 2. A bot locks only the publisher's hashes, although the team has approved its own build of the new version.
+        expected = lost & find_expected_builds(entry, [old], context).platforms
+        successors = _select_one_per_platform([package for package in rejected if package in approved], expected)
+        for package in successors:
+            problem = _report(package, "an approved build, which is not locked", _suggest_following(side))
+            if context.change.view_only:
+                problem = replace(problem, severity=Severity.WARNING, is_relaxed=True)
+            yield problem
+
+        # 3. Without an approved successor, the team may have dropped the platform on purpose.
+        yield from _warn_about_dropped_builds(lost - {package.platform for package in successors}, old, evidence)
+
+
+def _select_one_per_platform(
+    packages: Sequence[DownloadedPackage], platforms: Collection[Platform]
+) -> list[DownloadedPackage]:
+    first: dict[Platform, DownloadedPackage] = {}
+    for package in packages:
+        if package.platform in platforms:
+            first.setdefault(package.platform, package)
+    return list(first.values())
+
+
+def _is_judged_by_origin(package: DownloadedPackage, evidence: Evidence) -> bool:
+    """Return whether the package is either the publisher's, or already reported as `other-bytes`."""
+    checksums = evidence.zh_list
+    is_compared_as_archive = package.facts.zh is not None and checksums is not None and checksums.complete
+    return is_compared_as_archive or package.platform in evidence.origin_h1s
+
+
+def _suggest_following(side: BaseSide) -> str:
+    # Once the new version is committed, only the base shows `fix` that the root uses approved builds.
+    arguments = ""
+    if side.commit and side.name != "HEAD":
+        revision = side.commit
+        if side.ref.endswith(side.name):
+            revision = side.name
+        arguments = f"--base {quote_word(revision)}"
+    return suggest_fix(_PURPOSE, arguments) + ". To go back to the publisher's build, " + LEAVE_APPROVED_BUILD
+
+
+def _report(package: DownloadedPackage, served: str, hint: str) -> Problem:
+    return Problem(
+        code=ProblemCode.INSTALL_FAILS,
+        severity=Severity.ERROR,
+        message=f"unusable on {package.platform}: {package.source.name} serves {served}",
+        hint=hint,
+        source=package.source.id,
+        subject=str(package.platform),
+    )
+
+
+def _warn_about_dropped_builds(lost: frozenset[Platform], old: LockedProvider, evidence: Evidence) -> Iterator[Problem]:
+    origin = evidence.origin
+    if origin is None or not origin.platforms:
+        return
+    if unpublished := lost - origin.platforms:
+        yield Problem(
+            code=ProblemCode.CHANGE_PROTECTION_REMOVED,
+            severity=Severity.WARNING,
+            message=f"`init` may fail on {format_platforms(unpublished)}. Version {old.version} had an approved "
+            "build for it, and the new version has none",
+            hint="unless this is intended, put your build of the new version on the mirror, and approve it in the TUI",
+        )

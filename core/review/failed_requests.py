@@ -1,0 +1,227 @@
+"""Tell an outage from a lasting condition, for commands that save what an audit has found.
+
+In an outage, a later run gives a better file, so the command must not write. Waiting does not end a lasting condition,
+so the command names it and writes. The audit's exit code cannot decide this: it is 3 for both, and a finding hides it.
+"""
+
+from collections.abc import Collection, Iterator
+from typing import Final, NamedTuple
+
+from lockwarden.core.evidence.causes import GONE_STATUSES, Cause
+from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.review.server_health import has_unreadable_checksums, identify_server, summarize_servers
+from lockwarden.core.values import ProblemCode, ProviderAddress
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
+from lockwarden.core.values.errors import Stage
+
+_NOT_COMPLETED: Final = frozenset(
+    {
+        ProblemCode.AUDIT_OUT_OF_TIME,
+        ProblemCode.INCOMPLETE,
+        ProblemCode.OFFLINE,
+        ProblemCode.PROXY_REFUSED,
+        ProblemCode.SIGNATURE_NOT_CHECKED,
+    }
+)
+"""These say nothing about the server's files."""
+_WEBSITE_CODES: Final = frozenset(
+    {ProblemCode.ANSWER_MALFORMED, ProblemCode.CONTENT_TYPE, ProblemCode.REDIRECT_REFUSED}
+)
+_FILE_STAGES: Final = frozenset({Stage.SUMS, Stage.SIGNATURE, Stage.PACKAGE})
+
+
+class FailedRequest(NamedTuple):
+    cause: Cause
+    message: str
+    """Names the release, the source and the failure."""
+    hint: str
+
+
+class FailedRequests(NamedTuple):
+    """Each cause is listed once, with the first release that it affects."""
+
+    outages: tuple[FailedRequest, ...]
+    lasting: tuple[FailedRequest, ...]
+
+
+def classify_failed_requests(
+    audits: Collection[Audit], *, earlier: Collection[Audit] = (), pinned: Collection[ProviderAddress] = ()
+) -> FailedRequests:
+    """Sort the failed requests of a whole run.
+
+    `earlier` are the audits in the file that would be replaced. `pinned` providers have a key, so they had a registry.
+    "Not found" and an unreadable file are responses that the audit reports. They are listed only as part of an outage.
+    """
+    rules = _OutageRules(audits, earlier, pinned)
+    outages: dict[Cause, FailedRequest] = {}
+    lasting: dict[Cause, FailedRequest] = {}
+    for audit in audits:
+        for result in audit.source_answers:
+            for request in _iter_failed_requests(audit, result):
+                if rules.is_lasting(request.cause, audit, result):
+                    lasting.setdefault(request.cause, request)
+                else:
+                    outages.setdefault(request.cause, request)
+            response = _find_useless_response(audit, result)
+            if response is not None and rules.is_disguised_outage(response.cause, audit, result):
+                outages.setdefault(response.cause, response)
+    return FailedRequests(outages=tuple(outages.values()), lasting=tuple(lasting.values()))
+
+
+def may_show_outage(audit: Audit) -> bool:
+    """Return whether there is anything to classify. If not, the caller need not load the earlier audits."""
+    return any(
+        any(_iter_failed_requests(audit, result)) or _find_useless_response(audit, result)
+        for result in audit.source_answers
+    )
+
+
+class _OutageRules:
+    def __init__(
+        self, audits: Collection[Audit], earlier: Collection[Audit], pinned: Collection[ProviderAddress]
+    ) -> None:
+        self._now = summarize_servers(audits)
+        self._before = summarize_servers(earlier)
+        self._pinned = pinned
+        self._served = {release for server in self._now.values() for release in server.served}
+        # Several roots can lock the same release, so count each package once.
+        self._failed_packages = {
+            (audit.address, audit.version, result.source.id, package.platform)
+            for audit in audits
+            for result in audit.source_answers
+            for package in result.packages
+            if package.outcome is Outcome.NO_ANSWER
+        }
+
+    def is_lasting(self, cause: Cause, audit: Audit, result: SourceResult) -> bool:
+        name = identify_server(audit, result)
+
+        # 1. An in-house provider needs no registry. But a host that has been a registry is down.
+        if result.source.is_origin and _find_discovery_failure(audit) is not None:
+            if self._before[name].passed_discovery or audit.address in self._pinned:
+                return False
+            return bool(self._before[name].queried) or has_no_registry_host(audit)
+
+        # 2. The server is down or busy, or was not reached.
+        if cause.is_temporary or cause.code in _NOT_COMPLETED:
+            return False
+
+        # 3. The metadata is intact, and only one package failed or one release's packages were deleted.
+        is_deleted = cause.status in GONE_STATUSES and len(self._now[name].queried) == 1
+        if cause.stage is Stage.PACKAGE and (is_deleted or len(self._failed_packages) == 1):
+            return True
+
+        return self._is_isolated(cause, name)
+
+    def is_disguised_outage(self, cause: Cause, audit: Audit, result: SourceResult) -> bool:
+        """A server that is down may respond to everything with HTTP 404 or a maintenance page."""
+        name = identify_server(audit, result)
+        if result.outcome is not Outcome.NOT_THERE:
+            return not self._is_isolated(cause, name)
+        now, before = self._now[name], self._before[name]
+
+        # 1. The server knows other providers, or other versions of this one.
+        if now.listed:
+            return False
+
+        # 2. No source has anything.
+        if not any(server.listed for server in self._now.values()):
+            return True
+
+        # 3. The server has lost a provider that it had.
+        if audit.address in before.providers:
+            return audit.address in before.listed
+        if result.source.is_origin and audit.address in self._pinned:
+            return True
+
+        # 4. One provider may have been withdrawn. A mirror or a private registry may lack all that others supply.
+        is_expected_there = name in DEFAULT_REGISTRIES or not _is_supplied(audit)
+        return is_expected_there and len(now.providers - before.providers) > 1
+
+    def _is_isolated(self, cause: Cause, name: str) -> bool:
+        """If all files are refused, missing or invalid, suspect an expired token, a firewall or maintenance."""
+        now, before = self._now[name], self._before[name]
+        if now.served:
+            return True
+
+        # The server failed last time too, so the other sources' evidence can be renewed at no loss.
+        if before.queried and not before.served:
+            return bool(self._served)
+
+        # One broken release must not hold back the others, even if no other release is locked from its server.
+        has_other_releases = bool(self._served - now.queried)
+        return cause.stage in _FILE_STAGES and len(now.queried) == 1 and has_other_releases
+
+
+def has_no_registry_host(audit: Audit) -> bool:
+    """Return whether a mirror supplied the provider, and the host in its address seems not to be a registry."""
+    cause = _find_discovery_failure(audit)
+    if cause is None:
+        return False
+
+    # 1. These also hit a real registry. Only a made-up name tells the two apart.
+    if cause.is_resolver_failure or cause.code is ProblemCode.CONNECTION_REFUSED:
+        return is_placeholder_host(audit.address.hostname.ascii)
+
+    # 2. The host does not exist. An HTTP proxy reports that by refusing the connection.
+    if cause.code in {ProblemCode.DNS_FAILURE, ProblemCode.PROXY_REFUSED}:
+        return True
+
+    # 3. The host is a website. If the user has a token for the host, a refusal has another code.
+    return cause.code is ProblemCode.CREDENTIALS_REQUIRED or cause.code in _WEBSITE_CODES
+
+
+def _find_discovery_failure(audit: Audit) -> Cause | None:
+    """Return why service discovery failed, if the host is private and a mirror supplied the provider."""
+    origin = audit.origin
+    if origin is None or origin.cause is None or origin.cause.stage is not Stage.DISCOVERY:
+        return None
+    if audit.address.hostname.ascii in DEFAULT_REGISTRIES or not _is_supplied(audit):
+        return None
+    return origin.cause
+
+
+def _is_supplied(audit: Audit) -> bool:
+    return any(result.outcome is Outcome.ANSWERED for result in audit.source_answers)
+
+
+def _name_subject(audit: Audit, result: SourceResult) -> str:
+    release = f"{audit.address.namespace}/{audit.address.type} {audit.version}"
+    return f"{release} on {result.describe_source(audit.address)}"
+
+
+def _find_useless_response(audit: Audit, result: SourceResult) -> FailedRequest | None:
+    """Return a server's response that has none of the requested content, although the request did not fail."""
+    if not result.source.kind.traits.is_remote:
+        return None
+    messages = {problem.code: problem.message for problem in result.problems}
+    if result.outcome is Outcome.NOT_THERE:
+        stage, detail = result.ended_at, result.detail
+    elif has_unreadable_checksums(result):
+        stage, detail = Stage.SUMS, "neither SHA256SUMS nor its signature is readable"
+    elif ProblemCode.PACKAGE_NOT_AN_ARCHIVE in messages:
+        stage, detail = Stage.PACKAGE, messages[ProblemCode.PACKAGE_NOT_AN_ARCHIVE]
+    elif ProblemCode.PLATFORM_MISSING in messages:
+        stage, detail = Stage.PACKAGE, messages[ProblemCode.PLATFORM_MISSING]
+    else:
+        return None
+    cause = Cause(code=ProblemCode.SOURCE_FAILED, host=identify_server(audit, result), stage=stage)
+    hint = "check whether the server is down for maintenance, because it served no locked release"
+    return FailedRequest(cause, f"{_name_subject(audit, result)}: {detail}", hint)
+
+
+def _iter_failed_requests(audit: Audit, result: SourceResult) -> Iterator[FailedRequest]:
+    subject = _name_subject(audit, result)
+    if result.cause is not None:
+        yield FailedRequest(result.cause, f"{subject}: {result.detail}", result.hint)
+    for package in result.packages:
+        if package.cause is not None and package.outcome is not Outcome.NOT_THERE:
+            yield FailedRequest(package.cause, f"{subject} ({package.platform}): {package.detail}", package.hint)
+    for problem in result.problems:
+        if problem.cause is not None:
+            yield FailedRequest(problem.cause, f"{subject}: {problem.message}", problem.hint)
+    for cause, message in result.signature_failures:
+        yield FailedRequest(cause, f"{subject} (signatures): {message}", hint="")
+    date = audit.registry_date
+    if result.source.is_origin and date is not None and date.cause is not None:
+        yield FailedRequest(date.cause, f"{subject} (release date): {date.error}", hint="")

@@ -1,0 +1,126 @@
+"""Decide for which providers a reviewed mirror is saved in the policy."""
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from enum import Enum, auto
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.source_answers import Outcome, SourceResult
+from lockwarden.core.policy.edit import with_sources
+from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
+from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.errors import Stage
+from lockwarden.core.values.provider_patterns import ProviderPattern
+
+
+class OriginCheck(Enum):
+    """Whether a provider is saved with `with_origin`, or else why not."""
+
+    ON = auto()
+    ON_WITH_TOKEN = auto()
+    OFF_FOR_TOKEN = auto()
+    OFF_FOR_PROXY = auto()
+    OFF_WITHOUT_REGISTRY = auto()
+
+    @property
+    def is_on(self) -> bool:
+        return self in {OriginCheck.ON, OriginCheck.ON_WITH_TOKEN}
+
+
+def select_saved_providers(
+    packages: Iterable[MirrorPackage], selected: Iterable[MirrorPackage], proxied_hosts: Collection[str]
+) -> dict[ProviderAddress, OriginCheck]:
+    """Return every provider that the mirror serves. A refused one is what `check` most needs to compare again.
+
+    `proxied_hosts` are the public registries whose proxy `init` installs from.
+    """
+    served: dict[ProviderAddress, list[MirrorPackage]] = {}
+    for package in packages:
+        # A bucket may respond with 403 for a provider that it lacks. Saving that one would make every check incomplete.
+        if package.on_mirror is not None:
+            served.setdefault(package.provider.address, []).append(package)
+    approved = {package.provider.address for package in selected}
+    return {
+        address: _decide_origin_check(own, proxied_hosts, is_selected=address in approved)
+        for address, own in served.items()
+    }
+
+
+def _decide_origin_check(
+    packages: Sequence[MirrorPackage], proxied_hosts: Collection[str], *, is_selected: bool
+) -> OriginCheck:
+    host = packages[0].provider.address.hostname.ascii
+    # `with_origin` would make every check skip the proxy.
+    if host in proxied_hosts:
+        return OriginCheck.OFF_FOR_PROXY
+    origins = list(map(_get_origin, packages))
+    if not any(map(_is_from_registry, origins)):
+        return OriginCheck.OFF_WITHOUT_REGISTRY
+
+    # The public registries need no token. A token for their host name is meant for a proxy.
+    if host in DEFAULT_REGISTRIES or not any(origin.token_hosts for origin in origins):
+        return OriginCheck.ON
+    # CI may lack the token. Approving one provider must not break the check of another that needed no decision.
+    is_identical = all(package.status is MirrorStatus.IDENTICAL for package in packages)
+    if is_identical and not is_selected:
+        return OriginCheck.OFF_FOR_TOKEN
+    return OriginCheck.ON_WITH_TOKEN
+
+
+def _get_origin(package: MirrorPackage) -> SourceResult:
+    audit = package.provider.audit
+    assert audit is not None and audit.origin is not None  # noqa: S101, PT018 - a comparison queries the origin
+    return audit.origin
+
+
+def _is_from_registry(origin: SourceResult) -> bool:
+    # "Not found" is a registry's response too, unless service discovery has found no registry on the host.
+    if origin.outcome is Outcome.NOT_THERE:
+        return origin.ended_at is not Stage.DISCOVERY
+    return origin.outcome is Outcome.ANSWERED
+
+
+def save_mirror(
+    policy: Policy, directory: Path, location: str, providers: Mapping[ProviderAddress, OriginCheck]
+) -> bytes:
+    """Return the content of the policy in `directory`, with the `sources` blocks that it lacks.
+
+    Raises OwnFileEditError.
+    """
+    written = location
+    if Path(location).is_relative_to(directory):  # A relative path also works in other clones.
+        written = f"./{Path(location).relative_to(directory).as_posix()}"
+
+    # Each reason gets its own block, so that the user can change `with_origin` for just those providers.
+    unsaved: dict[OriginCheck, list[str]] = {}
+    for address, check in providers.items():
+        if not _is_saved(policy, location, address, with_origin=check.is_on):
+            unsaved.setdefault(check, []).append(str(address))
+
+    for check, addresses in unsaved.items():
+        patterns = map(ProviderPattern.parse, sorted(addresses))
+        policy = replace(policy, data=with_sources(policy, [written], patterns, with_origin=check.is_on))
+    return policy.data
+
+
+def is_fully_saved(location: str, packages: Sequence[MirrorPackage], proxied_hosts: Collection[str]) -> bool:
+    """Return whether the policies have the mirror, and saving would add nothing for any selection."""
+    checks = select_saved_providers(packages, packages, proxied_hosts)
+    for package in (package for package in packages if package.on_mirror is not None):
+        address = package.provider.address
+        for review, _ in package.uses:
+            if not _is_saved(
+                review.context.rules.editable_policy, location, address, with_origin=checks[address].is_on
+            ):
+                return False
+    return bool(checks)
+
+
+def _is_saved(policy: Policy, location: str, address: ProviderAddress, *, with_origin: bool) -> bool:
+    rules = [rule for rule in policy.sources if any(pattern.matches(address) for pattern in rule.providers)]
+    if with_origin and not any(rule.with_origin for rule in rules):
+        return False
+    return any(location in rule.mirrors for rule in rules)

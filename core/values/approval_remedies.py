@@ -1,0 +1,53 @@
+"""The remedies that lead to the TUI's mirror review. Their texts name the default keys."""
+
+from enum import Enum
+from typing import Final
+
+from lockwarden.core.values.addresses import ProviderAddress
+from lockwarden.core.values.hints import Action, Command, Hint, Remedy, quote_command
+from lockwarden.core.values.platforms import Platform
+from lockwarden.core.values.versions import Version
+
+MAY_BE_OWN_VERSION: Final = "check whether the release was withdrawn. If it is your own build, it needs an approval: "
+RENEW_HASH_HINT: Final = Hint(
+    "to renew the approval, run " + quote_command("") + ", select the hash and press `R`", Action.RENEW_HASH
+)
+
+
+class RenewApproval(Remedy, frozen=True):
+    source: str
+    platforms: frozenset[Platform]
+
+    def describe(self) -> str:
+        keys = ", select the provider and press `C`"
+        return Hint("to renew the approval, run " + quote_command("") + keys, Action.RENEW_PACKAGE)
+
+
+class Route(Enum):
+    """The keys that open the review depend on what the root locks now."""
+
+    LOCKED = "select the provider and press `C`"
+    OTHER_VERSION = "select the provider, press `u` and choose that version"
+    NO_ENTRY = "select the root and press `f`"
+    NOT_LOCKED = f"{OTHER_VERSION}. If the root does not lock the provider yet, press `f` instead"
+
+
+class ApproveVersion(Remedy, frozen=True):
+    """Approve a mirror's packages of the release that a write was refused for."""
+
+    address: ProviderAddress
+    version: Version
+    route: Route
+    lacks_mirror: bool = False
+    """Whether the run's sources do not include a mirror."""
+
+    def describe(self) -> str:
+        # `u` moves every open root that has the release, so the command must open no other.
+        command = Command("", names_each_root=True, uses_default_sources=self.lacks_mirror).offer()
+        purpose = f"to review and approve the mirror's packages of version {self.version}"
+        text = f"{purpose}, run " + command + f", {self.route.value}"
+        if self.lacks_mirror:
+            return Hint(text, Action.ADD_OWN_MIRROR, version=self.version)
+        if self.route is Route.LOCKED:
+            return Hint(text, Action.COMPARE_MIRROR)
+        return Hint(text, Action.APPROVE_VERSION, version=self.version)

@@ -1,0 +1,67 @@
+"""The report of a repository whose mirror packages are approved."""
+
+from datetime import UTC, datetime, timedelta
+
+from builders.versioned_releases import DARWIN
+from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, POLICY, PROVIDERS, Company, find_codes
+from end_to_end.fix_project import MIRROR_URL, Project, list_codes, render_rule
+
+APPROVER = "ada@example.test"
+WARNINGS = {"other-bytes", "not-at-origin"}
+
+
+def test_passing_check_has_one_row_per_release(company: Company) -> None:
+    company.adopt(*PROVIDERS, age_days=65)
+    until = datetime.now(UTC).date() + timedelta(days=300)
+    for selection in ("-r", "dev"):
+        lines = company.run_text("check", selection).out.splitlines()
+        assert len(lines) <= 24
+        assert "-v" in lines[-1]
+        for name in PROVIDERS:
+            (row,) = (line for line in lines if name in line)
+            assert f"approved until {until} on mirror.example.test" in row
+            assert "mismatch" not in row
+
+    assert set(list_codes(company.run_text("check", "-v").out)) == WARNINGS
+    assert find_codes(company.run("check"), "warning") == WARNINGS
+    sarif = company.run_text("check", "--format=sarif").out
+    assert all(code in sarif for code in WARNINGS)
+
+
+def test_change_shows_the_approvals_that_it_adds_or_starts_to_use(company: Company) -> None:
+    company.adopt(PATCHED)
+    company.publish(NEW)
+    check = ("check", "-r", "--base=HEAD")
+    assert APPROVER not in company.run_text(*check).out
+
+    company.approve(NEW)
+    assert "other-bytes" in list_codes(company.run_text(*check).out)
+    company.merge()
+    assert APPROVER in company.run_text("upgrade", "widget", "dev").out
+    assert APPROVER in company.run_text(*check).out
+
+
+def test_failing_release_is_not_called_approved(company: Company) -> None:
+    company.adopt(PATCHED)
+    company.swap(PATCHED, OLD, DARWIN)
+    output = company.run_text("check", expected=1).out
+    assert "approved until" not in output
+    assert "other-bytes" in list_codes(output)
+
+
+def test_warnings_that_no_approval_covers_stay(company: Company) -> None:
+    company.start(PATCHED, IN_HOUSE)
+    company.project.write({POLICY: render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")})
+    # Only one package of each provider is approved.
+    for name in company.names:
+        del company.mirrored[name, OLD][DARWIN]
+    company.approve(OLD)
+
+    output = company.run_text("check", "--with-origin").out
+    assert set(list_codes(output)) == WARNINGS
+    assert "package differs" in output.splitlines()[0]
+
+
+def test_other_notes_stay(project: Project) -> None:
+    project.publish("old", mirrored=["old"], mirror_lists_hashes=False)
+    assert "note[mirror-offers-no-hash]" in project.check("--with-origin", "--source", MIRROR_URL).out

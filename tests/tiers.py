@@ -1,0 +1,48 @@
+"""A pytest plugin that decides which `make` target runs each test, and makes sure that CI runs every function."""
+
+import os
+import shutil
+from pathlib import Path
+
+import pytest
+from builders.thorough import THOROUGH
+
+QUICK_TESTS = ("tests/end_to_end/smoke", "tests/snapshots", "tests/unit")
+"""The directories of `make test`."""
+_REQUIRES_TOOLS = bool(os.environ.get("LOCKWARDEN_TEST_REQUIRE_TOOLS"))
+
+
+def report_missing_tool(tool):
+    """Skip the test, or fail it in CI, where a skipped test would run nowhere."""
+    message = f"{tool} is not installed. Run `make integration-tools`"
+    if _REQUIRES_TOOLS:
+        pytest.fail(message)
+    pytest.skip(message)
+
+
+@pytest.hookimpl(tryfirst=True)  # The fixtures may need the tool too.
+def pytest_runtest_setup(item):
+    for marker in item.iter_markers("needs"):
+        for tool in marker.args:
+            is_installed = tool.exists() if isinstance(tool, Path) else shutil.which(tool)
+            if not is_installed:
+                report_missing_tool(tool)
+
+
+@pytest.hookimpl(tryfirst=True)  # `-m` must see the markers that this adds.
+def pytest_collection_modifyitems(config, items):
+    for item in items:
+        if not item.nodeid.startswith(QUICK_TESTS):
+            item.add_marker(pytest.mark.integration)
+    if THOROUGH:
+        return
+
+    deselected = [item for item in items if item.get_closest_marker("thorough")]
+    items[:] = [item for item in items if not item.get_closest_marker("thorough")]
+    if hidden := _list_functions(deselected) - _list_functions(items):
+        raise pytest.UsageError(f"every case is marked `thorough`, so CI would not run: {', '.join(sorted(hidden))}")
+    config.hook.pytest_deselected(items=deselected)
+
+
+def _list_functions(items):
+    return {item.nodeid.partition("[")[0] for item in items}

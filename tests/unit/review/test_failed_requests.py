@@ -1,0 +1,195 @@
+"""Outages and lasting conditions, and the hosts for which a starter policy can save `with_origin`."""
+
+import pytest
+from builders.audits import DARWIN, LINUX, MIRROR, ORIGIN, audit, h1, make_source_result, zh
+from msgspec.structs import replace
+
+from lockwarden.core.evidence.causes import Cause
+from lockwarden.core.evidence.source_answers import (
+    Audit,
+    Outcome,
+    PackageFacts,
+    Problem,
+    RegistryDate,
+    SourceKind,
+    SourceResult,
+)
+from lockwarden.core.review.failed_requests import classify_failed_requests, has_no_registry_host, may_show_outage
+from lockwarden.core.review.signers.origin_proposal import is_in_house_on_public_host, propose_origin_patterns
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.errors import Stage
+
+PUBLIC, PRIVATE, MADE_UP = "registry.terraform.io", "registry.corp.test", "terraform.local"
+SERVED = PackageFacts(platform=LINUX, outcome=Outcome.ANSWERED, zh=zh("linux"), h1_directory=h1("linux"))
+MIRRORED = make_source_result(MIRROR, packages=[SERVED])
+PUBLISHED = make_source_result(ORIGIN, packages=[SERVED])
+UNKNOWN = SourceResult(source=ORIGIN, outcome=Outcome.NOT_THERE, ended_at=Stage.VERSIONS)
+OUTAGE, LASTING, NO_FAILURE = (1, 0), (0, 1), (0, 0)
+
+
+def count_failures(*audits: Audit, **history) -> tuple[int, int]:
+    failures = classify_failed_requests(audits, **history)
+    return len(failures.outages), len(failures.lasting)
+
+
+def audit_on(host: str, *results: SourceResult, name: str = "tool") -> Audit:
+    return audit(*results, address=ProviderAddress.parse(f"{host}/corp/{name}"))
+
+
+def fail_origin(code: ProblemCode, stage: Stage = Stage.DISCOVERY, **fields) -> SourceResult:
+    return SourceResult(
+        source=ORIGIN, outcome=Outcome.NO_ANSWER, ended_at=stage, cause=Cause(code=code, stage=stage, **fields)
+    )
+
+
+def fail_package(code: ProblemCode = ProblemCode.HTTP_STATUS, stage: Stage = Stage.PACKAGE, **fields) -> PackageFacts:
+    return PackageFacts(platform=DARWIN, outcome=Outcome.NO_ANSWER, cause=Cause(code=code, stage=stage, **fields))
+
+
+@pytest.mark.parametrize(
+    ("packages", "expected"),
+    [
+        ([SERVED, fail_package(status=503)], OUTAGE),
+        ([SERVED, fail_package(status=403, is_rate_limit=True)], OUTAGE),
+        ([SERVED, fail_package(ProblemCode.TIMEOUT)], OUTAGE),
+        ([SERVED, fail_package(ProblemCode.AUDIT_OUT_OF_TIME)], OUTAGE),
+        ([SERVED, fail_package(status=403), fail_package(status=403)], LASTING),
+        ([fail_package(status=403)], LASTING),
+        ([fail_package(status=403), replace(fail_package(status=403), platform=LINUX)], OUTAGE),
+        ([fail_package(stage=Stage.SUMS, status=403)], OUTAGE),
+        ([fail_package(status=404), replace(fail_package(status=404), platform=LINUX)], LASTING),
+        ([SERVED, replace(fail_package(), outcome=Outcome.NOT_THERE)], (0, 0)),
+    ],
+)
+def test_failed_download(packages: list[PackageFacts], expected: tuple[int, int]) -> None:
+    assert count_failures(audit(make_source_result(ORIGIN, packages=packages))) == expected
+
+
+@pytest.mark.parametrize(
+    ("host", "results", "expected"),
+    [
+        (PRIVATE, [fail_origin(ProblemCode.DNS_FAILURE), MIRRORED], LASTING),
+        (PRIVATE, [fail_origin(ProblemCode.DNS_FAILURE)], OUTAGE),
+        (PUBLIC, [fail_origin(ProblemCode.DNS_FAILURE), MIRRORED], OUTAGE),
+        (PRIVATE, [fail_origin(ProblemCode.DNS_FAILURE, Stage.VERSIONS), MIRRORED], OUTAGE),
+        (PRIVATE, [fail_origin(ProblemCode.PROXY_REFUSED), MIRRORED], LASTING),
+        (PRIVATE, [fail_origin(ProblemCode.CONTENT_TYPE), MIRRORED], LASTING),
+        (PRIVATE, [fail_origin(ProblemCode.CREDENTIALS_REQUIRED), MIRRORED], LASTING),
+        (PRIVATE, [fail_origin(ProblemCode.CREDENTIALS_REJECTED), MIRRORED], OUTAGE),
+        (PRIVATE, [fail_origin(ProblemCode.DNS_FAILURE, is_resolver_failure=True), MIRRORED], OUTAGE),
+        (MADE_UP, [fail_origin(ProblemCode.DNS_FAILURE, is_resolver_failure=True), MIRRORED], LASTING),
+        (MADE_UP, [fail_origin(ProblemCode.PROXY_REFUSED), MIRRORED], LASTING),
+        (MADE_UP, [fail_origin(ProblemCode.TIMEOUT), MIRRORED], OUTAGE),
+        (PUBLIC, [fail_origin(ProblemCode.ANSWER_MALFORMED), MIRRORED], OUTAGE),
+    ],
+)
+def test_failed_registry(host: str, results: list[SourceResult], expected: tuple[int, int]) -> None:
+    assert count_failures(audit_on(host, *results)) == expected
+
+
+def test_refusal_is_lasting_only_if_the_same_registry_serves_other_packages() -> None:
+    refused = audit_on(PRIVATE, fail_origin(ProblemCode.CREDENTIALS_REJECTED, Stage.VERSIONS))
+    assert count_failures(refused, audit_on(PRIVATE, PUBLISHED)) == LASTING
+    assert count_failures(refused, audit_on(PUBLIC, PUBLISHED)) == OUTAGE
+
+
+def test_package_that_several_roots_lock_is_one_package() -> None:
+    refused = audit(make_source_result(ORIGIN, packages=[fail_package(status=403)]))
+    assert count_failures(refused, refused) == LASTING
+
+
+@pytest.mark.parametrize(("status", "expected"), [(503, OUTAGE), (403, LASTING)])
+def test_failed_lookup_of_a_date_or_a_signature(status: int, expected: tuple[int, int]) -> None:
+    cause = Cause(code=ProblemCode.HTTP_STATUS, status=status)
+    undated = replace(audit(PUBLISHED, make_source_result(MIRROR)), registry_date=RegistryDate(cause=cause))
+    assert count_failures(undated) == expected
+    assert count_failures(audit(replace(MIRRORED, signature_failures=((cause, ""),)))) == expected
+
+
+def test_failure_that_only_a_problem_reports() -> None:
+    finding = Problem(code=ProblemCode.TIMEOUT, severity=Severity.WARNING, message="")
+    problems = (finding, replace(finding, cause=Cause(code=ProblemCode.TIMEOUT)))
+    assert count_failures(audit(replace(PUBLISHED, problems=problems))) == OUTAGE
+
+
+@pytest.mark.parametrize(
+    ("private", "proxied", "hosts"),
+    [
+        (PUBLISHED, [], ["*"]),
+        (PUBLISHED, [PUBLIC], [PRIVATE]),
+        (MIRRORED, [], [PUBLIC]),
+        (fail_origin(ProblemCode.DNS_FAILURE), [], [PUBLIC]),
+        (SourceResult(source=ORIGIN, outcome=Outcome.NOT_THERE, ended_at=Stage.DISCOVERY), [], [PUBLIC]),
+        (SourceResult(source=ORIGIN, outcome=Outcome.NOT_THERE, ended_at=Stage.VERSIONS), [], [PRIVATE, PUBLIC]),
+    ],
+)
+def test_origin_is_saved_for_each_host_that_responded(
+    private: SourceResult, proxied: list[str], hosts: list[str]
+) -> None:
+    patterns = propose_origin_patterns([audit_on(PUBLIC, PUBLISHED), audit_on(PRIVATE, private)], proxied)
+    assert [pattern.text for pattern in patterns] == [f"{host}/*/*" for host in hosts]
+
+
+def test_only_a_mirrored_name_that_a_public_registry_lacks_is_at_risk() -> None:
+    unknown = SourceResult(source=ORIGIN, outcome=Outcome.NOT_THERE, ended_at=Stage.VERSIONS)
+    assert is_in_house_on_public_host(audit_on(PUBLIC, unknown, MIRRORED))
+    assert not is_in_house_on_public_host(audit_on(PRIVATE, unknown, MIRRORED))
+    assert not is_in_house_on_public_host(audit_on(PUBLIC, unknown))
+    assert not is_in_house_on_public_host(audit_on(PUBLIC, PUBLISHED, MIRRORED))
+
+
+@pytest.mark.parametrize("code", [ProblemCode.DNS_FAILURE, ProblemCode.PROXY_REFUSED, ProblemCode.TIMEOUT])
+def test_history_shows_whether_a_host_is_a_registry(code: ProblemCode) -> None:
+    failed, published = audit_on(PRIVATE, fail_origin(code), MIRRORED), audit_on(PRIVATE, PUBLISHED)
+    assert count_failures(failed, earlier=[failed]) == LASTING
+    assert count_failures(failed, earlier=[published]) == OUTAGE
+    assert count_failures(failed, pinned=[failed.address]) == OUTAGE
+    assert not has_no_registry_host(published)
+
+
+@pytest.mark.parametrize("status", [403, 404])
+def test_one_broken_release_is_lasting_but_a_broken_server_is_not(status: int) -> None:
+    broken = fail_origin(ProblemCode.HTTP_STATUS, Stage.SUMS, status=status)
+    first, second = audit_on(PRIVATE, broken), audit_on(PRIVATE, broken, name="other")
+    working = audit_on(PUBLIC, PUBLISHED)
+    assert count_failures(first, working) == LASTING
+    assert count_failures(audit_on(PRIVATE, broken, MIRRORED)) == OUTAGE
+    assert count_failures(first, second, working, earlier=[audit_on(PRIVATE, PUBLISHED)]) == OUTAGE
+    assert count_failures(first, second, working, earlier=[first]) == LASTING
+    assert count_failures(first, second, earlier=[first]) == OUTAGE
+
+
+def test_packages_of_every_release_are_missing() -> None:
+    deleted = make_source_result(ORIGIN, packages=[fail_package(status=404)])
+    assert count_failures(audit_on(PUBLIC, deleted), audit_on(PUBLIC, deleted, name="other")) == OUTAGE
+
+
+def test_unknown_provider_is_an_outage_if_the_registry_had_it() -> None:
+    unknown = audit_on(PUBLIC, UNKNOWN, MIRRORED)
+    earlier, pinned = [audit_on(PUBLIC, PUBLISHED)], [unknown.address]
+    assert count_failures(unknown) == NO_FAILURE
+    assert count_failures(unknown, earlier=earlier) == OUTAGE
+    assert count_failures(unknown, pinned=pinned) == OUTAGE
+    assert count_failures(unknown, earlier=[unknown], pinned=pinned) == NO_FAILURE
+    assert count_failures(unknown, audit_on(PUBLIC, PUBLISHED, name="other"), earlier=earlier) == NO_FAILURE
+
+
+@pytest.mark.parametrize(("host", "expected"), [(PUBLIC, OUTAGE), (PRIVATE, NO_FAILURE)])
+def test_registry_that_knows_no_mirrored_provider(host: str, expected: tuple[int, int]) -> None:
+    assert count_failures(*(audit_on(host, UNKNOWN, MIRRORED, name=name) for name in "ab")) == expected
+
+
+def test_withdrawn_version_and_empty_directory_are_no_outage() -> None:
+    assert count_failures(audit(replace(UNKNOWN, versions=()))) == NO_FAILURE
+    directory = replace(MIRROR, kind=SourceKind.FILESYSTEM_MIRROR)
+    assert count_failures(audit(replace(UNKNOWN, source=directory))) == NO_FAILURE
+
+
+def test_missing_host_does_not_excuse_an_outage_of_the_mirror() -> None:
+    busy = make_source_result(MIRROR, packages=[fail_package(status=503)])
+    assert count_failures(audit_on(PRIVATE, fail_origin(ProblemCode.DNS_FAILURE), busy)) == (1, 1)
+
+
+def test_healthy_audit_needs_no_history() -> None:
+    assert not may_show_outage(audit(PUBLISHED, MIRRORED))
+    assert may_show_outage(audit(UNKNOWN, MIRRORED))

@@ -1,0 +1,60 @@
+"""The detail pane shows the hashes before the facts, and the entry's diff where all of it fits."""
+
+from fakes.lock_files import PLANTED
+from fakes.repositories import (
+    OLD,
+    OTHERS,
+    WIDGET,
+    Root,
+    audit_roots,
+    build_view,
+    entry,
+    finish_audit,
+    open_roots,
+    select_provider,
+)
+
+from lockwarden.tui.render.explanation import Situation
+from lockwarden.tui.review.pane_content import lay_out_pane
+from lockwarden.tui.state.progress import Phase
+
+
+def lay_out(root: Root, height: int = 36) -> tuple[str, str]:
+    view = select_provider(build_view(audit_roots({"a": root})), WIDGET.address)
+    above, diff = lay_out_pane(view, Situation(), 86, height)
+    return "\n".join(line.plain for line in above), "\n".join(line.plain for line in diff)
+
+
+def test_diff_has_every_changed_line_or_is_not_shown():
+    upgrade = Root(entry(WIDGET, PLANTED), entry(OLD))
+    diffs = [lay_out(upgrade, height)[1] for height in range(10, 36)]
+
+    assert not diffs[0]
+    shown = list(filter(None, diffs))
+    assert all(text in diff for diff in shown for text in ('"1.1.0"', '"1.2.0"', PLANTED.text))
+    assert "provider" not in shown[0]
+    assert "provider" in shown[-1]
+
+
+def test_diff_is_only_that_of_the_selected_entry():
+    bad = entry(WIDGET, PLANTED)
+    assert not lay_out(Root(entry(OTHERS[0]) + bad, bad))[1]
+    assert "acme/widget" in lay_out(Root(entry(OTHERS[0]), entry(OTHERS[0]) + bad))[1]
+
+
+def test_upgrade_is_left_to_the_list_but_a_downgrade_is_stated():
+    assert "→" not in lay_out(Root(entry(WIDGET), entry(OLD)), 11)[0]
+    assert "1.2.0 → 1.1.0" in lay_out(Root(entry(OLD), entry(WIDGET)))[0]
+
+
+def test_running_audit_is_not_shown_as_a_stopped_one():
+    running = open_roots({"a": Root(entry(WIDGET))})
+    for files, mark in ((running, "…"), (finish_audit(running, (), Phase.CANCELLED), "?")):
+        first, *_ = lay_out_pane(build_view(files), Situation(), 76, 11).explanation
+        assert first.plain.startswith(mark)
+
+
+def test_roots_that_are_not_named_are_counted():
+    view = build_view(audit_roots(dict.fromkeys("abcdef", Root(entry(WIDGET), entry(OLD)))))
+    lines = lay_out_pane(view, Situation(), 86, 36).explanation
+    assert any("b, c, d and 2 more" in line.plain for line in lines)
