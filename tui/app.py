@@ -5,12 +5,13 @@ Screens access the app through the `ReviewApp` protocol.
 
 from __future__ import annotations
 
+import asyncio
 import io
 import sys
 from collections.abc import Iterable, Sequence
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import TYPE_CHECKING, Any, ClassVar, Final
 
 from rich.console import Console
 from textual import events, work
@@ -23,7 +24,7 @@ from textual.reactive import var
 from textual.screen import Screen
 from textual.theme import Theme, ThemeProvider
 from textual.widget import AwaitMount
-from textual.worker import Worker, WorkerState
+from textual.worker import Worker, WorkerState, get_current_worker
 
 from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.review.decisions import Decisions
@@ -245,6 +246,16 @@ class LockwardenApp(App[int]):
             widget.insert_early_text(event.character or "")
             return True
         return isinstance(self.screen, BaseScreen) and self.screen.intercept_key(event)
+
+    async def push_screen_wait(self, screen: Screen[Any] | str, *, mode: str | None = None) -> Any:
+        """Open a dialog from a worker and return its result. Cancel the worker if its screen or the app is closing."""
+        owner = get_current_worker().node
+        is_owner_closed = isinstance(owner, Screen) and owner not in self.screen_stack
+        # Textual would make the worker wait for the removal of its own screen. That removal cancels the worker,
+        # and the cancellation would then spread to the app.
+        if is_owner_closed or not self.is_running:
+            raise asyncio.CancelledError
+        return await super().push_screen_wait(screen, mode=mode)
 
     def show_message(self, message: str) -> None:
         """Show a short message on the topmost screen that supports it."""

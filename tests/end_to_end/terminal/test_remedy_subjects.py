@@ -12,6 +12,7 @@ from fakes.driver import Driver
 from msgspec.structs import replace
 
 from lockwarden.core.values import ProviderAddress
+from lockwarden.tui.mirrors.preview import MirrorPreviewScreen
 from lockwarden.tui.mirrors.screen import MirrorScreen
 from lockwarden.tui.review.fix_preview import FixScreen
 from lockwarden.tui.review.screen import ReviewScreen
@@ -61,9 +62,11 @@ def test_package_that_the_mirror_has_replaced_since_the_audit_is_not_selected(pr
         await d.select(WIDGET, NETWORK)
         await follow(d, "review and approve")
         await d.until_shown("1 has another executable")
-        await d.press("a")
         assert d.shows(MirrorScreen)
         assert "[ ] ✗ different" in d.text
+        await d.press("a")
+        await d.reach(MirrorPreviewScreen)
+        assert "without approving any package" in d.prose
 
     repository.open(scenario, source=WITH_MIRROR)
 
