@@ -78,7 +78,7 @@ def _invoke(prefix: str, name: str, arguments: Sequence[str], sample: _Sample) -
     with command.make_context(f"{prefix} {name}", list(arguments), parent=program) as ctx:
         reject_outside_paths(ctx, sample.repository, sample.roots)
         print_diagnostic(
-            "this is sample data in a temporary repository. Nothing persists after the command ends.",
+            "this is sample data with simulated registries. Nothing persists after the command ends.",
             prefix="lockwarden: note: ",
         )
         # Only a Git repository is searched without `--recursive`, and the demo also works without Git.

@@ -445,7 +445,7 @@ class MirrorScreen(BaseScreen):
             case "select_repackaged" if not self.compared.left_for_all:
                 return "each remaining package needs its own decision (press ⟨select package⟩ on it)"
             case "diff" if package.at_origin is None:
-                return "select a package that differs from the origin first"
+                return "this row has no differing package at the origin registry to compare with"
             case _:
                 return ""
 

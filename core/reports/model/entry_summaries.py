@@ -44,7 +44,7 @@ class HashCounts(Struct, frozen=True, kw_only=True):
         if self.reported:
             caveats.append(f"{self.reported:,} only registry-reported")
         if self.approved:
-            caveats.append(f"{self.approved:,} accepted by approval")
+            caveats.append(f"{format_count(self.approved, 'hash', 'hashes')} accepted by approval")
         return tuple(caveats)
 
     def describe(self) -> str:

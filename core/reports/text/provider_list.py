@@ -18,6 +18,7 @@ from lockwarden.core.review.listing.model import (
     ReleaseSigner,
 )
 from lockwarden.core.review.listing.search import Search
+from lockwarden.core.review.signers.trusted_keys import KeyKind
 from lockwarden.core.values.amounts import format_count, summarize_names
 
 _HEADINGS: Final = ("Provider", "Locked", "Roots", "Allowed", "Latest", "Signed by", "")
@@ -195,8 +196,14 @@ def _format_signers(row: ListedRelease) -> str:
 
 
 def _format_signer(signer: ReleaseSigner) -> str:
-    # A pin must not make a revoked key look trusted.
-    label = signer.standing.value if signer.is_accepted else signer.state.label
+    if not signer.is_accepted:
+        # A pin must not make a revoked key look trusted.
+        label = signer.state.label
+    elif signer.standing is KeyKind.NOT_PINNED:
+        # "not pinned" would read as if the provider had no pin.
+        label = "not the pinned key"
+    else:
+        label = signer.standing.value
     return f"{signer.fingerprint[-16:]} ({label})"
 
 

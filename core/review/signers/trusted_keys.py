@@ -96,7 +96,7 @@ def get_key_standing(
     label = "" if official is None else f"{official.publisher}'s official key"
     if trust is not None:
         kind = KeyKind.PINNED if trust else KeyKind.NOT_PINNED
-        pin = f"pinned by {trust}" if trust else "not pinned by the policy for this provider"
+        pin = f"pinned by {trust}" if trust else "not the key that the policy pins for this provider"
         return KeyStanding(kind, f"{label}, {pin}" if is_official else pin)
     if is_official:
         return KeyStanding(KeyKind.OFFICIAL, label)

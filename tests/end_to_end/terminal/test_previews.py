@@ -38,6 +38,19 @@ def test_paging_shows_every_line(project):
     open_repository(project, "old").open(scenario, size=(80, 24))
 
 
+def test_g_jumps_to_either_end_of_a_preview(project):
+    async def scenario(d):
+        diff = compute_diff(b"", "\n".join(f"line-{number:02}" for number in range(40)).encode())
+        await d.app.push_screen(FileDiffScreen(diff, title="file"))
+        await d.handled()
+        await d.press("G")
+        await d.until_shown("line-39")
+        await d.press("g")
+        await d.until_shown("line-00")
+
+    open_repository(project, "old").open(scenario, size=(80, 24))
+
+
 async def preview_fix(d):
     await d.press("f")
 

@@ -161,7 +161,7 @@ def test_sources_section_lists_each_result() -> None:
     [
         (Policy(), "only served by the registry"),
         (policy_with_keys(), "pinned by .lockwarden.hcl line 3"),
-        (policy_with_keys("F" * 40), "not pinned by the policy for this provider"),
+        (policy_with_keys("F" * 40), "not the key that the policy pins for this provider"),
     ],
 )
 def test_keys_section_shows_trust_and_signatures(policy: Policy, expected: str) -> None:

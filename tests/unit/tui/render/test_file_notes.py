@@ -71,7 +71,7 @@ def test_provider_views_show_key_trust() -> None:
     progress = ProviderProgress()
     for address, expected in (
         (GAUGE.address, "pinned by .lockwarden.hcl line 2"),
-        (KILN.address, "not pinned by the policy for this provider"),
+        (KILN.address, "not the key that the policy pins for this provider"),
     ):
         provider = REVIEW.get_provider(address)
         assert expected in render_provider_detail(provider, progress, (), 200, review_context=CONTEXT).plain
