@@ -264,12 +264,25 @@ class Evidence(Struct, frozen=True, dict=True):
             case ComputedLocally():
                 if self._is_from_origin(observation):
                     return not self._is_missing_from_signed_list(observation.package_zh)
-                return not self.has_authority or self._is_authoritative_archive(observation.package_zh)
+                if self.has_authority:
+                    return self._is_authoritative_archive(observation.package_zh)
+                return not self.is_missing_from_bundle(hash_)
             case OtherSignature():
                 # The signature identifies the distributor. Only an authority defines the release.
                 return not self.has_authority or self._is_authoritative_archive(hash_)
             case _:
                 assert_never(observation)
+
+    def is_missing_from_bundle(self, hash_: Hash) -> bool:
+        """Return whether the run uses a bundle, and only a live mirror knows the hash.
+
+        The bundle is there to check that mirror. So the mirror must not confirm a package that was added to it later.
+        """
+        recorded = self.audit.recorded
+        if recorded is None or self.has_authority:
+            return False
+        sources = {observation.source for observation in self.get_observations(hash_) if not observation.refused}
+        return bool(sources) and sources.issubset(recorded.live_sources)
 
     @property
     def authorities(self) -> tuple[str, ...]:

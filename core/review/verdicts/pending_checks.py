@@ -23,6 +23,11 @@ from lockwarden.core.values.hints import join_hints, quote_command
 
 _MAX_LISTED_PLATFORMS: Final = 3
 WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)
+NOT_IN_BUNDLE: Final = "the mirror has this package, but the evidence bundle has no record of it"
+_RECORD_PACKAGE_HINT: Final = (
+    "find out where the package came from. To accept it, create a new bundle with this lock file. Pass "
+    "`--source direct`, and another `--source` for each mirror that has in-house packages"
+)
 # These hints name `check`, because they also appear in the reports of commands that accept no bundle.
 _EARLIER_BUNDLE_HINT: Final = Hint("`lockwarden check --evidence FILE` can use a bundle that was made earlier")
 _BUNDLE_HINT: Final = Hint(
@@ -39,6 +44,8 @@ def find_pending_checks(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
 
 def _iter_pending_checks(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
     yield from evidence.pending_mirror_checks
+    if evidence.is_missing_from_bundle(hash_):
+        yield make_open_reason(ReasonKind.SOURCE_NOT_QUERIED, NOT_IN_BUNDLE)
     origin = evidence.origin
     if origin is None:
         if not evidence.mirror_has_release:
@@ -172,6 +179,8 @@ def _list_fallback_mirrors(evidence: Evidence) -> tuple[SourceResult, ...]:
 
 def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
     """Return a hint for completing the check of an unchecked hash."""
+    if evidence.is_missing_from_bundle(hash_):
+        return _RECORD_PACKAGE_HINT
     if evidence.unqueried_mirrors:
         return "add the mirror that the policy trusts to the sources to query, then run the check again"
     if unavailable := _list_unavailable_sources(evidence):

@@ -122,6 +122,40 @@ def test_mirror_cannot_confirm_a_release_that_the_bundle_lacks(project: Project,
     assert "version-withdrawn" not in codes
 
 
+@pytest.mark.parametrize("recorded", [(MIRROR_URL,), ("direct", MIRROR_URL)])
+def test_mirror_cannot_confirm_an_in_house_package_that_the_bundle_lacks(
+    project: Project, bundle: Path, recorded: tuple[str, ...]
+) -> None:
+    mirror = f"--source={MIRROR_URL}"
+    packages = project.releases["old"].packages
+
+    def lock(*hashes: str) -> None:
+        text = project.render("old", *hashes, platforms=[LINUX])
+        project.lock_file.write_text(re.sub(r' *"zh:.*\n', "", text))
+
+    lock()
+    project.publish("old gadget", mirrored=["old"])
+    record(project, bundle, *(f"--source={source}" for source in recorded))
+    replay(project, bundle, mirror, expected=0)
+
+    # The recorded mirror listed this hash, so `init` on Windows may add it.
+    lock(packages[WINDOWS].h1)
+    assert read_verdict(project, bundle, packages[WINDOWS].h1) == "confirmed"
+
+    project.publish(mirrored=["windows replaced"])
+    planted = project.releases["windows replaced"].packages[WINDOWS].h1
+    lock(planted)
+    assert read_verdict(project, bundle, planted) == "unchecked"
+    replay(project, bundle, mirror, expected=3)
+
+
+def read_verdict(project: Project, bundle: Path, hash_: str) -> str:
+    options = ("--evidence", bundle, "--evidence-signers", bundle.with_name("signers"), f"--source={MIRROR_URL}")
+    report = project.lockwarden.run("check", *options, "--no-cache", "--format=json", folder=project.directory)
+    (provider,) = json.loads(report.out)["lock_files"][0]["providers"]
+    return next(row["verdict"] for row in provider["hashes"] if row["hash"] == hash_)
+
+
 def test_hint_names_the_command_that_accepts_a_bundle(project: Project) -> None:
     fail_requests(project, ".well-known")
     output = run(project, "lock", f"--source={MIRROR_URL}", "--with-origin", expected=3).out
