@@ -137,7 +137,8 @@ def _lock(listings: Sequence[ModuleListing], finder: ContextFinder, options: Aud
             print_diagnostic(
                 f"only the module's revision was locked, so its installed files cannot be checked: {reason}",
                 prefix=f"{listed.call.path}:{listed.call.line}: warning: ",
-                hint="to lock the files too, remove the new entry, run `init`, then run `lockwarden modules --lock`",
+                hint="to lock the files too, remove the new entry, run `init`, then run `lockwarden modules --lock`. "
+                "If that cannot lock the module, restore the entry",
             )
         skipped += len(update.skipped)
     return skipped

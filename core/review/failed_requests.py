@@ -4,12 +4,13 @@ In an outage, a later run gives a better file, so the command must not write. Wa
 so the command names it and writes. The audit's exit code cannot decide this: it is 3 for both, and a finding hides it.
 """
 
+from collections import defaultdict
 from collections.abc import Collection, Iterator
 from typing import Final, NamedTuple
 
 from lockwarden.core.evidence.causes import GONE_STATUSES, Cause
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
-from lockwarden.core.review.server_health import has_unreadable_checksums, identify_server, summarize_servers
+from lockwarden.core.review.server_health import Release, has_unreadable_checksums, identify_server, summarize_servers
 from lockwarden.core.values import ProblemCode, ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
 from lockwarden.core.values.errors import Stage
@@ -83,6 +84,8 @@ class _OutageRules:
         self._now = summarize_servers(audits)
         self._before = summarize_servers(earlier)
         self._pinned = pinned
+        self._broken = _list_broken_releases(audits)
+        self._broken_before = _list_broken_releases(earlier)
         self._served = {release for server in self._now.values() for release in server.served}
         # Several roots can lock the same release, so count each package once.
         self._failed_packages = {
@@ -102,11 +105,16 @@ class _OutageRules:
                 return False
             return bool(self._before[name].queried) or has_no_registry_host(audit)
 
-        # 2. The server is down or busy, or was not reached.
+        # 2. The release's download host is gone. It failed last time too, so the rest can be renewed at no loss.
+        was_broken = (audit.address, audit.version) in self._broken_before[name]
+        if _may_be_missing_host(cause) and cause.stage in _FILE_STAGES and was_broken and self._served:
+            return True
+
+        # 3. The server is down or busy, or was not reached.
         if cause.is_temporary or cause.code in _NOT_COMPLETED:
             return False
 
-        # 3. The metadata is intact, and only one package failed or one release's packages were deleted.
+        # 4. The metadata is intact, and only one package failed or one release's packages were deleted.
         is_deleted = cause.status in GONE_STATUSES and len(self._now[name].queried) == 1
         if cause.stage is Stage.PACKAGE and (is_deleted or len(self._failed_packages) == 1):
             return True
@@ -142,7 +150,9 @@ class _OutageRules:
         """If all files are refused, missing or invalid, suspect an expired token, a firewall or maintenance."""
         now, before = self._now[name], self._before[name]
         if now.served:
-            return True
+            # One registry links to several download hosts. Several providers do not break for good at the same time.
+            newly_broken = self._broken[name] - self._broken_before[name]
+            return len({address for address, _ in newly_broken}) <= 1
 
         # The server failed last time too, so the other sources' evidence can be renewed at no loss.
         if before.queried and not before.served:
@@ -163,12 +173,44 @@ def has_no_registry_host(audit: Audit) -> bool:
     if cause.is_resolver_failure or cause.code is ProblemCode.CONNECTION_REFUSED:
         return is_placeholder_host(audit.address.hostname.ascii)
 
-    # 2. The host does not exist. An HTTP proxy reports that by refusing the connection.
-    if cause.code in {ProblemCode.DNS_FAILURE, ProblemCode.PROXY_REFUSED}:
+    # 2. The host does not exist.
+    if _may_be_missing_host(cause):
         return True
 
     # 3. The host is a website. If the user has a token for the host, a refusal has another code.
     return cause.code is ProblemCode.CREDENTIALS_REQUIRED or cause.code in _WEBSITE_CODES
+
+
+def _may_be_missing_host(cause: Cause) -> bool:
+    """An HTTP proxy reports a host that does not exist by refusing the connection."""
+    return cause.code in {ProblemCode.DNS_FAILURE, ProblemCode.PROXY_REFUSED} and not cause.is_resolver_failure
+
+
+def _list_broken_releases(audits: Collection[Audit]) -> defaultdict[str, set[Release]]:
+    """Return, for each server, the releases that it should have, but for which it served no readable package."""
+    servers = summarize_servers(audits)
+    served = {release for server in servers.values() for release in server.served}
+    broken: defaultdict[str, set[Release]] = defaultdict(set)
+    for audit in audits:
+        for result in audit.source_answers:
+            name, release = identify_server(audit, result), (audit.address, audit.version)
+            # A mirror in a storage bucket responds with HTTP 403 for each provider that it lacks.
+            may_lack_release = not result.source.is_origin and result.cause is not None and release in served
+            if release not in servers[name].served and not may_lack_release and _has_failed(audit, result):
+                broken[name].add(release)
+    return broken
+
+
+def _has_failed(audit: Audit, result: SourceResult) -> bool:
+    """Return whether the release's metadata or one of its files is unavailable."""
+    if result.outcome is Outcome.NOT_THERE:
+        return False
+    for request in _iter_failed_requests(audit, result):
+        is_essential = request.cause == result.cause or request.cause.stage in _FILE_STAGES
+        # A replayed bundle lacks the packages that its audit did not need. Those did not fail.
+        if is_essential and request.cause.code is not ProblemCode.NOT_IN_EVIDENCE:
+            return True
+    return _find_useless_response(audit, result) is not None
 
 
 def _find_discovery_failure(audit: Audit) -> Cause | None:

@@ -159,6 +159,43 @@ def test_one_broken_release_is_lasting_but_a_broken_server_is_not(status: int) -
     assert count_failures(first, second, earlier=[first]) == OUTAGE
 
 
+@pytest.mark.parametrize("stage", [Stage.VERSIONS, Stage.SUMS])
+def test_several_providers_that_break_together_are_an_outage(stage: Stage) -> None:
+    refused = fail_origin(ProblemCode.HTTP_STATUS, stage, status=403)
+    first, second = (audit_on(PUBLIC, refused, name=name) for name in "ab")
+    working = audit_on(PUBLIC, PUBLISHED)
+    assert count_failures(first, working) == LASTING
+    assert count_failures(first, second, working) == OUTAGE
+    assert count_failures(first, second, working, earlier=[first, working]) == LASTING
+
+
+def test_bucket_may_refuse_every_provider_that_it_lacks() -> None:
+    refused = replace(fail_origin(ProblemCode.HTTP_STATUS, Stage.VERSIONS, status=403), source=MIRROR)
+    mirrored = audit_on(PUBLIC, MIRRORED)
+    assert count_failures(mirrored, *(audit_on(PUBLIC, PUBLISHED, refused, name=name) for name in "ab")) == LASTING
+    assert count_failures(mirrored, *(audit_on(PUBLIC, refused, name=name) for name in "ab")) == OUTAGE
+
+
+@pytest.mark.parametrize(
+    ("failure", "expected"),
+    [
+        (fail_package(ProblemCode.DNS_FAILURE), LASTING),
+        (fail_package(ProblemCode.PROXY_REFUSED), LASTING),
+        (fail_package(ProblemCode.DNS_FAILURE, is_resolver_failure=True), OUTAGE),
+        (fail_package(status=503), OUTAGE),
+    ],
+)
+def test_download_host_is_gone_if_it_was_missing_last_time_too(failure: PackageFacts, expected) -> None:
+    def audit_package(package: PackageFacts) -> Audit:
+        return audit_on(PUBLIC, make_source_result(ORIGIN, packages=[package]), name="archived")
+
+    failed, working = audit_package(failure), audit_on(PUBLIC, PUBLISHED)
+    assert count_failures(failed, working, earlier=[failed]) == expected
+    assert count_failures(failed, earlier=[failed]) == OUTAGE
+    for earlier in (SERVED, fail_package(ProblemCode.NOT_IN_EVIDENCE)):
+        assert count_failures(failed, working, earlier=[audit_package(earlier)]) == OUTAGE
+
+
 def test_packages_of_every_release_are_missing() -> None:
     deleted = make_source_result(ORIGIN, packages=[fail_package(status=404)])
     assert count_failures(audit_on(PUBLIC, deleted), audit_on(PUBLIC, deleted, name="other")) == OUTAGE
