@@ -89,7 +89,7 @@ class RecordSearch:
         """Download this release's packages until they match the hashes. Each hash is searched for only once."""
         served = ServedRelease(self._new.audit, self.evidence.further_audits)
         hashes = wanted - served.hashes - self.evidence.searched
-        if not hashes:
+        if not hashes or served.is_fully_downloaded:
             return
         audit = await self._audit(self._new.audit.version, hashes, choice)
         evidence = self.evidence

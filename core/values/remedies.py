@@ -129,7 +129,11 @@ class DenyVersion(Remedy, frozen=True):
         if self.address.hostname.ascii in DEFAULT_REGISTRIES:
             name = f"{self.address.namespace}/{self.address.type}"  # Without a host, the rule covers both registries.
         block = f'deny {{ providers = ["{name}"] versions = "{self.version}" reason = "Replaced release" }}'
-        step = f"add `{block}` to {self.policy_file} and to any other policy, so that no upgrade locks the replacement"
+        # Lockwarden accepts the block on one line, but HCL formatters do not.
+        step = (
+            f"add `{block}` to {self.policy_file} and to any other policy, one argument per line, so that no upgrade "
+            "locks the replacement"
+        )
         if self.is_locked:
             step = Hint(step, Action.DENY_VERSION, version=self.version)
         if self.other_causes:

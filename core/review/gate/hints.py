@@ -41,7 +41,7 @@ def suggest_key_review(
     # A pin makes every check against a mirror alone incomplete.
     if is_behind_mirror and not policy.adds_origin(entry.address):
         block = f'sources {{ providers = ["{entry.address}"] with_origin = true }}'
-        pin += f". Add `{block}` with it, because your mirror serves no signatures"
+        pin += f". Add `{block}` with it, one argument per line, because your mirror serves no signatures"
     retry = Hint("Then update this branch, and try again", Action.RETRY_AFTER_PIN)
     hint = inspect + ". If the publisher confirms it, " + pin + ". " + retry
     if policy.keys_for(entry.address):

@@ -107,9 +107,8 @@ class RecordComparison:
 
     def build_judgement(self, package: Package) -> Judgement:
         is_published = bool(package.hashes & self._served.checksums)
-        is_conclusive = (
-            is_published and self.record.is_current and self._has_other_checksum(self.record.hashes, package)
-        )
+        has_other_checksum = self._has_other_checksum(self.record.hashes, package) and not self._may_lock_copies
+        is_conclusive = is_published and self.record.is_current and has_other_checksum
         withdrawn = _find_withdrawn_hashes(package, self._evidence, self._served)
         old_hashes = self.leftovers | (withdrawn & self.record.hashes)
         return Judgement(self.judge(package), self.record, self.find_replaced_build(package), is_conclusive, old_hashes)
@@ -236,6 +235,15 @@ class RecordComparison:
         if self.record.hashes & self._served.checksums:
             mirrored = select_h1(mirrored)
         yield mirrored
+
+    @cached_property
+    def _may_lock_copies(self) -> bool:
+        """Behind a mirror that zips again, `tofu init` records each package's `h1` and the mirror's own `zh`."""
+        checksums, h1s = select_zh(self.record.hashes), select_h1(self.record.hashes)
+        if checksums & self._served.checksums or len(checksums) > len(h1s):
+            return False
+        has_published_files = h1s <= self._served.hashes
+        return has_published_files or self._has_unqueried_mirror
 
     @cached_property
     def _may_be_trusted_build(self) -> bool:

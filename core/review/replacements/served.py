@@ -6,7 +6,7 @@ from functools import cached_property
 
 from msgspec import Struct
 
-from lockwarden.core.evidence.source_answers import Audit, PackageFacts, SourceRef
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceRef
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.hashes import H1, ZH
@@ -70,6 +70,18 @@ class ServedRelease:
         assert origin is not None  # noqa: S101 - only the origin registry knows every platform
         hashed = {package.platform for package in self.packages if select_h1(package.hashes)}
         return (origin.platforms or frozenset()) - origin.absent <= hashed
+
+    @cached_property
+    def is_fully_downloaded(self) -> bool:
+        """Whether every source has listed its platforms, and each of those packages was hashed."""
+        for result in self.audit.source_answers:
+            if result.outcome is Outcome.NOT_THERE:
+                continue
+            if result.platforms is None:
+                return False
+            if any((result.source, platform) not in self._downloads for platform in result.platforms):
+                return False
+        return True
 
     def has_unpublished(self, hashes: frozenset[Hash]) -> bool:
         """Return whether the origin registry certainly lacks one of the hashes."""

@@ -40,6 +40,20 @@ def test_unmatched_h1_costs_each_package_of_one_version(project: Project) -> Non
     assert sorted(project.list_downloads()) == sorted(map(roots.served.package_path, PLATFORMS))
 
 
+def test_mirror_is_searched_once_for_all_roots(project: Project) -> None:
+    roots = prepare(project, "agrees", source="mirror")
+    counts = []
+    for letter in "ABC":
+        unmatched = f"h1:{letter * 42}A="
+        project.write({f"{letter}/{LOCK_FILE}": drop_zh(project.render("new", unmatched, platforms=[]))})
+        project.commit()
+        before = len(project.list_downloads())
+        roots.run("upgrade", "widget", "--dry-run", "--no-cache")
+        counts.append(len(project.list_downloads()) - before)
+    assert counts[0] >= len(PLATFORMS)
+    assert len(set(counts)) == 1
+
+
 @pytest.mark.parametrize("platforms", [[], [DARWIN]])
 def test_mirror_is_searched_for_a_zh_that_would_cause_a_refusal(project: Project, platforms: list[str]) -> None:
     roots = prepare(project, "agrees", source="mirror")

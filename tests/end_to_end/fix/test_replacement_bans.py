@@ -4,6 +4,7 @@ import re
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE
+from end_to_end.company import zip_again
 from end_to_end.fix.test_replaced_packages import TRUSTED_MIRROR
 from end_to_end.fix.test_write_gate_roots import DEV, PROD, REPLACED, prepare
 from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, Project, drop_zh, list_codes, list_commands, list_hints
@@ -13,6 +14,7 @@ from fakes.git_commands import git
 
 ADDED = "replacement-added"
 IGNORE = f'ignore {{ codes = ["{ADDED}"] providers = ["acme/widget"] reason = "Fixtures" }}\n'
+UNQUERIED_MIRROR = f'mirror "{MIRROR_URL}" {{\n  providers = ["*/*/*"]\n  trusted = true\n}}\n'
 
 
 def find_bans(output: str) -> set[str]:
@@ -220,6 +222,29 @@ def test_extra_zh_beside_the_published_ones_blocks_no_other_root(project: Projec
     project.commit()
     project.run("upgrade", "widget", "prod")
     assert merge(project) == []
+
+
+@pytest.mark.parametrize(
+    ("files", "zipped_again", "policy", "expected"),
+    [
+        ("new", [LINUX], "", 0),
+        (REPLACED, [LINUX], UNQUERIED_MIRROR, 0),
+        (REPLACED, [LINUX], "", 1),
+        ("new", [LINUX, DARWIN], UNQUERIED_MIRROR, 1),
+    ],
+)
+def test_zh_that_may_be_a_mirrors_copy_only_warns(
+    project: Project, files: str, zipped_again: list[str], policy: str, expected: int
+) -> None:
+    """Behind a mirror that zips again, `tofu init` records one `zh` for each `h1`."""
+    prepare(project, "agrees")
+    packages = project.releases[files].packages
+    copies = "".join(f'    "{zip_again(packages[platform]).zh}",\n' for platform in zipped_again)
+    locked = drop_zh(project.render(files, platforms=[LINUX])).replace("  ]", copies + "  ]")
+    project.write({DEV: locked, POLICY: policy})
+    project.commit()
+    project.write({PROD: project.render("new")})
+    assert ADDED in list_codes(run_ci(project, expected=expected))
 
 
 def test_fix_hook_passes_a_promotion_unless_it_is_a_replacement(project: Project) -> None:
