@@ -104,6 +104,11 @@ class Approval(Struct, frozen=True, kw_only=True):
         return self.verdict not in {"identical", "repackaged"}
 
     @property
+    def is_patched_build(self) -> bool:
+        """Whether the approver compared a mirror's package with the publisher's, and it had other files."""
+        return self.verdict == "different"
+
+    @property
     def is_mirror_only(self) -> bool:
         """Whether the approver found that the publisher has no such package."""
         return self.verdict == "mirror only"

@@ -39,6 +39,7 @@ class ProblemCode(StrEnum):
     UNCHECKED = "unchecked", Exit.INCOMPLETE, Fix.REVIEW, Ignore.NEVER
     INCOMPLETE = "incomplete", Exit.INCOMPLETE, Fix.REVIEW, Ignore.NEVER
     APPROVED = "approved", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
+    APPROVED_BUILD_MISSING = "approved-build-missing", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     APPROVAL_EXPIRING = "approval-expiring", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     MORE_RESULTS = "more-results", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     # Changes against the base

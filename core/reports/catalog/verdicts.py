@@ -40,6 +40,12 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "See `.lockwarden/approvals.hcl` for who approved the hash, when and why.",
         severity=Severity.NOTE,
     ),
+    ProblemCode.APPROVED_BUILD_MISSING: ProblemDescription(
+        "approved build is not on the mirror",
+        "The lock file has your approved build of a package that the publisher also has, but no mirror in use serves "
+        "that build. `init` then installs the publisher's package without your patches, or fails.",
+        "Put your build back on the mirror. If you no longer use it, remove its hash from the lock file.",
+    ),
     ProblemCode.APPROVAL_EXPIRING: ProblemDescription(
         "approval needs renewal",
         "An approval that is still needed is in its last 30 days, or the approval of a mirror's package has expired.",

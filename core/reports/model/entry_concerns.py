@@ -35,7 +35,9 @@ KEY_CODES: Final = frozenset(
     }
 )
 """The problems that pinning a key can solve."""
-_LEADING_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.APPROVAL_EXPIRING})
+_LEADING_CODES: Final = frozenset(
+    {ProblemCode.KEY_CHANGED, ProblemCode.APPROVAL_EXPIRING, ProblemCode.APPROVED_BUILD_MISSING}
+)
 _KEY_ID_DIGITS: Final = 16
 _ROTATION_OR_ATTACK: Final = "either the publisher rotated its key, or someone else published this release"
 _PHRASES: Final = {
@@ -52,6 +54,7 @@ _ENTRY_CODES: Final = frozenset(
     {
         *(kind.code for kind in ChangeKind if kind.code not in KEY_CODES),
         ProblemCode.ACCEPTS_ANY_PACKAGE,
+        ProblemCode.APPROVED_BUILD_MISSING,
         ProblemCode.HASHES_OF_ANOTHER_VERSION,
         ProblemCode.INSTALL_FAILS,
         ProblemCode.PLATFORM_REQUIRED,

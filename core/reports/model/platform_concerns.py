@@ -120,7 +120,7 @@ def describe_lost_platforms(
             previous = f"version {bumps[0].old.entry.version}"
         sentence = f"unlike {previous}, this version has no package for"
         no_action = "no action is needed unless your team uses them"
-        yield warn(lost.unpublished, "the publisher dropped", sentence, "`init` will fail there", no_action)
+        yield warn(lost.unpublished, "the publisher has no package for", sentence, "`init` will fail there", no_action)
     if lost.without_hashes:
         sentence = "the lock file no longer has any hash for"
         yield warn(lost.without_hashes, "lost all hashes for", sentence, "`init` may fail there")

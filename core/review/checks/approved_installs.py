@@ -4,12 +4,13 @@ These rules do not depend on this machine's platform or installation methods.
 CI may know the mirror only from the policy.
 """
 
+from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.approved_packages import (
     DownloadedPackage,
@@ -24,7 +25,7 @@ from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.locked_platforms import format_platforms
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.values import Platform, ProblemCode, Severity
+from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 from lockwarden.core.values.hints import suggest_fix
 from lockwarden.core.values.remedies import ReviewMismatch
 from lockwarden.core.values.shell_words import quote_word
@@ -55,10 +56,13 @@ def check_approved_installs(
             review = ReviewMismatch(package.source.id, package.platform).offer()
             yield _report(package, "another package than the approved one that is locked", review)
 
+    # 2. The entry also accepts the publisher's package, so nothing else shows that the mirror has lost a patched build.
+    yield from _warn_about_missing_builds(entry, evidence, context)
+
     for side, old in iter_replaced_versions(entry, context):
         lost = find_locked_builds(old, context.approvals).platforms - locked - accepted
 
-        # 2. A bot locks only the publisher's hashes, although the team has approved its own build of the new version.
+        # 3. A bot locks only the publisher's hashes, although the team has approved its own build of the new version.
         expected = lost & find_expected_builds(entry, [old], context).platforms
         successors = _select_one_per_platform([package for package in rejected if package in approved], expected)
         for package in successors:
@@ -67,8 +71,44 @@ def check_approved_installs(
                 problem = replace(problem, severity=Severity.WARNING, is_relaxed=True)
             yield problem
 
-        # 3. Without an approved successor, the team may have dropped the platform on purpose.
+        # 4. Without an approved successor, the team may have dropped the platform on purpose.
         yield from _warn_about_dropped_builds(lost - {package.platform for package in successors}, old, evidence)
+
+
+def _warn_about_missing_builds(entry: LockedProvider, evidence: Evidence, context: ReviewContext) -> Iterator[Problem]:
+    """This is only a warning, because the team may install its build from a mirror that this run does not query."""
+    mirrors = [result for result in evidence.before_policy.source_answers if result.source.kind.traits.is_mirror]
+    patched: defaultdict[Platform, set[Hash]] = defaultdict(set)
+    for approval in context.approvals.list_for(entry.address, entry.version):
+        locked = approval.hashes & entry.hash_set
+        if locked and approval.platform and approval.is_patched_build:
+            patched[approval.platform] |= locked
+
+    missing = {
+        platform
+        for platform, hashes in patched.items()
+        if all(_lacks_build(mirror, platform, hashes, entry) for mirror in mirrors)
+    }
+    if mirrors and missing:
+        yield Problem(
+            code=ProblemCode.APPROVED_BUILD_MISSING,
+            severity=Severity.WARNING,
+            message=f"no mirror in use serves the approved build of {evidence.release} for "
+            f"{format_platforms(missing)}, so `init` installs the publisher's package or fails",
+            hint="put your build back on the mirror. If you no longer use it, remove its hash from the lock file",
+        )
+
+
+def _lacks_build(mirror: SourceResult, platform: Platform, build: set[Hash], entry: LockedProvider) -> bool:
+    """Return whether the mirror certainly has no package for the platform, or another one that the entry accepts."""
+    if mirror.outcome is not Outcome.ANSWERED:
+        return mirror.outcome is Outcome.NOT_THERE
+    package = mirror.package(platform)
+    if package is None:
+        return mirror.platforms is not None and platform not in mirror.platforms
+    # A package that the entry rejects is reported as a swap.
+    is_other_locked_package = bool(package.hashes & entry.hash_set) and package.hashes.isdisjoint(build)
+    return package.outcome is Outcome.NOT_THERE or is_other_locked_package
 
 
 def _select_one_per_platform(

@@ -22,7 +22,7 @@ from end_to_end.company import (
     list_problems,
     zip_again,
 )
-from end_to_end.fix_project import MIRROR_URL, list_commands, render_rule
+from end_to_end.fix_project import MIRROR_URL, list_codes, list_commands, render_rule
 from end_to_end.tui_state import audit_in_tui_state
 
 from lockwarden.core.values import Severity
@@ -31,6 +31,7 @@ from lockwarden.demo.world import Response
 from lockwarden.tui.state.files import iter_reviews
 
 BOTH_PLATFORMS = render_rule("require", f'platforms = ["{LINUX}", "{DARWIN}"]', 'schemes = ["h1"]')
+MISSING = "approved-build-missing"
 TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")
 
 
@@ -152,6 +153,44 @@ def test_check_on_linux_notices_a_swapped_mac_build(company, name, layout, names
     company.run("check", "dev")
     company.swap(name, OLD, DARWIN)
     assert find_codes(company.run("check", "dev", expected=1)) == {code}
+
+
+@pytest.mark.parametrize("fate", ["reverted", "package lost", "release lost"])
+def test_check_warns_if_the_mirror_no_longer_has_a_patched_build(company, fate):
+    company.adopt(PATCHED, REZIPPED, rules=BOTH_PLATFORMS)
+    company.cli_configuration.write_text("")
+    assert MISSING not in find_codes(company.run("check", "dev"), "warning")
+
+    for name in company.names:
+        packages = company.mirrored[name, OLD]
+        del packages[DARWIN]
+        if fate == "reverted":
+            packages[DARWIN] = company.public[name, OLD].packages[DARWIN]
+        if fate == "release lost":
+            packages.clear()
+    company.serve()
+    warnings = list_problems(company.run("check", "dev"), "warning")
+    assert [problem["code"] for problem in warnings].count(MISSING) == 1
+    assert MISSING in list_codes(company.run_text("check", "dev").out)
+
+    # The hint's way out, for a root that returns to the publisher's build.
+    company.lock("dev", OLD, as_bot=True)
+    assert MISSING not in find_codes(company.run("check", "dev"), "warning")
+
+
+def test_patched_build_is_not_missing_if_it_was_not_looked_for(company):
+    company.adopt(PATCHED)
+    for option in ("--source=direct", f"--platform={LINUX}"):
+        assert MISSING not in find_codes(company.run("check", "dev", option, expected=None), "warning")
+    for failing in (DARWIN, "/"):
+
+        def respond(host, path, _headers, failing=failing):
+            if host in MIRROR_URL and failing in path:
+                return Response(status=403)
+            return company.world.respond(host, path)
+
+        company.project.server.serve(respond)
+        assert MISSING not in find_codes(company.run("check", "dev", "--no-cache", expected=None), "warning")
 
 
 @pytest.mark.parametrize("name", [MAC_BUILD, PATCHED, IN_HOUSE])
@@ -297,6 +336,13 @@ def test_publishers_hash_of_a_repackaged_archive_does_not_ask_for_a_patched_buil
     company.run("upgrade", REZIPPED, "dev")
     assert patched.h1 not in company.project.read_lock("dev")
     company.run_ci()
+
+
+def test_repackaged_archive_is_no_build_that_an_upgrade_could_leave(company):
+    company.adopt(REZIPPED)
+    company.publish(NEW)
+    assert "had an approved build" not in company.run("upgrade", REZIPPED, "dev", "--source=direct").out
+    assert company.public[REZIPPED, NEW].packages[DARWIN].h1 in company.project.read_lock("dev")
 
 
 def test_upgrade_without_the_mirror_says_that_it_leaves_the_approved_build(company):

@@ -15,7 +15,7 @@ CASES = {
     "every hash removed": (Root(LINUX_HASHES, entry(WIDGET)), "lost all hashes for"),
     "upgrade without the h1": (Root(entry(WIDGET, h1=[AMD]), entry(OLD)), "lost the h1 hash for"),
     "upgrade without any hash": (Root(LINUX_HASHES, entry(OLD)), "lost all hashes for"),
-    "upgrade without the package": (Root(entry(LINUX_ONLY, h1=[AMD]), entry(OLD)), "the publisher dropped"),
+    "upgrade without the package": (Root(entry(LINUX_ONLY, h1=[AMD]), entry(OLD)), "the publisher has no package for"),
 }
 
 
