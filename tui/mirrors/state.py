@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, PackageIdentity, merge_uses
 from lockwarden.core.review.mirrors.groups import PackageDiffs, group_packages
+from lockwarden.core.review.mirrors.saving import select_saved_providers
 from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.mirrors.subject import MirrorSubject
@@ -47,13 +48,12 @@ class MirrorReview(Struct, frozen=True, kw_only=True, dict=True):
     def _list_marked(self) -> set[PackageIdentity]:
         return {package.identity for package in self.packages if package.needs_own_decision}
 
-    @property
+    @cached_property
     def can_only_save(self) -> bool:
         """Whether nothing is selected, but the mirror can be saved so that `check` keeps comparing its packages."""
         if self.selection or self.is_saved or self.is_upgrade:
             return False
-        serves_packages = any(package.on_mirror is not None for package in self.packages)
-        return serves_packages and self.is_complete
+        return self.is_complete and bool(select_saved_providers(self.packages, (), self.proxied_hosts))
 
     def sort_packages(self) -> "MirrorReview":
         """List the packages in the order of their groups. The problem's packages come first in each group."""

@@ -190,7 +190,8 @@ async def _confirm_edits(
 def _would_fail(package: MirrorPackage) -> bool:
     is_mismatch = package.status in {MirrorStatus.DIFFERENT, MirrorStatus.REPACKAGED, MirrorStatus.REJECTED}
     is_locked_own_build = package.status is MirrorStatus.MIRROR_ONLY and package.locked
-    return (is_mismatch or is_locked_own_build) and not package.approved
+    has_failed_download = package.on_mirror is not None and not package.is_downloaded
+    return (is_mismatch or is_locked_own_build or has_failed_download) and not package.approved
 
 
 def _group_by_lock_file(packages: Iterable[MirrorPackage]) -> _PackagesByFile:
@@ -235,8 +236,8 @@ def _edit_sources(store: ContextStore, mirror: SourceSpec, compared: MirrorRevie
 
     def edit(policy: Policy, path: Path, reviews: Sequence[Review]) -> bytes:
         own = [package for review in reviews for package in by_file[review.lock_file.path][1]]
-        served = [package.provider.address for package in own if package.on_mirror is not None]
-        providers = {address: checks[address] for address in served}
+        served = [package.provider.address for package in own if package.is_downloaded]
+        providers = {address: checks[address] for address in served if address in checks}
         return save_mirror(policy, path.parent.resolve(), mirror.location, providers)
 
     return edit_policies(store, (review for review, _ in by_file.values()), edit)

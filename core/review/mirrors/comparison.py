@@ -56,7 +56,7 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
 
     provider: ProviderReview
     platforms: tuple[Platform, ...]
-    """Empty if neither source lists the release's platforms."""
+    """Empty if neither source lists the release's platforms, or if the mirror is not used for the provider."""
     status: MirrorStatus
     detail: str
     hint: str = ""
@@ -80,6 +80,10 @@ class MirrorPackage(Struct, frozen=True, kw_only=True):
     def rows(self) -> tuple[HashRow, ...]:
         """The hashes that were computed from the mirror's package."""
         return tuple(row for row in self.provider.rows if self.on_mirror and row.hash in self.on_mirror.hashes)
+
+    @property
+    def is_downloaded(self) -> bool:
+        return self.on_mirror is not None and bool(self.on_mirror.hashes)
 
     @property
     def locked(self) -> bool:
@@ -200,6 +204,10 @@ def _compare_release(
     context = review.context
     mirror, origin = _get_mirror(audit), audit.origin
     assert origin is not None  # noqa: S101 - see compare_mirror
+    # Nothing has failed if the CLI configuration excludes the provider, and no platform is known to be missing.
+    if mirror.outcome is Outcome.NOT_ASKED and mirror.cause is None:
+        yield MirrorPackage(provider=provider, platforms=(), status=MirrorStatus.MISSING, detail=mirror.detail)
+        return
     if mirror.outcome is not Outcome.ANSWERED:
         status = MirrorStatus.MISSING if mirror.outcome is Outcome.NOT_THERE else MirrorStatus.UNCHECKED
         platforms = tuple(sorted(origin.platforms or (), key=by_popularity))

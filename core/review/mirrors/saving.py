@@ -33,20 +33,32 @@ class OriginCheck(Enum):
 def select_saved_providers(
     packages: Iterable[MirrorPackage], selected: Iterable[MirrorPackage], proxied_hosts: Collection[str]
 ) -> dict[ProviderAddress, OriginCheck]:
-    """Return every provider that the mirror serves. A refused one is what `check` most needs to compare again.
+    """Return the providers that the mirror serves. A refused one is what `check` most needs to compare again.
 
     `proxied_hosts` are the public registries whose proxy `init` installs from.
     """
     served: dict[ProviderAddress, list[MirrorPackage]] = {}
     for package in packages:
         # A bucket may respond with 403 for a provider that it lacks. Saving that one would make every check incomplete.
-        if package.on_mirror is not None:
+        if package.is_downloaded:
             served.setdefault(package.provider.address, []).append(package)
-    approved = {package.provider.address for package in selected}
-    return {
-        address: _decide_origin_check(own, proxied_hosts, is_selected=address in approved)
-        for address, own in served.items()
-    }
+
+    chosen = {package.provider.address for package in selected}
+    checks = {}
+    for address, own in served.items():
+        is_selected = address in chosen
+        is_refused = not is_selected and not any(package.approved for package in own)
+        # With no publisher to compare with, the saved mirror would confirm the refused packages by itself.
+        if is_refused and all(map(_has_no_publisher, own)):
+            continue
+        checks[address] = _decide_origin_check(own, proxied_hosts, is_selected=is_selected)
+    return checks
+
+
+def _has_no_publisher(package: MirrorPackage) -> bool:
+    """If the registry lists other versions of the provider, `check` reports the missing one as an error."""
+    origin = _get_origin(package)
+    return origin.outcome is Outcome.NOT_THERE and origin.versions is None
 
 
 def _decide_origin_check(
@@ -109,7 +121,7 @@ def save_mirror(
 def is_fully_saved(location: str, packages: Sequence[MirrorPackage], proxied_hosts: Collection[str]) -> bool:
     """Return whether the policies have the mirror, and saving would add nothing for any selection."""
     checks = select_saved_providers(packages, packages, proxied_hosts)
-    for package in (package for package in packages if package.on_mirror is not None):
+    for package in (package for package in packages if package.is_downloaded):
         address = package.provider.address
         for review, _ in package.uses:
             if not _is_saved(

@@ -12,6 +12,7 @@ from fakes.releases import DIRECT, MIRROR, absent, audit, mirror, origin, releas
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.read import read_approvals
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind, SourceResult
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
@@ -27,7 +28,7 @@ from lockwarden.core.review.mirrors.saving import OriginCheck, is_fully_saved, s
 from lockwarden.core.review.replacements.model import LockRecord, ReleaseEvidence
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import ProblemCode, ProviderAddress
 from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
@@ -298,17 +299,43 @@ def test_unknown_signer_is_not_marked_as_denied() -> None:
         (silent(DIRECT, "no such host"), REBUILT, [False]),
         (CHECKSUMS, silent(MIRROR, "403"), []),
         (CHECKSUMS, absent(MIRROR), []),
+        (
+            CHECKSUMS,
+            change_package(FAITHFUL, outcome=Outcome.NO_ANSWER, zh=None, h1_archive=None, h1_directory=None),
+            [],
+        ),
     ],
 )
 def test_mirror_is_saved_for_what_it_serves(at_origin, on_mirror, with_origin: list[bool]) -> None:
     packages = compare_mirror(build_review(at_origin, on_mirror))
-    providers = select_saved_providers(packages, (), ())
+    providers = select_saved_providers(packages, packages, ())
     saved = load_context(save_mirror(EMPTY_CONTEXT.policy, Path("/"), MIRROR.location, providers).decode())
     assert [rule.with_origin for rule in saved.policy.sources] == with_origin
     assert save_mirror(saved.policy, Path("/"), MIRROR.location, providers) == saved.policy.data
     for context, expected in ((EMPTY_CONTEXT, False), (saved, bool(with_origin))):
         packages = compare_mirror_for_roots([build_review(at_origin, on_mirror, context=context)])
         assert is_fully_saved(MIRROR.location, packages, ()) is expected
+
+
+@pytest.mark.parametrize(
+    ("at_origin", "is_saved"),
+    [(DOWNLOADED, True), (replace(absent(DIRECT), versions=()), True), (absent(DIRECT), False)],
+    ids=["other files", "unknown version", "unknown provider"],
+)
+def test_refused_provider_is_saved_unless_the_mirror_would_then_confirm_it(at_origin, is_saved: bool) -> None:
+    packages = compare_mirror(build_review(at_origin, REBUILT))
+    assert bool(select_saved_providers(packages, (), ())) is is_saved
+    approved = [replace(package, approved=True) for package in packages]
+    assert select_saved_providers(approved, (), ())
+
+
+def test_provider_that_the_cli_configuration_excludes_is_no_failed_download() -> None:
+    excluded = SourceResult(source=MIRROR, outcome=Outcome.NOT_ASKED)
+    (package,) = compare_mirror(build_review(CHECKSUMS, excluded))
+    assert (package.status, package.platforms) == (MirrorStatus.MISSING, ())
+    timed_out = replace(excluded, cause=Cause(code=ProblemCode.AUDIT_OUT_OF_TIME))
+    (package,) = compare_mirror(build_review(CHECKSUMS, timed_out))
+    assert package.status is MirrorStatus.UNCHECKED
 
 
 def compare_on_host(host: str, at_origin: SourceResult, on_mirror: SourceResult):
