@@ -178,10 +178,14 @@ def _evaluate_with_policy(
 
     # 1. Apply the pins and the trusted mirrors to what the sources have observed.
     applied = context.apply_policy_to(audit)
-    audit = applied.before_policy
+    as_received, audit = audit, applied.before_policy
     evidence = build_evidence(applied, platforms)
     requirements = context.policy.requirements_for(entry.address)
     approved = find_approved_packages(audit, context.approvals, context.today)
+    # An untrusted bundle's packages are discarded, because they prove nothing. But an approved one is no mismatch.
+    excused = approved
+    if audit.recorded is not None and not audit.recorded.vouched:
+        excused = approved | find_approved_packages(as_received, context.approvals, context.today)
 
     def find_approval(hash_: Hash) -> Approval | None:
         return context.find_approval(entry, hash_, evidence.get_platforms(hash_))
@@ -206,7 +210,7 @@ def _evaluate_with_policy(
         *check_entry_requirements(entry, evidence, requirements, approved=find_approval, builds=approved),
         *check_release_age(applied.audit, context.policy, context.now),
         *audit.problems,
-        *find_contradictions(evidence, approved),
+        *find_contradictions(evidence, excused),
         *(problem for result in applied.audit.source_answers for problem in result.problems),
         *check_pinned_signers(applied.audit, context.policy),
         *check_official_signer(applied.audit, context.policy),

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 
 import pytest
+from builders.document_signing import ed25519
 from builders.three_providers import ThreeProviders
 from end_to_end.cli_config_helpers import OCI_HOST, MakeLockFile
 from end_to_end.company import Company, make_public_releases
@@ -183,3 +184,14 @@ def public_releases(key_maker: KeyMaker) -> dict[tuple[str, str], Release]:
 @pytest.fixture
 def company(project: Project, public_releases) -> Company:
     return Company(project, public_releases)
+
+
+@pytest.fixture
+def bundle(tmp_path: Path) -> Path:
+    """The path of a bundle, next to a signing key and an allowed signers file."""
+    directory = tmp_path / "outside"
+    directory.mkdir()
+    (directory / "id").write_bytes(ed25519().private)
+    (directory / "id").chmod(0o600)
+    (directory / "signers").write_text(f'ada@example.test namespaces="evidence@lockwarden" {ed25519().public}\n')
+    return directory / "evidence.tar"

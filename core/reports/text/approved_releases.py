@@ -1,6 +1,6 @@
 """Shorten the report of a passing entry to one row if approvals explain its findings. `-v` lists those findings."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.reports.model.concerns import Concern
@@ -54,6 +54,7 @@ def describe_approvals(entries: Entries) -> str:
     """Return text such as "approved until 2027-01-31 on mirror.example", or nothing if an entry does not pass."""
     approvals: list[Approval] = []
     mirrors: set[str] = set()
+    with_other_builds: set[str] = set()
     for review, provider in entries:
         if provider.exit_code is not ExitCode.OK:
             return ""
@@ -62,15 +63,28 @@ def describe_approvals(entries: Entries) -> str:
             if package.source.kind.traits.is_mirror:
                 approvals.append(approval)
                 mirrors.add(package.source.name)
+        with_other_builds.update(_iter_mirrors_with_other_builds(review, provider))
     if not approvals:
         return ""
 
     text = f"approved until {min(approval.expires_on for approval in approvals)}"
     if any(_locks_unapproved_build(review, provider) for review, provider in entries):
         text = f"partly {text}"
-    if mirrors:
-        text += f" on {' and '.join(sorted(mirrors))}"
+    if names := sorted(mirrors - with_other_builds):
+        text += f" on {' and '.join(names)}"
     return text
+
+
+def _iter_mirrors_with_other_builds(review: Review, provider: ProviderReview) -> Iterator[str]:
+    """Yield the sources that serve an unapproved package for a platform that has an approval."""
+    if provider.audit is None:
+        return
+    records = review.context.approvals.list_for(provider.address, provider.entry.version)
+    platforms = {record.platform for record in records if record.may_be_own_build}
+    approved = _find_approved_packages(review, provider)
+    for package in list_downloaded_packages(provider.audit):
+        if package.platform in platforms and package not in approved:
+            yield package.source.name
 
 
 def _locks_unapproved_build(review: Review, provider: ProviderReview) -> bool:

@@ -10,7 +10,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.approved_packages import (
     DownloadedPackage,
@@ -41,8 +41,9 @@ def check_approved_installs(
 ) -> Iterator[Problem]:
     if not context.approvals.records:
         return
-    downloaded = list_downloaded_packages(evidence.before_policy)
-    mirrored = [package for package in downloaded if package.source.kind.traits.is_mirror]
+    mirrors = _list_mirrors_in_use(evidence.before_policy)
+    sources = {mirror.source for mirror in mirrors}
+    mirrored = [package for package in list_downloaded_packages(evidence.before_policy) if package.source in sources]
     # With several mirrors, the root is taken to use the one whose package it locks.
     accepted = {package.platform for package in mirrored if package.facts.hashes & entry.hash_set}
     rejected = [package for package in mirrored if package.platform not in accepted]
@@ -57,7 +58,7 @@ def check_approved_installs(
             yield _report(package, "another package than the approved one that is locked", review)
 
     # 2. The entry also accepts the publisher's package, so nothing else shows that the mirror has lost a patched build.
-    yield from _warn_about_missing_builds(entry, evidence, context)
+    yield from _warn_about_missing_builds(entry, mirrors, evidence.release, context)
 
     for side, old in iter_replaced_versions(entry, context):
         lost = find_locked_builds(old, context.approvals).platforms - locked - accepted
@@ -75,9 +76,18 @@ def check_approved_installs(
         yield from _warn_about_dropped_builds(lost - {package.platform for package in successors}, old, evidence)
 
 
-def _warn_about_missing_builds(entry: LockedProvider, evidence: Evidence, context: ReviewContext) -> Iterator[Problem]:
+def _list_mirrors_in_use(audit: Audit) -> list[SourceResult]:
+    mirrors = [result for result in audit.source_answers if result.source.kind.traits.is_mirror]
+    # Behind an air gap, `init` uses the live mirror. The bundle's record of a mirror must not hide a swap there.
+    if audit.recorded is not None and audit.recorded.live_sources:
+        return [mirror for mirror in mirrors if mirror.source.id in audit.recorded.live_sources]
+    return mirrors
+
+
+def _warn_about_missing_builds(
+    entry: LockedProvider, mirrors: Sequence[SourceResult], release: str, context: ReviewContext
+) -> Iterator[Problem]:
     """This is only a warning, because the team may install its build from a mirror that this run does not query."""
-    mirrors = [result for result in evidence.before_policy.source_answers if result.source.kind.traits.is_mirror]
     patched: defaultdict[Platform, set[Hash]] = defaultdict(set)
     for approval in context.approvals.list_for(entry.address, entry.version):
         locked = approval.hashes & entry.hash_set
@@ -93,7 +103,7 @@ def _warn_about_missing_builds(entry: LockedProvider, evidence: Evidence, contex
         yield Problem(
             code=ProblemCode.APPROVED_BUILD_MISSING,
             severity=Severity.WARNING,
-            message=f"no mirror in use serves the approved build of {evidence.release} for "
+            message=f"no mirror in use serves the approved build of {release} for "
             f"{format_platforms(missing)}, so `init` installs the publisher's package or fails",
             hint="put your build back on the mirror. If you no longer use it, remove its hash from the lock file",
         )

@@ -13,6 +13,7 @@ from lockwarden.core.review.approved_packages import (
     list_downloaded_packages,
 )
 from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.pending_checks import RECORD_PACKAGE_HINT
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.approval_remedies import ApproveVersion, Route
 from lockwarden.core.values.remedies import ReviewMismatch
@@ -127,9 +128,13 @@ def _check_release_exists(evidence: Evidence, approved: Collection[DownloadedPac
     if origin is None or origin.outcome is not Outcome.NOT_THERE or origin.problems:
         return
     hint = origin.hint or "check the provider's `source` address for typos"
-    is_approved = bool(approved) and all(package in approved for package in list_downloaded_packages(evidence.audit))
+    downloaded = list_downloaded_packages(evidence.audit)
+    is_approved = bool(approved) and all(package in approved for package in downloaded)
+    # Reports fold the unchecked hashes into this warning, so it must carry their hint.
+    if any(evidence.is_missing_from_bundle(h1) for package in downloaded for h1 in package.facts.h1s):
+        hint = RECORD_PACKAGE_HINT
     # An approval takes the registry's place, so nothing is left to do.
-    if is_approved:
+    elif is_approved:
         hint = ""
     # An address that a mirror serves has no typo. But a private registry may only need credentials.
     elif evidence.is_only_on_mirrors and not evidence.may_be_hidden:

@@ -23,10 +23,9 @@ from lockwarden.core.values.hints import join_hints, quote_command
 
 _MAX_LISTED_PLATFORMS: Final = 3
 WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)
-NOT_IN_BUNDLE: Final = "the mirror has this package, but the evidence bundle has no record of it"
-_RECORD_PACKAGE_HINT: Final = (
-    "find out where the package came from. To accept it, create a new bundle with this lock file. Pass "
-    "`--source direct`, and another `--source` for each mirror that has in-house packages"
+RECORD_PACKAGE_HINT: Final = (
+    "the evidence bundle has no record of a package that the mirror serves. If you know where it came from, create a "
+    "new bundle with `--source direct`, and another `--source` for the mirror"
 )
 # These hints name `check`, because they also appear in the reports of commands that accept no bundle.
 _EARLIER_BUNDLE_HINT: Final = Hint("`lockwarden check --evidence FILE` can use a bundle that was made earlier")
@@ -45,7 +44,7 @@ def find_pending_checks(hash_: Hash, evidence: Evidence) -> tuple[Reason, ...]:
 def _iter_pending_checks(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
     yield from evidence.pending_mirror_checks
     if evidence.is_missing_from_bundle(hash_):
-        yield make_open_reason(ReasonKind.SOURCE_NOT_QUERIED, NOT_IN_BUNDLE)
+        yield make_open_reason(ReasonKind.SOURCE_NOT_QUERIED, "the evidence bundle has no record of this package")
     origin = evidence.origin
     if origin is None:
         if not evidence.mirror_has_release:
@@ -180,7 +179,7 @@ def _list_fallback_mirrors(evidence: Evidence) -> tuple[SourceResult, ...]:
 def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
     """Return a hint for completing the check of an unchecked hash."""
     if evidence.is_missing_from_bundle(hash_):
-        return _RECORD_PACKAGE_HINT
+        return RECORD_PACKAGE_HINT
     if evidence.unqueried_mirrors:
         return "add the mirror that the policy trusts to the sources to query, then run the check again"
     if unavailable := _list_unavailable_sources(evidence):

@@ -14,12 +14,7 @@ from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.verdicts.contradictions import suggest_reinstall
 from lockwarden.core.review.verdicts.disowned import explain_disowned, is_disowned
 from lockwarden.core.review.verdicts.evidence import Evidence
-from lockwarden.core.review.verdicts.pending_checks import (
-    NOT_IN_BUNDLE,
-    find_pending_checks,
-    suggest_next_check,
-    suggest_origin,
-)
+from lockwarden.core.review.verdicts.pending_checks import find_pending_checks, suggest_next_check, suggest_origin
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone, describe_observation
 from lockwarden.core.review.verdicts.recorded_evidence import describe_bundle_provenance
 from lockwarden.core.values import Action, Hash, Hint, Platform
@@ -235,8 +230,6 @@ def _find_blocker(hash_: Hash, evidence: Evidence) -> str:
         return evidence.h1_distrust_reason
     if rejections := _format_rejections(hash_, evidence):
         return f"the hash cannot be trusted: {rejections}"
-    if evidence.is_missing_from_bundle(hash_):
-        return NOT_IN_BUNDLE
     if evidence.has_authority:
         return f"the hash is not confirmed by {' or '.join(evidence.authorities) or 'the trusted mirror'}"
     return ""

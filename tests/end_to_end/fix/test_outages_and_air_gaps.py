@@ -6,23 +6,11 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from builders.document_signing import ed25519
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
 from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, Project, list_codes, render_rule
 from servers.installed import CommandResult
 
 from lockwarden.demo.world import Response
-
-
-@pytest.fixture
-def bundle(tmp_path: Path) -> Path:
-    """The path of a bundle, next to a signing key and an allowed signers file."""
-    directory = tmp_path / "outside"
-    directory.mkdir()
-    (directory / "id").write_bytes(ed25519().private)
-    (directory / "id").chmod(0o600)
-    (directory / "signers").write_text(f'ada@example.test namespaces="evidence@lockwarden" {ed25519().public}\n')
-    return directory / "evidence.tar"
 
 
 def run(project: Project, *arguments: str | Path, expected: int) -> CommandResult:

@@ -20,6 +20,7 @@ from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.mirrors.groups import render_groups
 from lockwarden.tui.mirrors.state import MirrorReview
+from lockwarden.tui.mirrors.subject import MirrorSubject
 
 PACKAGE = compare_mirror(build_review(DOWNLOADED, REBUILT))[0]
 
@@ -54,6 +55,28 @@ def test_serious_and_rare_differences_come_first() -> None:
 def test_files_that_are_named_after_their_package_share_a_group() -> None:
     groups = group_edits(["widget_1.0.0_os_0.sbom", "widgets"], ["widget_1.0.0_os_1.sbom", "widgets"])
     assert summarize(groups) == [(GroupKind.OTHER_FILES, 2, "*_*_*.sbom", "widgets")]
+
+
+def test_expired_approval_is_a_renewal_only_while_a_root_uses_the_build() -> None:
+    """Otherwise approving would write a record, and leave out the hash that `init` needs."""
+    review = build_review(DOWNLOADED, REBUILT)
+    expired = replace(PACKAGE, due=object(), uses=((review, PACKAGE),))
+    assert not PACKAGE.locked
+    assert find_difference(expired, {}).kind is GroupKind.PENDING
+    assert find_difference(replace(expired, approved=True), {}).kind is GroupKind.RENEWAL
+
+
+def test_problem_selects_its_package_only_if_that_can_be_approved() -> None:
+    entry = PACKAGE.provider.entry
+    subject = MirrorSubject(
+        mirror=None,
+        address=entry.address,
+        version=entry.version,
+        platforms=frozenset(PACKAGE.platforms),
+        hashes=PACKAGE.on_mirror.hashes,
+    )
+    assert MirrorReview(subject=subject).is_selected(PACKAGE)
+    assert not MirrorReview(subject=subject).is_selected(replace(PACKAGE, status=MirrorStatus.REJECTED))
 
 
 def test_incomplete_diff_never_claims_the_same_executable() -> None:
