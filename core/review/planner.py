@@ -50,6 +50,7 @@ from lockwarden.core.values.hints import (
 )
 from lockwarden.core.values.levels import Level
 from lockwarden.core.values.remedies import (
+    ANY_VERSION,
     REPLACEMENT_HINT,
     REVIEW_HINT,
     DropLeftovers,
@@ -226,8 +227,7 @@ class _EntryPlanner:
             if problem.code in {*faults, ProblemCode.VERSION_WITHDRAWN}:
                 hint = self._skip_tried(join_sentences(hint, self.way_out))
         elif problem.code is ProblemCode.VERSION_WITHDRAWN and self._is_only_on_mirrors:
-            # This names no version. If the newest one may be a stranger's, the write gate refuses it.
-            hint = join_sentences(hint, LockVersion(provider.address).offer_after("To leave a withdrawn release"))
+            hint = join_sentences(hint, self._suggest_leaving_mirrored_version())
         # 8. If only mirrors responded, the network may be air-gapped.
         if audit is not None and is_origin_failure(problem, audit):
             hint = add_bundle_hint(hint or "check the connection to the registry", audit)
@@ -236,6 +236,15 @@ class _EntryPlanner:
             places = self._context.hints.constraints.list_locations(provider.address)
             hint = join_sentences(hint, places and f"The provider is required at {places}")
         return hint
+
+    def _suggest_leaving_mirrored_version(self) -> str:
+        """This names no version. If the newest one may be a stranger's, the write gate refuses it."""
+        run, address = self._context.hints.fix_run, self._provider.address
+        # The mirror may lag behind the registry, so that `upgrade` has just found no newer version.
+        if run is not None and address in run.upgraded:
+            purpose = "To leave a withdrawn release for another version that the mirror has"
+            return LockVersion(address, ANY_VERSION).offer_after(purpose)
+        return LockVersion(address).offer_after("To leave a withdrawn release")
 
     def plan_cell(self, cell: Coverage | ChainVerdict) -> str:
         """A platform on which `init` fails gets the same hint whether or not it is required."""

@@ -96,6 +96,7 @@ class Engineer:
             r"change (?:this constraint|these constraints): .*": self._relax_constraints,
             r"change the rule `[^`]+` at (\S+):(\d+), or add `([^`]+)` after it": self._add_ignore_exception,
             r"stay on version": self._drop_upgrade,
+            r"^to review and approve the mirror's packages .* press `u`": self._leave_to_approver,
             r"(?:add|use) `--with-origin`": self._add_origin,
             r"remove the provider from the configuration|use an allowed ": self._give_up,
         }
@@ -123,13 +124,26 @@ class Engineer:
     def _run_lockwarden(self, match: re.Match) -> Run | None:
         team, mirror = self.team, self.team.outside.mirror
         before = team.read(), sorted(mirror.rglob("*"))
-        run = run_command(team, [str(mirror) if word == "DIR" else word for word in shlex.split(match[1])])
+        run = run_command(team, list(map(self._fill_placeholder, shlex.split(match[1]))))
         if (team.read(), sorted(mirror.rglob("*"))) != before:
             return None
         if run.code == 0 and self._is_overtaken:
             return None
         self._require_progress(run.code != 0, "a command")
         return run
+
+    def _fill_placeholder(self, word: str) -> str:
+        outside = self.team.outside
+        if word == "DIR":
+            return str(outside.mirror)
+        # Take the newest published version that the mirror has, within the locked major version.
+        if word.endswith("=VERSION") and (release := _RELEASE.search(self._diagnostic)):
+            source, locked = release.groups()
+            address, major = self.team.setup.qualify(source), locked.partition(".")[0]
+            for version in reversed(outside.list_versions(address)):
+                if version.startswith(f"{major}.") and version in outside.list_mirrored(address):
+                    return f"{source}={version}"
+        return word
 
     def _create_lock_file(self, match: re.Match) -> Run | None:
         tree = self.team.read()
@@ -248,6 +262,10 @@ class Engineer:
 
     def _drop_upgrade(self, match: re.Match) -> None:
         raise AbandonedError("no newer allowed release is healthy")
+
+    def _leave_to_approver(self, match: re.Match) -> None:
+        """`test_year_of_approvals.py` follows this hint through the TUI."""
+        raise AbandonedError("a mirror's build needs an approval in the TUI")
 
     def _give_up(self, match: re.Match) -> None:
         raise AbandonedError("the rules forbid the provider")

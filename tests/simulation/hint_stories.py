@@ -60,5 +60,31 @@ _STORIES = (
             Step("promotion", is_replaced=True, command="renovate"),
         ],
     ),
+    Story(
+        "the newest version on a lagging mirror is withdrawn",
+        promise=4,
+        setup=SetUp(source="network mirror"),
+        steps=[
+            Step("root added with another signer", under="prod"),
+            Step("bump by init -upgrade"),
+            Step("mirror lags"),
+            Step("promotion", is_replaced=True),
+            Step("major release"),
+            Step("release deleted", age=2),
+            Step("bump by init -upgrade and lock", root="prod/web"),
+        ],
+    ),
+    Story(
+        "an upgrade meets a build whose approval was never merged",
+        promise=4,
+        setup=SetUp(source="network mirror and origin"),
+        steps=[
+            Step("bump by constraint"),
+            Step("planted hash", branch="merges main"),
+            Step("new namespace"),
+            Step("mirror's own build approved", branch="merges main", is_merged=False),
+            Step("bump by editing constraints"),
+        ],
+    ),
 )
 STORIES = {story.name: story for story in _STORIES}
