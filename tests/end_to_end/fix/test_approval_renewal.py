@@ -1,5 +1,7 @@
 """`check` warns in the last 30 days of an approval that is still needed, and the mirror review renews it."""
 
+from datetime import UTC, datetime, timedelta
+
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
 from end_to_end.company import APPROVALS, IN_HOUSE, NEW, OLD, PATCHED, PROVIDERS, REZIPPED, list_problems, zip_again
@@ -20,6 +22,15 @@ def test_warning_is_visible_in_the_last_30_days(company, days_left, count):
     company.adopt(*PROVIDERS, age_days=365 - days_left)
     assert len(list_reminders(company.run("check", "dev"))) == count
     assert ("approval-expiring" in company.run_text("check").out) is bool(count)
+
+
+def test_warning_gives_the_earliest_last_day(company):
+    company.adopt(PATCHED, age_days=EXPIRING)
+    soon = datetime.now(UTC).date() + timedelta(days=2)
+    path = company.project.directory / APPROVALS
+    path.write_text(path.read_text().replace("  reason =", f'  until = "{soon}"\n  reason =', 1))
+    [reminder] = list_reminders(company.run("check", "dev"))
+    assert str(soon) in reminder["message"]
 
 
 def test_approval_that_supplies_a_required_signature_is_needed(company):

@@ -118,6 +118,8 @@ def test_promotion_fails_until_its_hints_are_followed(project: Project) -> None:
     assert "`ignore`" in list_hints(output)[0]
     (ban,) = find_bans(output)
     project.write({POLICY: ban})
+    # The ban is only in the working tree so far, but no hint asks for it again.
+    assert not find_bans(project.check("-r", "--base=HEAD", "--no-cache", expected=1).out)
     project.run(*list_commands(run_ci(project, expected=1))[0])
     assert ADDED not in merge(project)
 
