@@ -240,6 +240,9 @@ class _EntryPlanner:
     def _suggest_leaving_mirrored_version(self) -> str:
         """This names no version. If the newest one may be a stranger's, the write gate refuses it."""
         run, address = self._context.hints.fix_run, self._provider.address
+        # Another version was refused, and that refusal has the next step.
+        if run is not None and address in run.outgoing:
+            return ""
         # The mirror may lag behind the registry, so that `upgrade` has just found no newer version.
         if run is not None and address in run.upgraded:
             purpose = "To leave a withdrawn release for another version that the mirror has"

@@ -68,7 +68,7 @@ _STORIES = (
             Step("root added with another signer", under="prod"),
             Step("bump by init -upgrade"),
             Step("mirror lags"),
-            Step("promotion", is_replaced=True),
+            Step("promotion", is_replaced=True, opens_tui="in one root"),
             Step("major release"),
             Step("release deleted", age=2),
             Step("bump by init -upgrade and lock", root="prod/web"),

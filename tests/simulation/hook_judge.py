@@ -102,7 +102,9 @@ class _Locked:
         address, version, after = self.entry.address, self.entry.version, self.sides.after
         published = self.team.outside.published[address, version]
         signer = ""
-        if self.team.setup.queries_origin and self.is_reachable and published.verifies:
+        # A hint may have led the team to add `--with-origin`.
+        sees_signer = self.team.setup.queries_origin or "--with-origin" in self.team.options
+        if sees_signer and self.is_reachable and published.verifies:
             signer = published.signer.fingerprint
 
         roots = {self.root}
