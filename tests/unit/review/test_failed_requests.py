@@ -169,6 +169,13 @@ def test_several_providers_that_break_together_are_an_outage(stage: Stage) -> No
     assert count_failures(first, second, working, earlier=[first, working]) == LASTING
 
 
+def test_unknown_and_partly_served_providers_are_not_broken() -> None:
+    broken = audit_on(PUBLIC, fail_origin(ProblemCode.HTTP_STATUS, Stage.SUMS, status=403), name="broken")
+    partly_served = make_source_result(ORIGIN, packages=[SERVED, fail_package(status=403)])
+    others = audit_on(PUBLIC, UNKNOWN, MIRRORED, name="own"), audit_on(PUBLIC, partly_served)
+    assert count_failures(broken, *others) == (0, 2)
+
+
 def test_bucket_may_refuse_every_provider_that_it_lacks() -> None:
     refused = replace(fail_origin(ProblemCode.HTTP_STATUS, Stage.VERSIONS, status=403), source=MIRROR)
     mirrored = audit_on(PUBLIC, MIRRORED)
