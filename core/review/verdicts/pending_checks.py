@@ -23,7 +23,7 @@ from lockwarden.core.values.hints import join_hints, quote_command
 
 _MAX_LISTED_PLATFORMS: Final = 3
 WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)
-RECORD_PACKAGE_HINT: Final = (
+RECORD_PACKAGE_HINT: Final = Hint(
     "the evidence bundle has no record of a package that the mirror serves. If you know where it came from, create a "
     "new bundle with `--source direct`, and another `--source` for the mirror"
 )

@@ -133,7 +133,7 @@ def test_new_and_renamed_lock_files_are_reported() -> None:
 
 def test_unpinned_key_is_named_in_the_overview() -> None:
     output = render_lines(clean_review(make_review_context(policy=policy_with_keys("F" * 40))))
-    assert any("not pinned by the policy" in line for line in output if line.startswith("- ✗ `registry"))
+    assert any("not the key that the policy pins" in line for line in output if line.startswith("- ✗ `registry"))
     assert output[-1].startswith("**Failed**")
 
 

@@ -53,7 +53,8 @@ def test_problem_names_only_the_root_that_has_it():
 def test_key_that_one_policy_rejects_is_not_shown_as_pinned_everywhere():
     reviews = bump("a", policy=policy_with_keys()), bump("b", policy=policy_with_keys("F" * 40))
     assert "not the pinned one (in b)" in describe(*reviews).columns[-1]
-    assert any("not pinned" in line and "signed by" in line for line in describe(*reviews, verbose=True).details)
+    details = describe(*reviews, verbose=True).details
+    assert any("not the key that the policy pins" in line and "signed by" in line for line in details)
 
 
 @pytest.mark.parametrize(
