@@ -83,7 +83,7 @@ _STORIES = (
             Step("planted hash", branch="merges main"),
             Step("new namespace"),
             Step("mirror's own build approved", branch="merges main", is_merged=False),
-            Step("bump by editing constraints"),
+            Step("bump by editing constraints", is_merged=False),
         ],
     ),
 )
