@@ -50,8 +50,8 @@ class CommitVerdict(NamedTuple):
     attention: Attention = Attention.WARNING
     subjects: tuple[str, ...] = ()
     """What the answer is about: the problem, the rules to commit, the files to add or the roots to open."""
-    mismatch: str = ""
-    """The provider, if the problem is a package mismatch. The problem's phrase names only the mirror."""
+    mismatches: tuple[str, ...] = ()
+    """The providers, if the problem is a package mismatch. The problem's phrase names only the mirror."""
 
     @property
     def is_ready(self) -> bool:
@@ -100,7 +100,7 @@ class CommitJudge:
         ):
             if subjects:
                 verdicts.append(CommitVerdict(answer, subjects=subjects))
-        return min(verdicts, key=lambda verdict: (verdict.answer, verdict.attention))
+        return _select_most_urgent(verdicts)
 
     def _judge_roots(self, commit: PendingCommit, files: Mapping[Path, ReviewedFile]) -> Iterator[CommitVerdict]:
         by_root = [(path, _reject_all(root.problems)) for path, root in commit.unlocked_roots.items()]
@@ -199,6 +199,14 @@ def _describe_unreadable(file: LoadedLockFile) -> str:
     return f"{subject} is invalid"
 
 
+def _select_most_urgent(verdicts: Sequence[CommitVerdict]) -> CommitVerdict:
+    first = min(verdicts, key=lambda verdict: (verdict.answer, verdict.attention))
+    # Naming one provider would suggest that the mirror's other packages match.
+    alike = (verdict for verdict in verdicts if verdict.subjects == first.subjects)
+    providers = dict.fromkeys(provider for verdict in alike for provider in verdict.mismatches)
+    return first._replace(mismatches=tuple(providers))
+
+
 def _list_sources(policy: Policy) -> list[SavedSources]:
     return [replace(block, rule=Rule("", 0)) for block in policy.sources]
 
@@ -209,7 +217,7 @@ def _reject_all(problems: Iterable[Problem]) -> list[CommitVerdict]:
 
 def _reject_entry(concern: Concern, address: ProviderAddress) -> CommitVerdict:
     if concern.code is ProblemCode.OTHER_BYTES:
-        return _reject(concern)._replace(mismatch=f"{address.namespace}/{address.type}")
+        return _reject(concern)._replace(mismatches=(f"{address.namespace}/{address.type}",))
     return _reject(concern)
 
 

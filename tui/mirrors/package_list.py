@@ -21,6 +21,10 @@ class PackageList(VimList):
             if not (isinstance(shown, Content) and shown.is_same(row)):
                 self.replace_option_prompt_at_index(index, row)
 
+    def on_resize(self) -> None:
+        """A selection can add a line below the list, which must not hide the cursor's row."""
+        self.scroll_to_highlight()
+
     def on_click(self, event: events.Click) -> None:
         """A click shows a package's details. Only a click on its check box selects it."""
         event.prevent_default()

@@ -93,7 +93,7 @@ def _state_objection(verdict: CommitVerdict) -> tuple[str, ...]:
         case Answer.OTHER_CLIENT:
             return "Cannot tell: the hook uses the client that HEAD names", "Cannot tell: client changed"
         case Answer.UNSTAGED_ERROR:
-            return _state_rejection("Do not stage yet", subject, verdict.mismatch)
+            return _state_rejection("Do not stage yet", subject, verdict.mismatches)
         case Answer.UNMERGED:
             return f"Finish the merge: {_ask_to_add(verdict.subjects)}", "Finish the merge with git add"
         case Answer.PARTLY_STAGED:
@@ -107,13 +107,14 @@ def _state_objection(verdict: CommitVerdict) -> tuple[str, ...]:
                 f"Not reviewed: {roots}",
             )
         case _:
-            return _state_rejection("Cannot commit", subject, verdict.mismatch)
+            return _state_rejection("Cannot commit", subject, verdict.mismatches)
 
 
-def _state_rejection(label: str, problem: str, mismatch: str) -> tuple[str, ...]:
-    if not mismatch:
+def _state_rejection(label: str, problem: str, mismatches: tuple[str, ...]) -> tuple[str, ...]:
+    if not mismatches:
         return f"{label}: {problem}", label
-    return f"{label}: {problem} ({mismatch})", f"{label}: mismatch in {mismatch}", f"{label}: package mismatch", label
+    names = summarize_names(mismatches, 1)
+    return f"{label}: {problem} ({names})", f"{label}: mismatch in {names}", f"{label}: package mismatch", label
 
 
 def _ask_to_add(paths: tuple[str, ...]) -> str:

@@ -37,9 +37,13 @@ def describe_same_signer(entries: Entries) -> str:
         list_signer_fingerprints(provider.audit) <= review.context.list_pins(provider.address)
         for review, provider in entries
     )
+    text = "same signer"
+    # The signature does not cover an approved build.
+    if any(provider.approved_count for _, provider in entries):
+        text = "publisher's release has the same signer"
     if is_pinned:
-        return "same signer, pinned"
-    return "same signer"
+        return f"{text}, pinned"
+    return text
 
 
 def describe_signer_change(entries: Entries) -> str:

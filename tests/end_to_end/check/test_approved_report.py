@@ -2,8 +2,9 @@
 
 from datetime import UTC, datetime, timedelta
 
+import pytest
 from builders.versioned_releases import DARWIN
-from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, POLICY, PROVIDERS, Company, find_codes
+from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, POLICY, PROVIDERS, REZIPPED, Company, find_codes
 from end_to_end.fix_project import MIRROR_URL, Project, list_codes, render_rule
 
 APPROVER = "ada@example.test"
@@ -39,6 +40,18 @@ def test_change_shows_the_approvals_that_it_adds_or_starts_to_use(company: Compa
     company.merge()
     assert APPROVER in company.run_text("upgrade", "widget", "dev").out
     assert APPROVER in company.run_text(*check).out
+
+
+@pytest.mark.parametrize(("name", "is_own_build"), [(PATCHED, True), (REZIPPED, False)])
+def test_upgrade_does_not_call_an_own_build_signed(company: Company, name: str, is_own_build: bool) -> None:
+    company.adopt(name)
+    company.publish(NEW)
+    company.approve(NEW)
+    company.merge()
+    for command in (("upgrade", name, "dev"), ("check", "dev", "--base=HEAD")):
+        output = company.run_text(*command).out
+        assert "same signer" in output
+        assert ("publisher's release" in output) is is_own_build
 
 
 def test_failing_release_is_not_called_approved(company: Company) -> None:

@@ -340,3 +340,27 @@ def test_preview_shows_every_warning_or_says_to_scroll(project: Project, height:
         await d.until_shown("swapped package can pass", "add `with_origin = true`")
 
     repository.open(scenario, source=WITH_MIRROR, size=(80, height))
+
+
+def test_verdict_counts_every_provider_with_a_refused_package(project: Project) -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("C")
+        await d.settle()
+        await approve(d, "A", "home", "space", "end", "space")
+        assert "acme/gadget and 1 more" in d.lines[0]
+
+    mirror_own_builds(project).open(scenario, source=WITH_MIRROR, size=(100, 24))
+
+
+def test_cursor_stays_visible_when_the_list_shrinks(project: Project) -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("C")
+        await d.settle()
+        await d.press("space", "end")
+        packages = d.screen.query_one(PackageList)
+        height = packages.size.height
+        await d.press("A")
+        await d.until(lambda: packages.size.height < height)
+        assert packages.scroll_y == packages.max_scroll_y > 0
+
+    mirror_own_builds(project).open(scenario, source=WITH_MIRROR, size=(80, 20))
