@@ -123,7 +123,9 @@ def parse_listing(listing: str) -> GoBuild:
 def test_reader_agrees_with_go(program: Path, platform: str) -> None:
     system, architecture = platform.split("_")
     output = program / platform
-    run_go(program, "build", "-trimpath", "-ldflags=-s -w", "-o", str(output), GOOS=system, GOARCH=architecture)
+    # Each platform compiles Go's runtime. That is faster without inlining, debug data and frequent garbage collection.
+    options = ("-trimpath", "-ldflags=-s -w", "-gcflags=all=-l -dwarf=false")
+    run_go(program, "build", *options, "-o", str(output), GOOS=system, GOARCH=architecture, GOGC="400")
     expected = parse_listing(run_go(program, "version", "-m", str(output)))
     assert [item.compiled.path for item in expected.modules] == ["example.test/fork", "./local", "example.test/plain"]
     with output.open("rb") as file:
