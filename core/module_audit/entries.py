@@ -90,7 +90,7 @@ async def _select_files(
         return installed  # the user is accepting local edits in the TUI
     package = await trees.fetch(listed, listing, revision, contents=False)
     if isinstance(package, Unresolved):
-        if package.is_outage:
+        if _is_unavailable(package):
             return _describe_outage(package)
         files, commit = await asyncio.to_thread(_find_first_copy, listed, listing, installed)
         if revision in {"", commit} or listed.classification.pinning is Pinning.IMMUTABLE:
@@ -112,7 +112,7 @@ async def _fetch_upstream_files(
     if listed.call.is_terragrunt:
         return {}  # Terragrunt's copies are never compared with the module lock.
     package = await trees.fetch(listed, listing, revision, contents=False)
-    if isinstance(package, Unresolved) and package.is_outage:
+    if isinstance(package, Unresolved) and _is_unavailable(package):
         return _describe_outage(package)
 
     # Waiting does not help a package with submodules or too many files. Its revision still detects a moved tag.
@@ -121,6 +121,11 @@ async def _fetch_upstream_files(
     if len(package.digests) > MAX_FILES:
         return {}
     return package.digests
+
+
+def _is_unavailable(failure: Unresolved) -> bool:
+    """An archive's revision is its digest. That of a maintenance page would later look like a moved module."""
+    return failure.is_outage or failure.is_not_archive
 
 
 def _is_failed_request(failure: Unresolved) -> bool:

@@ -48,6 +48,16 @@ _Result = TypeVar("_Result")
 MAX_PACKAGE_DOWNLOADS: Final = 500
 _CONCURRENCY: Final = 4
 _LIMIT_HINT: Final = "check fewer directories at a time"
+_NOT_AN_ARCHIVE: Final = frozenset(
+    {
+        ArchiveFault.BROKEN_TAR,
+        ArchiveFault.CUT_OFF,
+        ArchiveFault.EMPTY_FILE,
+        ArchiveFault.HTML,
+        ArchiveFault.NOT_ZIP,
+        ArchiveFault.WRONG_DATA,
+    }
+)
 _COMMIT: Final = re.compile(r"[0-9a-f]{40}(?:[0-9a-f]{24})?")
 
 
@@ -121,7 +131,8 @@ class PackageTrees:
                         return explain_withheld_login(missing, package.access)
                     return await asyncio.to_thread(reader, enter_subdirectories(directory, package.subdirectories))
                 except ArchiveError as error:
-                    return Unresolved(reason=error.message, hint=error.hint)
+                    is_not_archive = error.code in _NOT_AN_ARCHIVE
+                    return Unresolved(reason=error.message, hint=error.hint, is_not_archive=is_not_archive)
 
     async def _download(
         self, location: PackageLocation, revision: str, directory: Path, *, exact: bool

@@ -293,6 +293,15 @@ def test_outage_leaves_no_partial_entry(
     assert (tree.folder / LOCK).exists() is is_locked
 
 
+@pytest.mark.parametrize("suffix", ["zip", "tar.gz"])
+@pytest.mark.parametrize("page", [b"<html>Maintenance</html>", b"Back soon", b""])
+def test_maintenance_page_is_not_locked(sources: Sources, tree: PullRequest, suffix: str, page: bytes) -> None:
+    tree.write({"main.tf": call("archive", f"https://mirror.example.test/module.{suffix}")})
+    sources.server.serve(lambda *_: Response(status=200, body=page))
+    relock(tree)
+    assert not (tree.folder / LOCK).exists()
+
+
 def test_large_module_is_locked_by_its_revision(tree: PullRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("lockwarden.core.module_audit.entries.MAX_FILES", 0)
     relock(tree)
