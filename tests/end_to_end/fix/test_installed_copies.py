@@ -149,7 +149,9 @@ def test_only_the_copy_that_terragrunt_used_last_is_checked(project: Project) ->
     assert list_codes(project.run("fix").out) == [MODIFIED]
     install_with_terragrunt(project, ".terragrunt-cache/unit/c", used_at=3)
     assert list_codes(project.check().out) == []
-    assert "Run `terragrunt init` to" in project.run("fix", *UPGRADE).out
+    output = project.run("fix", *UPGRADE).out
+    assert "Run `terragrunt init` to" in output
+    assert "`--source-update`" in output
 
 
 def test_symlinked_terragrunt_cache_is_not_searched(project: Project) -> None:
