@@ -89,7 +89,8 @@ def run_bundle(
     if sign_key is not None:
         write_output_file(signature_path, text.encode("ascii"), description="the bundle signature")
 
-    lines = list(_describe_bundle(output, data, result, is_complete=not failures.outages))
+    is_complete = not failures.outages and result.exit_code is not ExitCode.INCOMPLETE
+    lines = list(_describe_bundle(output, data, result, is_complete=is_complete))
     if sign_key is None:
         lines.append(f"the bundle is not signed. To sign it, run: ssh-keygen -Y sign -n {NAMESPACE} -f KEY {output}")
     else:

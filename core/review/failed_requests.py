@@ -6,12 +6,14 @@ so the command names it and writes. The audit's exit code cannot decide this: it
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator
+from functools import partial
 from typing import Final, NamedTuple
 
 from lockwarden.core.evidence.causes import GONE_STATUSES, Cause
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.review.server_health import Release, has_unreadable_checksums, identify_server, summarize_servers
 from lockwarden.core.values import ProblemCode, ProviderAddress
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, is_placeholder_host
 from lockwarden.core.values.errors import Stage
 
@@ -29,6 +31,7 @@ _WEBSITE_CODES: Final = frozenset(
     {ProblemCode.ANSWER_MALFORMED, ProblemCode.CONTENT_TYPE, ProblemCode.REDIRECT_REFUSED}
 )
 _FILE_STAGES: Final = frozenset({Stage.SUMS, Stage.SIGNATURE, Stage.PACKAGE})
+_MAX_LISTED_RELEASES: Final = 10
 
 
 class FailedRequest(NamedTuple):
@@ -36,10 +39,11 @@ class FailedRequest(NamedTuple):
     message: str
     """Names the release, the source and the failure."""
     hint: str
+    release: str
 
 
 class FailedRequests(NamedTuple):
-    """Each cause is listed once, with the first release that it affects."""
+    """Each cause is listed once, with the releases that it affects."""
 
     outages: tuple[FailedRequest, ...]
     lasting: tuple[FailedRequest, ...]
@@ -54,19 +58,31 @@ def classify_failed_requests(
     "Not found" and an unreadable file are responses that the audit reports. They are listed only as part of an outage.
     """
     rules = _OutageRules(audits, earlier, pinned)
-    outages: dict[Cause, FailedRequest] = {}
-    lasting: dict[Cause, FailedRequest] = {}
+    outages: list[FailedRequest] = []
+    lasting: list[FailedRequest] = []
     for audit in audits:
         for result in audit.source_answers:
             for request in _iter_failed_requests(audit, result):
                 if rules.is_lasting(request.cause, audit, result):
-                    lasting.setdefault(request.cause, request)
+                    lasting.append(request)
                 else:
-                    outages.setdefault(request.cause, request)
+                    outages.append(request)
             response = _find_useless_response(audit, result)
             if response is not None and rules.is_disguised_outage(response.cause, audit, result):
-                outages.setdefault(response.cause, response)
-    return FailedRequests(outages=tuple(outages.values()), lasting=tuple(lasting.values()))
+                outages.append(response)
+    return FailedRequests(outages=tuple(_merge_by_cause(outages)), lasting=tuple(_merge_by_cause(lasting)))
+
+
+def _merge_by_cause(requests: Collection[FailedRequest]) -> Iterator[FailedRequest]:
+    by_cause: defaultdict[Cause, dict[str, FailedRequest]] = defaultdict(dict)
+    for request in requests:
+        by_cause[request.cause].setdefault(request.release, request)
+    for by_release in by_cause.values():
+        first, *others = by_release.values()
+        if others:
+            releases = summarize_names((other.release for other in others), _MAX_LISTED_RELEASES)
+            first = first._replace(message=f"{first.message}. This also affects {releases}")
+        yield first
 
 
 def may_show_outage(audit: Audit) -> bool:
@@ -119,13 +135,13 @@ class _OutageRules:
         if cause.stage is Stage.PACKAGE and (is_deleted or len(self._failed_packages) == 1):
             return True
 
-        return self._is_isolated(cause, name)
+        return self._is_isolated(cause, audit, result)
 
     def is_disguised_outage(self, cause: Cause, audit: Audit, result: SourceResult) -> bool:
         """A server that is down may respond to everything with HTTP 404 or a maintenance page."""
         name = identify_server(audit, result)
         if result.outcome is not Outcome.NOT_THERE:
-            return not self._is_isolated(cause, name)
+            return not self._is_isolated(cause, audit, result)
         now, before = self._now[name], self._before[name]
 
         # 1. The server knows other providers, or other versions of this one.
@@ -146,19 +162,32 @@ class _OutageRules:
         is_expected_there = name in DEFAULT_REGISTRIES or not _is_supplied(audit)
         return is_expected_there and len(now.providers - before.providers) > 1
 
-    def _is_isolated(self, cause: Cause, name: str) -> bool:
+    def _is_isolated(self, cause: Cause, audit: Audit, result: SourceResult) -> bool:
         """If all files are refused, missing or invalid, suspect an expired token, a firewall or maintenance."""
+        name = identify_server(audit, result)
         now, before = self._now[name], self._before[name]
-        if now.served:
-            # One registry links to several download hosts. Several providers do not break for good at the same time.
-            newly_broken = self._broken[name] - self._broken_before[name]
-            return len({address for address, _ in newly_broken}) <= 1
 
-        # The server failed last time too, so the other sources' evidence can be renewed at no loss.
-        if before.queried and not before.served:
+        # 1. The server failed last time too, so the other sources' evidence can be renewed at no loss.
+        if before.queried and not before.served and not now.served:
             return bool(self._served)
 
-        # One broken release must not hold back the others, even if no other release is locked from its server.
+        # 2. One registry links to several download hosts, so the host of a single provider can be down.
+        newly_broken = self._broken[name] - self._broken_before[name]
+        worked_before = {address for address, _ in before.served}
+        is_deleted = cause.status in GONE_STATUSES
+        if (audit.address, audit.version) in newly_broken:
+            is_refused = cause.status is not None and not is_deleted
+            if _has_error_pages(result) or (is_refused and audit.address in worked_before):
+                return False
+
+        # 3. Several providers do not break for good at the same time. But their files may have been deleted long ago.
+        if now.served:
+            providers = {address for address, _ in newly_broken}
+            if is_deleted:
+                providers &= worked_before
+            return len(providers) <= 1
+
+        # 4. One broken release must not hold back the others, even if no other release is locked from its server.
         has_other_releases = bool(self._served - now.queried)
         return cause.stage in _FILE_STAGES and len(now.queried) == 1 and has_other_releases
 
@@ -179,6 +208,12 @@ def has_no_registry_host(audit: Audit) -> bool:
 
     # 3. The host is a website. If the user has a token for the host, a refusal has another code.
     return cause.code is ProblemCode.CREDENTIALS_REQUIRED or cause.code in _WEBSITE_CODES
+
+
+def _has_error_pages(result: SourceResult) -> bool:
+    """Return whether the server responded with something else in place of the release's files."""
+    codes = {problem.code for problem in result.problems}
+    return has_unreadable_checksums(result) or ProblemCode.PACKAGE_NOT_AN_ARCHIVE in codes
 
 
 def _may_be_missing_host(cause: Cause) -> bool:
@@ -227,9 +262,12 @@ def _is_supplied(audit: Audit) -> bool:
     return any(result.outcome is Outcome.ANSWERED for result in audit.source_answers)
 
 
+def _name_release(audit: Audit) -> str:
+    return f"{audit.address.namespace}/{audit.address.type} {audit.version}"
+
+
 def _name_subject(audit: Audit, result: SourceResult) -> str:
-    release = f"{audit.address.namespace}/{audit.address.type} {audit.version}"
-    return f"{release} on {result.describe_source(audit.address)}"
+    return f"{_name_release(audit)} on {result.describe_source(audit.address)}"
 
 
 def _find_useless_response(audit: Audit, result: SourceResult) -> FailedRequest | None:
@@ -248,22 +286,23 @@ def _find_useless_response(audit: Audit, result: SourceResult) -> FailedRequest 
     else:
         return None
     cause = Cause(code=ProblemCode.SOURCE_FAILED, host=identify_server(audit, result), stage=stage)
-    hint = "check whether the server is down for maintenance, because it served no locked release"
-    return FailedRequest(cause, f"{_name_subject(audit, result)}: {detail}", hint)
+    hint = "check whether the server is down for maintenance"
+    return FailedRequest(cause, f"{_name_subject(audit, result)}: {detail}", hint, _name_release(audit))
 
 
 def _iter_failed_requests(audit: Audit, result: SourceResult) -> Iterator[FailedRequest]:
     subject = _name_subject(audit, result)
+    describe = partial(FailedRequest, release=_name_release(audit))
     if result.cause is not None:
-        yield FailedRequest(result.cause, f"{subject}: {result.detail}", result.hint)
+        yield describe(result.cause, f"{subject}: {result.detail}", result.hint)
     for package in result.packages:
         if package.cause is not None and package.outcome is not Outcome.NOT_THERE:
-            yield FailedRequest(package.cause, f"{subject} ({package.platform}): {package.detail}", package.hint)
+            yield describe(package.cause, f"{subject} ({package.platform}): {package.detail}", package.hint)
     for problem in result.problems:
         if problem.cause is not None:
-            yield FailedRequest(problem.cause, f"{subject}: {problem.message}", problem.hint)
+            yield describe(problem.cause, f"{subject}: {problem.message}", problem.hint)
     for cause, message in result.signature_failures:
-        yield FailedRequest(cause, f"{subject} (signatures): {message}", hint="")
+        yield describe(cause, f"{subject} (signatures): {message}", hint="")
     date = audit.registry_date
     if result.source.is_origin and date is not None and date.cause is not None:
-        yield FailedRequest(date.cause, f"{subject} (release date): {date.error}", hint="")
+        yield describe(date.cause, f"{subject} (release date): {date.error}", hint="")

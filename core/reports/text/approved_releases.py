@@ -13,11 +13,14 @@ from lockwarden.core.review.approved_packages import (
     find_approved_packages,
     list_downloaded_packages,
 )
+from lockwarden.core.review.approved_platforms import find_locked_builds
+from lockwarden.core.review.checks.approved_installs import list_mirrors_in_use
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.locked_platforms import format_platforms
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.unapproved_builds import list_unapproved_builds
-from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values import Platform, ProblemCode, Severity
 
 
 def is_settled(located: LocatedFinding, result: RunResult) -> bool:
@@ -72,7 +75,19 @@ def describe_approvals(entries: Entries) -> str:
         text = f"partly {text}"
     if names := sorted(mirrors - with_other_builds):
         text += f" on {' and '.join(names)}"
+    if skipped := {platform for entry in entries for platform in _find_skipped_builds(*entry)}:
+        text += f" (not downloaded for {format_platforms(skipped)})"
     return text
+
+
+def _find_skipped_builds(review: Review, provider: ProviderReview) -> frozenset[Platform]:
+    """Return the platforms on which a mirror could have swapped an approved build without this run noticing."""
+    if provider.audit is None:
+        return frozenset()
+    mirrors = list_mirrors_in_use(provider.audit)
+    listed = {platform for mirror in mirrors for platform in mirror.platforms or ()}
+    downloaded = {package.platform for mirror in mirrors for package in mirror.packages if package.hashes}
+    return find_locked_builds(provider.entry, review.context.approvals).platforms & (listed - downloaded)
 
 
 def _iter_mirrors_with_other_builds(review: Review, provider: ProviderReview) -> Iterator[str]:

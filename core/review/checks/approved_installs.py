@@ -41,7 +41,7 @@ def check_approved_installs(
 ) -> Iterator[Problem]:
     if not context.approvals.records:
         return
-    mirrors = _list_mirrors_in_use(evidence.before_policy)
+    mirrors = list_mirrors_in_use(evidence.before_policy)
     sources = {mirror.source for mirror in mirrors}
     mirrored = [package for package in list_downloaded_packages(evidence.before_policy) if package.source in sources]
     # With several mirrors, the root is taken to use the one whose package it locks.
@@ -76,7 +76,7 @@ def check_approved_installs(
         yield from _warn_about_dropped_builds(lost - {package.platform for package in successors}, old, evidence)
 
 
-def _list_mirrors_in_use(audit: Audit) -> list[SourceResult]:
+def list_mirrors_in_use(audit: Audit) -> list[SourceResult]:
     mirrors = [result for result in audit.source_answers if result.source.kind.traits.is_mirror]
     # Behind an air gap, `init` uses the live mirror. The bundle's record of a mirror must not hide a swap there.
     if audit.recorded is not None and audit.recorded.live_sources:

@@ -2,7 +2,7 @@
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.company import IN_HOUSE, OLD, PATCHED, REZIPPED, find_codes, list_problems
+from end_to_end.company import IN_HOUSE, MAC_BUILD, OLD, PATCHED, REZIPPED, find_codes, list_problems
 from end_to_end.fix_project import MIRROR_URL, render_rule
 
 
@@ -58,3 +58,16 @@ def test_hint_leads_to_a_bundle_that_covers_an_in_house_provider(company, bundle
     assert "`--source`" in warning["hint"]
     record(company, bundle, "--source=direct", f"--source={MIRROR_URL}")
     company.run("check", "dev", *list_options(bundle))
+
+
+def test_row_names_an_approved_build_that_was_not_downloaded(company, bundle):
+    company.adopt(MAC_BUILD)
+    assert DARWIN not in company.run_text("check", "dev").out
+    record(company, bundle)
+    assert f"not downloaded for {DARWIN}" in company.run_text("check", "dev", *list_options(bundle)).out
+
+    with_mac = f"--platform=auto,{DARWIN}"
+    record(company, bundle, with_mac)
+    assert "not downloaded" not in company.run_text("check", "dev", *list_options(bundle), with_mac).out
+    company.swap(MAC_BUILD, OLD, DARWIN)
+    company.run("check", "dev", *list_options(bundle), with_mac, expected=1)

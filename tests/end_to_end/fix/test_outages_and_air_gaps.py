@@ -214,3 +214,25 @@ def test_unrecorded_hash_concerns_only_its_own_root(project: Project, bundle: Pa
     project.write({"other/.terraform.lock.hcl": project.render("old", PLANTED_H1, platforms=[LINUX])})
     report = replay(project, bundle, ".", "other", "--no-config", "--format=json", expected=3).report
     assert ["not-in-evidence" in json.dumps(file) for file in report["lock_files"]] == [False, True]
+
+
+@pytest.mark.parametrize("status", [200, 403])
+def test_outage_of_one_providers_files_keeps_the_bundle(project: Project, bundle: Path, status: int) -> None:
+    world = project.publish("old", "old gadget")
+    project.write({"other/.terraform.lock.hcl": project.render("old gadget")})
+    record(project, bundle, ".", "other")
+    before = read_files(bundle.parent)
+
+    def respond(host, path, headers) -> Response:
+        if "terraform-provider-gadget_" in path:
+            return Response(status=status, body=b"<html>Maintenance</html>")
+        return world.respond(host, path)
+
+    project.server.serve(respond)
+    record(project, bundle, ".", "other", expected=3)
+    assert read_files(bundle.parent) == before
+
+    # If the failure lasts, following the hint lets the schedule work again.
+    bundle.unlink()
+    record(project, bundle, ".", "other", expected={200: 3, 403: 0}[status])
+    record(project, bundle, ".", "other")

@@ -237,3 +237,32 @@ def test_missing_host_does_not_excuse_an_outage_of_the_mirror() -> None:
 def test_healthy_audit_needs_no_history() -> None:
     assert not may_show_outage(audit(PUBLISHED, MIRRORED))
     assert may_show_outage(audit(UNKNOWN, MIRRORED))
+
+
+@pytest.mark.parametrize("other_host", [PUBLIC, PRIVATE])
+@pytest.mark.parametrize(("status", "expected"), [(403, OUTAGE), (404, LASTING)])
+def test_one_provider_that_worked_last_time(other_host: str, status: int, expected: tuple[int, int]) -> None:
+    failed = audit_on(PUBLIC, fail_origin(ProblemCode.HTTP_STATUS, Stage.SUMS, status=status))
+    working = audit_on(other_host, PUBLISHED, name="other")
+    assert count_failures(failed, working, earlier=[audit_on(PUBLIC, PUBLISHED), working]) == expected
+    assert count_failures(failed, working, earlier=[failed, working]) == LASTING
+
+
+@pytest.mark.parametrize(
+    "codes", [[ProblemCode.PACKAGE_NOT_AN_ARCHIVE], [ProblemCode.SUMS_BAD_LINE, ProblemCode.SIGNATURE_UNDECODABLE]]
+)
+def test_maintenance_page_for_one_provider_is_an_outage_unless_it_has_lasted(codes: list[ProblemCode]) -> None:
+    problems = tuple(Problem(code=code, severity=Severity.ERROR, message="") for code in codes)
+    failed = audit_on(PUBLIC, replace(PUBLISHED, packages=(), problems=problems))
+    working = audit_on(PUBLIC, PUBLISHED, name="other")
+    assert count_failures(failed, working) == OUTAGE
+    assert count_failures(failed, working, earlier=[failed, working]) == NO_FAILURE
+
+
+def test_several_deleted_releases_are_named_and_are_an_outage_only_if_they_worked_last_time() -> None:
+    deleted = fail_origin(ProblemCode.HTTP_STATUS, Stage.SUMS, status=404)
+    audits = [audit_on(PUBLIC, PUBLISHED), *(audit_on(PUBLIC, deleted, name=name) for name in "abb")]
+    assert count_failures(*audits) == LASTING
+    assert count_failures(*audits, earlier=[audit_on(PUBLIC, PUBLISHED, name=name) for name in "ab"]) == OUTAGE
+    (request,) = classify_failed_requests(audits).lasting
+    assert request.message.count("corp/a") == request.message.count("corp/b") == 1
