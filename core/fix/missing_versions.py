@@ -193,6 +193,9 @@ def _build_unknown_provider_error(address: ProviderAddress, target: FixTarget, w
         hint = suggest_declaration(requirements, "", target.format_path)
     elif requirements:
         hint += f" at {list_locations(requirements, target.format_path)}"
+    # A mirror that only the policy saves supplies packages, but no list of versions.
+    if was_approved_as_in_house(address, target.context):
+        hint = "this provider was approved as your own. Add its mirror to your CLI configuration"
     return NoMatchingVersionError(wanted, message, hint=hint)
 
 

@@ -38,6 +38,16 @@ def find_locked_builds(entry: LockedProvider, approvals: Approvals) -> ApprovedB
     return ApprovedBuilds(frozenset(platforms), frozenset(unplaced))
 
 
+def find_patched_builds(entry: LockedProvider, approvals: Approvals) -> dict[Platform, set[Hash]]:
+    """Return the locked hashes of the approved builds that stand in for a publisher's package."""
+    patched: dict[Platform, set[Hash]] = {}
+    for approval in approvals.list_for(entry.address, entry.version):
+        locked = approval.hashes & entry.hash_set
+        if locked and approval.platform and approval.is_patched_build:
+            patched.setdefault(approval.platform, set()).update(locked)
+    return patched
+
+
 def find_expected_builds(
     entry: LockedProvider, earlier: Iterable[LockedProvider], context: ReviewContext
 ) -> ApprovedBuilds:

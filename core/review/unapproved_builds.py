@@ -3,9 +3,9 @@
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.approved_packages import DownloadedPackage, find_package_approval, list_downloaded_packages
-from lockwarden.core.review.approved_platforms import find_locked_builds
+from lockwarden.core.review.approved_platforms import find_locked_builds, find_patched_builds
 from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.values import Hash
+from lockwarden.core.values import Hash, Platform
 
 
 def list_unapproved_builds(audit: Audit, rules: ReviewContext) -> list[DownloadedPackage]:
@@ -29,6 +29,19 @@ def list_unapproved_successors(
     before = find_locked_builds(old, rules.approvals)
     locked = (build for build in list_unapproved_builds(audit, rules) if build.facts.hashes & new.hash_set)
     return [build for build in locked if build.platform in before.platforms or before.unplaced]
+
+
+def find_lost_patches(
+    old: LockedProvider, new: LockedProvider, audit: Audit, rules: ReviewContext
+) -> frozenset[Platform]:
+    """Return the platforms on which a new version locks no approved successor of a patched build."""
+    if old.version == new.version or audit.origin is None:
+        return frozenset()
+    published = collect_published_hashes(audit)
+    # Other rules report a mirror's own build that is not approved or not locked.
+    rebuilt = {build.platform for build in list_downloaded_packages(audit) if build.facts.hashes.isdisjoint(published)}
+    before = frozenset(find_patched_builds(old, rules.approvals)).intersection(audit.origin.platforms or ())
+    return before - rebuilt - find_patched_builds(new, rules.approvals).keys()
 
 
 def collect_published_hashes(audit: Audit) -> frozenset[Hash]:

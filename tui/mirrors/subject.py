@@ -10,7 +10,7 @@ from lockwarden.core.reports.model.concerns import Concern
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
-from lockwarden.core.values.approval_remedies import RenewApproval
+from lockwarden.core.values.approval_remedies import ApproveVersion, RenewApproval, Route
 from lockwarden.core.values.hints import find_remedy
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.core.values.remedies import ReviewMismatch
@@ -39,6 +39,10 @@ def find_concern_subject(concern: Concern, provider: ProviderReview) -> MirrorSu
         return renewal
     if concern.hashes:
         return find_hash_subject(concern.hashes, provider)
+    # The registry lacks the whole release, so the concern is about every locked package.
+    approval = find_remedy(concern.hint, ApproveVersion)
+    if approval is not None and approval.route is Route.LOCKED and not concern.subject:
+        return find_hash_subject(provider.entry.hash_set, provider)
     offers = _iter_offers(provider)
     if (mismatch := find_remedy(concern.hint, ReviewMismatch)) is not None:
         meant = [offer for offer in offers if (offer.mirror.id, offer.platform) == (mismatch.source, mismatch.platform)]

@@ -16,7 +16,7 @@ from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.gate.by_hand import permit_by_hand
 from lockwarden.core.review.mirrors.approval import lock_packages, record_mismatches
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
-from lockwarden.core.review.mirrors.saving import OriginCheck, save_mirror, select_saved_providers
+from lockwarden.core.review.mirrors.saving import OriginCheck, save_mirror, select_saved_providers, will_be_confirmed
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.amounts import format_count, summarize_names
@@ -250,6 +250,10 @@ def _select_providers(compared: MirrorReview) -> dict[ProviderAddress, OriginChe
 def _describe_saving(compared: MirrorReview) -> Iterator[str]:
     providers = _select_providers(compared)
     yield f"· Saves the mirror in the policy, so `check` queries it for {format_count(len(providers), 'provider')}"
+
+    confirmed = (package.provider.address for package in compared.left_out if will_be_confirmed(package, providers))
+    if refused := summarize_names(abbreviate_addresses(confirmed).values(), _MAX_NAMED_PROVIDERS):
+        yield f"▲ `check` can then pass the left-out packages of {refused}. To refuse a version, deny it"
 
     # Nothing changes for a provider that already has `with_origin`.
     unset = abbreviate_addresses(package.provider.address for package in compared.packages if _lacks_origin(package))

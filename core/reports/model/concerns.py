@@ -80,7 +80,7 @@ class Concern(Struct, frozen=True, kw_only=True, cache_hash=True):
     is_about_release: bool = False
     """Whether it concerns the release or its sources, and not the contents of one lock file."""
     is_approved: bool = False
-    """Whether it is a package mismatch that an approval covers."""
+    """Whether it is a package mismatch or an in-house release that an approval covers."""
     awaits_merge: bool = False
     """Whether the change already pins the key that solves it."""
 

@@ -4,7 +4,6 @@ These rules do not depend on this machine's platform or installation methods.
 CI may know the mirror only from the policy.
 """
 
-from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
@@ -19,11 +18,13 @@ from lockwarden.core.review.approved_packages import (
 from lockwarden.core.review.approved_platforms import (
     find_expected_builds,
     find_locked_builds,
+    find_patched_builds,
     iter_replaced_versions,
 )
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.locked_platforms import format_platforms
+from lockwarden.core.review.unapproved_builds import find_lost_patches
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 from lockwarden.core.values.hints import suggest_fix
@@ -75,6 +76,21 @@ def check_approved_installs(
         # 4. Without an approved successor, the team may have dropped the platform on purpose.
         yield from _warn_about_dropped_builds(lost - {package.platform for package in successors}, old, evidence)
 
+        # 5. The publisher may have merged the patch. But the mirror may also have lost the build, or not have it yet.
+        if unpatched := find_lost_patches(old, entry, evidence.before_policy, context):
+            yield report_lost_patches(unpatched, old)
+
+
+def report_lost_patches(platforms: frozenset[Platform], old: LockedProvider) -> Problem:
+    return Problem(
+        code=ProblemCode.APPROVED_BUILD_MISSING,
+        severity=Severity.WARNING,
+        message=f"version {old.version} had your patched build for {format_platforms(platforms)}, but the new entry "
+        "locks no approved one",
+        hint="if you still need the patch, put your build of the new version on the mirror, and lock it in the TUI's "
+        "mirror review",
+    )
+
 
 def list_mirrors_in_use(audit: Audit) -> list[SourceResult]:
     mirrors = [result for result in audit.source_answers if result.source.kind.traits.is_mirror]
@@ -88,15 +104,9 @@ def _warn_about_missing_builds(
     entry: LockedProvider, mirrors: Sequence[SourceResult], release: str, context: ReviewContext
 ) -> Iterator[Problem]:
     """This is only a warning, because the team may install its build from a mirror that this run does not query."""
-    patched: defaultdict[Platform, set[Hash]] = defaultdict(set)
-    for approval in context.approvals.list_for(entry.address, entry.version):
-        locked = approval.hashes & entry.hash_set
-        if locked and approval.platform and approval.is_patched_build:
-            patched[approval.platform] |= locked
-
     missing = {
         platform
-        for platform, hashes in patched.items()
+        for platform, hashes in find_patched_builds(entry, context.approvals).items()
         if all(_lacks_build(mirror, platform, hashes, entry) for mirror in mirrors)
     }
     if mirrors and missing:
@@ -105,7 +115,8 @@ def _warn_about_missing_builds(
             severity=Severity.WARNING,
             message=f"no mirror in use serves the approved build of {release} for "
             f"{format_platforms(missing)}, so `init` installs the publisher's package or fails",
-            hint="put your build back on the mirror. If you no longer use it, remove its hash from the lock file",
+            hint="put your build back on the mirror. If another mirror has it, save that mirror in the policy. "
+            "If you no longer use the build, remove its hash from the lock file",
         )
 
 

@@ -2,10 +2,10 @@
 
 from collections.abc import Iterator
 
-from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.approved_platforms import find_expected_builds, find_locked_builds
-from lockwarden.core.review.checks.approved_installs import LEAVE_APPROVED_BUILD
+from lockwarden.core.review.checks.approved_installs import LEAVE_APPROVED_BUILD, report_lost_patches
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.hints import (
     join_alternatives,
@@ -27,6 +27,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import (
     find_h1_platforms,
 )
+from lockwarden.core.review.unapproved_builds import find_lost_patches
 from lockwarden.core.review.verdicts.pending_checks import suggest_origin_check
 from lockwarden.core.review.version_advice import suggest_version_for
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode
@@ -86,7 +87,7 @@ def _suggest_other_package(missing: frozenset[Platform], draft: ProviderReview, 
     return other_version or "select other platforms, or a version or mirror that has this package"
 
 
-def check_lost_platforms(repair: Repair) -> Iterator[Refusal | str]:
+def check_lost_platforms(repair: Repair) -> Iterator[Refusal | Problem | str]:
     """Refuse to lose a platform that the publisher may still build. Yield a warning for any other loss."""
     needs, proposed = repair.platforms, repair.proposed
     version = proposed.entry.version
@@ -124,7 +125,16 @@ def check_lost_platforms(repair: Repair) -> Iterator[Refusal | str]:
         yield from _check_unknown_platforms(needs, repair.previous, proposed)
         yield from _warn_about_lost_zh_hashes(repair.previous, proposed)
         yield from warn_about_unapproved_successors(repair.previous.entry, repair)
-        yield from _warn_about_left_builds(repair)
+        if has_only_origin(proposed):
+            yield from _warn_about_left_builds(repair)
+        else:
+            yield from _warn_about_lost_patches(repair.previous.entry, repair)
+
+
+def _warn_about_lost_patches(old: LockedProvider, repair: Repair) -> Iterator[Problem]:
+    assert repair.draft.audit is not None  # noqa: S101 - the draft's release has been audited
+    if unpatched := find_lost_patches(old, repair.entry, repair.draft.audit, repair.rules):
+        yield report_lost_patches(unpatched, old)
 
 
 def _find_skipped_successors(repair: Repair) -> frozenset[Platform]:
@@ -137,8 +147,6 @@ def _find_skipped_successors(repair: Repair) -> frozenset[Platform]:
 
 def _warn_about_left_builds(repair: Repair) -> Iterator[str]:
     """Without the mirror among the sources, the publisher's package silently takes the place of an own build."""
-    if not has_only_origin(repair.proposed):
-        return
     left = (repair.platforms.own_builds & find_locked_platforms(repair.proposed)) | _find_skipped_successors(repair)
     if left := left - find_locked_builds(repair.entry, repair.rules.approvals).platforms:
         yield (

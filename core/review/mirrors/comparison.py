@@ -20,6 +20,7 @@ from lockwarden.core.review.checks.denials import check_denials
 from lockwarden.core.review.context import ReviewContext, build_evidence
 from lockwarden.core.review.gate.additions import find_possible_replacements
 from lockwarden.core.review.gate.model import RefusalKind
+from lockwarden.core.review.mirrors.made_up_hosts import has_made_up_host
 from lockwarden.core.review.mirrors.replaced_builds import find_doubt
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -217,13 +218,14 @@ def _compare_release(
         return
     evidence = build_evidence(context.apply_policy_to(audit), frozenset())
     replacements = find_possible_replacements(provider, context, review.evidence[provider.address])
+    is_host_made_up = has_made_up_host(provider.entry, audit, context)
     missing = set((origin.platforms or frozenset()) - (mirror.platforms or frozenset()))
     for package in sorted(mirror.packages, key=lambda package: by_popularity(package.platform)):
         if package.outcome is Outcome.NOT_THERE:
             missing.add(package.platform)
             continue
         missing.discard(package.platform)
-        status, detail = _classify(package, origin, evidence)
+        status, detail = _classify(package, origin, evidence, is_host_made_up=is_host_made_up)
         violations = [row.restriction for row in provider.rows if row.violates_policy and row.hash in package.hashes]
         if status is MirrorStatus.IDENTICAL and violations and violations[0]:
             status, detail = MirrorStatus.REJECTED, violations[0].reason
@@ -321,7 +323,9 @@ def _find_obstacles(hashes: frozenset[Hash], evidence: Evidence, context: Review
             )
 
 
-def _classify(package: PackageFacts, origin: SourceResult, evidence: Evidence) -> tuple[MirrorStatus, str]:
+def _classify(
+    package: PackageFacts, origin: SourceResult, evidence: Evidence, *, is_host_made_up: bool
+) -> tuple[MirrorStatus, str]:
     if package.client_refusal:
         return MirrorStatus.REJECTED, f"`init` would reject this package: {package.client_refusal}"
     if package.h1_directory is None:
@@ -334,6 +338,8 @@ def _classify(package: PackageFacts, origin: SourceResult, evidence: Evidence) -
             MirrorStatus.REJECTED,
             f"the archive matches {evidence.origin_name}, but the policy rejects the release's signing key",
         )
+    if is_host_made_up:
+        return MirrorStatus.MIRROR_ONLY, f"no registry responds at {evidence.origin_name}, so nothing was compared"
     return _compare_contents(package, origin, evidence.origin_name)
 
 

@@ -55,6 +55,14 @@ def select_saved_providers(
     return checks
 
 
+def will_be_confirmed(package: MirrorPackage, checks: Mapping[ProviderAddress, OriginCheck]) -> bool:
+    """Return whether saving the mirror makes it the only judge of a package, which then passes without an approval."""
+    check = checks.get(package.provider.address)
+    if check is None or not package.is_downloaded:
+        return False
+    return check is OriginCheck.OFF_WITHOUT_REGISTRY or _has_no_publisher(package)
+
+
 def _has_no_publisher(package: MirrorPackage) -> bool:
     """If the registry lists other versions of the provider, `check` reports the missing one as an error."""
     origin = _get_origin(package)

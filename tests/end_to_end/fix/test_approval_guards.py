@@ -351,3 +351,20 @@ def test_upgrade_without_the_mirror_says_that_it_leaves_the_approved_build(compa
     company.cli_configuration.write_text("")
     assert "had an approved build" not in company.run("upgrade", PATCHED, "dev").out
     assert "had an approved build" in company.run("upgrade", PATCHED, "prod", "--source=direct").out
+
+
+@pytest.mark.parametrize(
+    ("name", "is_reverted", "warns"), [(PATCHED, True, True), (PATCHED, False, False), (REZIPPED, True, False)]
+)
+def test_upgrade_and_ci_warn_once_if_the_patch_is_lost(company, name, is_reverted, warns):
+    company.adopt(name)
+    company.publish(NEW)
+    company.approve(NEW)
+    company.merge()
+    if is_reverted:
+        company.mirrored[name, NEW] = company.public[name, NEW].packages
+        company.serve()
+    for result in (company.run("upgrade", name, "dev"), company.run_ci()):
+        assert ("approved-build-missing" in find_codes(result, "warning")) is warns
+    company.merge()
+    assert "approved-build-missing" not in find_codes(company.run("check", "--base=HEAD"), "warning")
