@@ -46,7 +46,8 @@ from lockwarden.core.modules.model.resolution import (
     is_full_commit,
 )
 from lockwarden.core.values import Action, Client, Hash, Hint
-from lockwarden.core.values.errors import ModuleSourceError, Stage
+from lockwarden.core.values.archive_faults import ArchiveFault
+from lockwarden.core.values.errors import BadAnswerError, ModuleSourceError, Stage
 from lockwarden.core.values.source_redaction import redact_source
 from lockwarden.core.values.urls import redact_url
 
@@ -265,4 +266,8 @@ async def fetch_archive_digest(
         promised=lambda zh: expected in {None, zh},
         headers=http.build_login_headers(archive.url),
     )
+    # The digest of a maintenance page must not be pinned, or be taken for a moved module.
+    error = stored.archive_error
+    if error is not None and error.code is ArchiveFault.HTML:
+        raise BadAnswerError("the download is an HTML page, not an archive", stage=Stage.PACKAGE, hint=error.hint)
     return f"sha256:{stored.zh.value}"

@@ -20,7 +20,7 @@ from end_to_end.module_check_helpers import (
     edit_locked_files,
     install_modules,
 )
-from end_to_end.module_packages import call
+from end_to_end.module_packages import build_zip, call
 from end_to_end.pull_requests import PullRequest
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
@@ -300,6 +300,20 @@ def test_maintenance_page_is_not_locked(sources: Sources, tree: PullRequest, suf
     sources.server.serve(lambda *_: Response(status=200, body=page))
     relock(tree)
     assert not (tree.folder / LOCK).exists()
+
+
+def test_maintenance_page_is_not_pinned_and_does_not_pass(sources: Sources, tree: PullRequest) -> None:
+    configuration = call("archive", "https://mirror.example.test/module.zip")
+    tree.write({"main.tf": configuration})
+    sources.server.serve(lambda *_: Response(status=200, body=build_zip(FIRST)))
+    relock(tree)
+    check_modules(tree, expected=0)
+
+    sources.server.serve(lambda *_: Response(status=200, body=b"<html>Maintenance</html>"))
+    check_modules(tree, expected=3)
+    relock(tree)
+    tree.lockwarden.run("modules", "--pin", "--write", folder=tree.folder, expected=3)
+    assert (tree.folder / "main.tf").read_text() == configuration
 
 
 def test_large_module_is_locked_by_its_revision(tree: PullRequest, monkeypatch: pytest.MonkeyPatch) -> None:
