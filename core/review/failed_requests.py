@@ -175,7 +175,8 @@ class _OutageRules:
         newly_broken = self._broken[name] - self._broken_before[name]
         worked_before = {address for address, _ in before.served}
         is_deleted = cause.status in GONE_STATUSES
-        if (audit.address, audit.version) in newly_broken:
+        has_working_version = any(address == audit.address for address, _ in now.served)
+        if (audit.address, audit.version) in newly_broken and not has_working_version:
             is_refused = cause.status is not None and not is_deleted
             if _has_error_pages(result) or (is_refused and audit.address in worked_before):
                 return False

@@ -16,7 +16,7 @@ from lockwarden.core.evidence.source_answers import (
 )
 from lockwarden.core.review.failed_requests import classify_failed_requests, has_no_registry_host, may_show_outage
 from lockwarden.core.review.signers.origin_proposal import is_in_house_on_public_host, propose_origin_patterns
-from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import Stage
 
 PUBLIC, PRIVATE, MADE_UP = "registry.terraform.io", "registry.corp.test", "terraform.local"
@@ -266,3 +266,10 @@ def test_several_deleted_releases_are_named_and_are_an_outage_only_if_they_worke
     assert count_failures(*audits, earlier=[audit_on(PUBLIC, PUBLISHED, name=name) for name in "ab"]) == OUTAGE
     (request,) = classify_failed_requests(audits).lasting
     assert request.message.count("corp/a") == request.message.count("corp/b") == 1
+
+
+def test_another_version_shows_that_the_download_host_works() -> None:
+    refused = audit_on(PUBLIC, fail_origin(ProblemCode.HTTP_STATUS, Stage.SUMS, status=403))
+    before = audit_on(PUBLIC, PUBLISHED)
+    newer = replace(before, version=Version.parse("99.0.0"))
+    assert count_failures(refused, newer, earlier=[before, newer]) == LASTING
