@@ -31,6 +31,7 @@ from lockwarden.core.review.mirrors.selection import (
     is_locked_but_unchecked,
     keeps_existing,
     list_missing_downloads,
+    report_missing_patches,
     report_omissions,
     report_uncovered_platform,
     select_optional_packages,
@@ -238,6 +239,7 @@ class MirrorFiller:
             self._record(release, result)
         skipped = [item for item in selections if results[item.platform].status is FillStatus.SKIPPED]
         problems = report_omissions(provider, has_platforms=True, skipped=skipped)
+        problems += report_missing_patches(review, provider, (self._contents[release][item] for item in placed))
         problems += (_report_conflict(result) for result in results.values() if result.status is FillStatus.CONFLICT)
         return _Outcome(problems, [result for result in results.values() if result.status is FillStatus.FAILED])
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
+from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.audit.configured_sources import select_serving_sources
 from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceKind
@@ -12,7 +13,9 @@ from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.remedies import FillMirror
 
 
-def check_unqueried_mirrors(fix: EntryFix, configured: Sequence[SourceSpec], releases: Releases) -> Iterator[Problem]:
+def check_unqueried_mirrors(
+    fix: EntryFix, configured: Sequence[SourceSpec], releases: Releases, approvals: Approvals
+) -> Iterator[Problem]:
     """`configured` are the installation methods of the CLI configuration. This sends no request."""
     address = fix.after.address
     if not fix.is_relocked:
@@ -41,9 +44,17 @@ def check_unqueried_mirrors(fix: EntryFix, configured: Sequence[SourceSpec], rel
             severity=Severity.WARNING,
             message=f"`init` will fail unless {' or '.join(unqueried)} has the new version. The CLI configuration "
             "installs from that mirror, which was not queried",
-            hint="make sure that the mirror has the release. To copy the publisher's packages, "
-            + _suggest_copying(first),
+            hint=_suggest_next_step(fix, first, approvals),
         )
+
+
+def _suggest_next_step(fix: EntryFix, mirror: SourceSpec, approvals: Approvals) -> str:
+    # Publishing a copy of the publisher's packages would overwrite the team's build at the same URL.
+    versions = {entry.version for entry in (fix.previous, fix.after) if entry is not None}
+    records = (record for version in versions for record in approvals.list_for(fix.after.address, version))
+    if any(record.is_patched_build for record in records):
+        return "you have a patched build, so restore the lock file, and upgrade with the mirror among the sources"
+    return "make sure that the mirror has the release. To copy the publisher's packages, " + _suggest_copying(mirror)
 
 
 def _suggest_copying(mirror: SourceSpec) -> str:

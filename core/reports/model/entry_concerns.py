@@ -129,7 +129,7 @@ def _describe_problem(provider: ProviderReview, problem: Problem) -> Concern:
             return replace(concern, phrase=f"approved mismatch on {problem.source}", is_approved=True)
         return replace(concern, phrase=f"{problem.source}'s package differs")
     if problem.code is ProblemCode.NOT_AT_ORIGIN and not problem.hint:
-        return replace(concern, phrase="approved, not in the origin registry", is_approved=True)
+        return replace(concern, is_approved=True)
     if problem.code in KEY_CODES:
         return _explain_signer(provider, concern)
     return concern

@@ -1,6 +1,6 @@
 """Decide which packages `fill-mirror` may copy, and what happens to a file that the mirror already has."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from enum import StrEnum
 from typing import Final
 
@@ -12,6 +12,7 @@ from lockwarden.core.review.approved_packages import (
     DownloadedPackage,
     find_package_approval,
 )
+from lockwarden.core.review.approved_platforms import find_patched_builds
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.mirrors.platforms import list_required_platforms
 from lockwarden.core.review.provider_review import ProviderReview
@@ -230,3 +231,19 @@ def report_uncovered_platform(provider: ProviderReview, platform: Platform) -> l
             hint=hint,
         )
     ]
+
+
+def report_missing_patches(
+    review: Review, provider: ProviderReview, mirrored: Iterable[PackageFacts]
+) -> Iterator[Problem]:
+    """The publisher's package is preferred, because every root accepts it. `init` does not notice the missing patch."""
+    patched = find_patched_builds(provider.entry, review.context.approvals)
+    for package in mirrored:
+        if package.platform in patched and package.hashes.isdisjoint(patched[package.platform]):
+            yield Problem(
+                code=ProblemCode.APPROVED_BUILD_MISSING,
+                severity=Severity.WARNING,
+                message=f"the output directory's {package.platform} package is not your patched build",
+                hint=f"to install your build, copy its archive to {package.location}, and fill the mirror again",
+                subject=str(package.platform),
+            )

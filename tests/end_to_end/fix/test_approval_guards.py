@@ -368,3 +368,22 @@ def test_upgrade_and_ci_warn_once_if_the_patch_is_lost(company, name, is_reverte
         assert ("approved-build-missing" in find_codes(result, "warning")) is warns
     company.merge()
     assert "approved-build-missing" not in find_codes(company.run("check", "--base=HEAD"), "warning")
+
+
+def test_fill_mirror_warns_until_the_directory_has_the_patched_build(company, tmp_path):
+    company.adopt(PATCHED)
+    output = tmp_path / "filled"
+    assert "approved-build-missing" in list_codes(company.run_text("fill-mirror", "-o", str(output)).out)
+    for platform, package in company.mirrored[PATCHED, OLD].items():
+        (archive,) = output.rglob(f"*_{platform}.zip")
+        archive.write_bytes(package.archive)
+    assert "approved-build-missing" not in list_codes(company.run_text("fill-mirror", "-o", str(output)).out)
+
+
+@pytest.mark.parametrize(("name", "may_copy"), [(PATCHED, False), (REZIPPED, True)])
+def test_no_hint_overwrites_a_patched_build_on_the_mirror(company, name, may_copy):
+    company.adopt(name)
+    company.publish(NEW)
+    output = company.run_text("upgrade", name, "dev", "--source=direct").out
+    assert "mirror-not-queried" in list_codes(output)
+    assert ("fill-mirror" in output) is may_copy

@@ -24,7 +24,13 @@ from lockwarden.core.review.mirrors.comparison import (
     find_mismatching_providers,
     find_unsettled_platforms,
 )
-from lockwarden.core.review.mirrors.saving import OriginCheck, is_fully_saved, save_mirror, select_saved_providers
+from lockwarden.core.review.mirrors.saving import (
+    OriginCheck,
+    is_fully_saved,
+    save_mirror,
+    select_saved_providers,
+    will_be_confirmed,
+)
 from lockwarden.core.review.replacements.model import LockRecord, ReleaseEvidence
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
@@ -390,3 +396,14 @@ def test_one_failed_release_does_not_turn_off_the_origin_check() -> None:
     origins = (silent(DIRECT, "timed out"), replace(CHECKSUMS, token_hosts=(host,)))
     packages = [compare_on_host(host, at_origin, FAITHFUL) for at_origin in origins]
     assert list(select_saved_providers(packages, (), ()).values()) == [OriginCheck.ON_WITH_TOKEN]
+
+
+@pytest.mark.parametrize(
+    ("at_origin", "is_confirmed"), [(DOWNLOADED, False), (absent(DIRECT), True), (silent(DIRECT, "no such host"), True)]
+)
+def test_saved_mirror_confirms_a_package_that_no_registry_can_contradict(at_origin, is_confirmed: bool) -> None:
+    package, *_ = compare_mirror(build_review(at_origin, REBUILT))
+    checks = select_saved_providers([package], [package], ())
+    assert will_be_confirmed(package, checks) is is_confirmed
+    assert not will_be_confirmed(package, {})
+    assert not will_be_confirmed(replace(package, on_mirror=None), checks)
