@@ -61,7 +61,12 @@ class Block:
         return re.findall(r'"([^"]*)"', match[1]) if match else []
 
     def covers(self, address: str) -> bool:
-        return any(fnmatch(address, pattern) for pattern in self.read("providers") or ["*"])
+        names = [address]
+        # In a ban, a pattern without a host matches both public registries. The hints use that form.
+        host, _, short_name = address.partition("/")
+        if self.kind == "deny" and host in {"registry.terraform.io", "registry.opentofu.org"}:
+            names.append(short_name)
+        return any(fnmatch(name, pattern) for name in names for pattern in self.read("providers") or ["*"])
 
     def denies(self, version: str, signer: str) -> bool:
         return self.read("versions") in ([], [version]) and self.read("signing_key") in ([], [signer])

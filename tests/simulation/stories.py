@@ -79,6 +79,12 @@ _STORIES = (
     ),
     # 3. A ban holds.
     Story(
+        "a ban repeats the one that a hint advised",
+        promise=3,
+        setup=SetUp(),
+        steps=[Step("root added with its lock file"), Step("promotion", is_replaced=True), Step("ban")],
+    ),
+    Story(
         "a ban stops an upgrade and a new root",
         promise=3,
         setup=SetUp(),
