@@ -115,7 +115,8 @@ def test_ci_fails_a_swap_that_only_an_approval_shows(company):
     swapped = company.swap(IN_HOUSE, NEW, LINUX)
     locked = company.project.read_lock("dev").replace(approved.h1, swapped.h1).replace(approved.zh, swapped.zh)
     company.project.write({"dev/.terraform.lock.hcl": locked})
-    assert "replacement-added" in find_codes(company.run_ci(expected=1))
+    problems = [item for item in list_problems(company.run_ci(expected=1)) if item["code"] == "replacement-added"]
+    assert any("mirror review" in problem.get("hint", "") for problem in problems)
 
 
 def test_approval_without_a_platform_does_not_hide_a_swap(company):

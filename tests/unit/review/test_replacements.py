@@ -138,3 +138,10 @@ def test_second_response_cannot_explain_the_first() -> None:
 
 def test_hash_that_a_mirror_only_lists_is_not_taken_for_the_origins_package() -> None:
     assert judge(ORIGIN, {OLD_H1, LINUX_H1}, added=h1("listed")) is Answer.REPLACED
+
+
+def test_one_earlier_state_of_the_root_shows_that_it_locked_an_approved_build() -> None:
+    rules = ReviewContext(rules=Rules(approvals=read_approvals(record_rebuilt_package(), path="approvals")))
+    states = frozenset({frozenset({OLD_H1}), frozenset({MAC_H1})})
+    new = NewPackages(audit=audit(WIDGET, *MIRROR), hashes=frozenset({LINUX_H1}), rules=rules, own_records=states)
+    assert judge_packages(new, ReleaseEvidence(records=(), cached=()))[LINUX_H1].answer is Answer.REPLACED
