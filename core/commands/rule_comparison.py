@@ -30,7 +30,7 @@ from lockwarden.core.reports.model.summary import summarize_root
 from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.rule_comparison import RootOutcome, RuleComparison, RuleEdit
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.provider_patterns import is_provider_selected
@@ -81,12 +81,14 @@ async def add_outcomes(
             outcomes.append(RootOutcome(path=path, before=old_code, after=None, reasons=(reason,)))
         else:
             reasons = tuple(dict.fromkeys(_iter_reasons(after[path], summarizer)))
+            newly_denied = _list_denied(after[path]) - _list_denied(before.get(path))
+            newly_unpinned = _list_unpinned(after[path]) - _list_unpinned(before.get(path))
             outcome = RootOutcome(
                 path=path,
                 before=old_code,
                 after=after[path].exit_code,
                 reasons=reasons,
-                is_newly_denied=bool(_list_denied(after[path]) - _list_denied(before.get(path))),
+                is_newly_rejected=bool(newly_denied or newly_unpinned),
             )
             outcomes.append(outcome)
     missed_bans = (problem for edit in comparison.edits for problem in _report_missed_bans(edit, after))
@@ -104,6 +106,18 @@ def _list_denied(file: FileResult | None) -> set[ProviderAddress]:
         if any(problem.code in DENIAL_CODES for problem in provider.problems):
             denied.add(provider.address)
     return denied
+
+
+def _list_unpinned(file: FileResult | None) -> set[ProviderAddress]:
+    """Return the providers that fail because no pinned key has signed their release."""
+    unpinned: set[ProviderAddress] = set()
+    if file is None or file.review is None:
+        return unpinned
+    for provider in file.review.providers:
+        errors = {problem.code for problem in provider.problems if problem.severity is Severity.ERROR}
+        if errors & {ProblemCode.KEY_CHANGED, ProblemCode.PINNED_KEY_MISSING}:
+            unpinned.add(provider.address)
+    return unpinned
 
 
 class _EditReach:

@@ -61,7 +61,8 @@ class RootOutcome(Struct, frozen=True, kw_only=True):
     """None if the new policy adds a source that the change's own check must not query."""
     reasons: tuple[str, ...] = ()
     """Why the root does not pass under the new rules."""
-    is_newly_denied: bool = False
+    is_newly_rejected: bool = False
+    """Whether a ban or a key pin rejects one of its providers only under the new rules."""
 
     @property
     def is_known(self) -> bool:

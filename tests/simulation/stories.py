@@ -144,6 +144,17 @@ _STORIES = (
     ),
     # 5. One answer.
     Story(
+        "a merged pin rejects roots that a constraint already fails",
+        promise=5,
+        setup=SetUp(layout="shared module"),
+        steps=[
+            Step("bump by fix"),
+            Step("root added with its lock file"),
+            Step("rotated key"),
+            Step("bump by constraint"),
+        ],
+    ),
+    Story(
         "the hook verifies only the changed entry",
         promise=5,
         setup=SetUp(registries="private registry", policy="starter policy"),

@@ -194,8 +194,8 @@ def describe_outcomes(
 
 
 def _choose_wording(outcome: RootOutcome, edited: Mapping[str, ExitCode]) -> _Wording:
-    # The author of a ban needs a warning about every root that it hits, also if that root fails already.
-    if outcome.is_newly_denied:
+    # The author of a ban or a pin needs a warning about every root that it hits, also if that root fails already.
+    if outcome.is_newly_rejected:
         return _WORDINGS[Effect.WILL_FAIL]
     # The old rules were tried on the edited lock file, so that result does not say whether the base fails today.
     if outcome.effect is not Effect.WILL_PASS or outcome.path not in edited:

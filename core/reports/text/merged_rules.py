@@ -59,7 +59,7 @@ def _iter_failing_roots(result: RunResult) -> Iterator[RootOutcome]:
     if result.rules is None or not result.rules.is_merged:
         return
     for outcome in result.rules.outcomes:
-        if outcome.is_newly_denied or outcome.effect in (Effect.WILL_FAIL, Effect.WILL_BE_INCOMPLETE):
+        if outcome.is_newly_rejected or outcome.effect in (Effect.WILL_FAIL, Effect.WILL_BE_INCOMPLETE):
             yield outcome
 
 
