@@ -8,8 +8,10 @@ import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from functools import cache
+from pathlib import Path
 from typing import Any, Final
 
+from lockwarden.core.system.device_paths import is_device_directory
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.path_secrets import hide_path_secrets
 from lockwarden.core.values.printable import escape_controls
@@ -40,7 +42,8 @@ def write_log(environ: Mapping[str, str], arguments: Sequence[str] = ()) -> Iter
     path = environ[LOG_VARIABLE]
     flags = os.O_WRONLY | os.O_APPEND | os.O_CREAT
     # A change under review could add a symlink with the log's name. /dev/stderr is a symlink too.
-    if not path.startswith("/dev/"):
+    is_device = path.startswith("/dev/") and is_device_directory(Path(path).parent)
+    if not is_device:
         flags |= os.O_NOFOLLOW
     try:
         descriptor = os.open(path, flags, 0o600)

@@ -6,14 +6,11 @@ than opened. Other paths are trusted and may be devices or pipes.
 
 import os
 from pathlib import Path
-from typing import Final
 
 from lockwarden.core.system.atomic_writing import describe_os_error, stage_file, sync_directory
+from lockwarden.core.system.device_paths import is_device_directory
 from lockwarden.core.system.symlinks import find_symlinked_parent, find_untrusted_symlink, find_working_tree
 from lockwarden.core.values.errors import SaveError
-
-_SYSTEM_DIRECTORIES: Final = (Path("/dev"), Path("/proc"))
-"""A change cannot write here, so symlinks such as `/dev/stdout` are safe."""
 
 
 def write_output_file(path: Path, data: bytes, *, description: str) -> None:
@@ -45,9 +42,7 @@ class _LinkError(Exception):
 def _write(path: Path, data: bytes) -> None:
     absolute = Path(os.path.abspath(path))  # noqa: PTH100 - `Path.absolute` does not collapse ".."
     directory = Path(os.path.realpath(absolute.parent))
-    if all(
-        any(top in (parent, *parent.parents) for top in _SYSTEM_DIRECTORIES) for parent in (absolute.parent, directory)
-    ):
+    if is_device_directory(absolute.parent) and is_device_directory(directory):
         absolute.write_bytes(data)
         return
     cwd = None if path.is_absolute() else Path.cwd()

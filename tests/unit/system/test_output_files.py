@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import os
 import stat
+import tempfile
 import threading
 from pathlib import Path
 
 import pytest
 
+from lockwarden.core.system.log import LOG_VARIABLE, write_log
 from lockwarden.core.system.output_files import write_output_file
 from lockwarden.core.system.symlinks import escapes_working_tree, find_symlinked_parent, find_working_tree
-from lockwarden.core.values.errors import SaveError
+from lockwarden.core.values.errors import InputError, SaveError
 
 ORIGINAL, REPORT = b"somebody else's\n", b"a report\n"
 
@@ -200,3 +202,16 @@ def test_write_failure_has_hint(tree: Path, name: str) -> None:
         write(name)
     assert caught.value.hint
     assert (tree / "file").read_bytes() == ORIGINAL
+
+
+@pytest.mark.skipif(not os.access("/dev/shm", os.W_OK), reason="this system has no shared memory directory")
+def test_checkout_in_shared_memory_is_not_taken_for_a_device(victim: Path) -> None:
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as checkout:
+        Path(checkout, ".git").mkdir()
+        planted = Path(checkout, "report")
+        planted.symlink_to(victim)
+        with pytest.raises(InputError), write_log({LOG_VARIABLE: str(planted)}):
+            pass
+        write(planted)
+        assert is_regular_report(planted)
+    assert victim.read_bytes() == ORIGINAL
