@@ -2,7 +2,7 @@
 # Create a temporary directory in memory, and print its path. Fail if this machine has no suitable place for one.
 set -eu
 parent=/dev/shm
-needed_kilobytes=12000000
+needed_kilobytes=6000000 # The tests use about 2.5 GB.
 
 # macOS has no such directory.
 [ -w "$parent" ]
@@ -15,4 +15,7 @@ if grep -q " $parent .*noexec" /proc/mounts; then
 fi
 
 # The name is short, because the path of a Unix socket is limited to about 100 bytes.
-mktemp -d "$parent/XXXX"
+directory=$(mktemp -d "$parent/XXXX")
+# Gitea refuses to run as root, so its test starts it as another user.
+chmod 711 "$directory"
+echo "$directory"
