@@ -26,6 +26,8 @@ if TYPE_CHECKING:
 PLANTED = b"zh:" + b"5a" * 32
 BINARY = 2
 TOO_EARLY = b"results just changed"
+BOTTOM_BORDER = "╰".encode()
+"""A notice covers this line, so it is redrawn when the notice disappears."""
 KEYS = {
     " ": (" ", 32, " "),
     "enter": ("Enter", 13, "\r"),
@@ -99,7 +101,7 @@ class Screen:
         Any other key clears the rejection notice, so a redraw is not mistaken for a second rejection.
         """
         while not self._try_drop():
-            self.press_and_wait("right", b"Keep or drop")
+            self.press_and_wait("right", BOTTOM_BORDER)
 
     def _try_drop(self) -> bool:
         return DROPPED in self.press_and_wait(" ", DROPPED, b"keep zh:", TOO_EARLY)
