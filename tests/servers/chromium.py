@@ -133,7 +133,7 @@ def open_browser() -> Iterator[Browser]:
         actions = [(os.POSIX_SPAWN_DUP2, devnull, number) for number in range(3)]
         actions += [(os.POSIX_SPAWN_DUP2, fd, number) for number, fd in enumerate(high_fds, start=3)]
         argv = [program, *_FLAGS, f"--user-data-dir={profile}", "about:blank"]
-        process = os.posix_spawn(program, argv, os.environ, file_actions=actions, setsid=True)
+        process = os.posix_spawn(program, argv, os.environ, file_actions=actions, setpgroup=0)
         for fd in (*high_fds, devnull):
             os.close(fd)
         try:
