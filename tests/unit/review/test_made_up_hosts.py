@@ -30,7 +30,7 @@ APPROVAL = f"""approval "{REAL}/corp/tool" {{
 """
 
 
-def decide(host, code=ProblemCode.DNS_FAILURE, locked_archive=LINUX, policy="", approvals=""):
+def decide(host, code=ProblemCode.DNS_FAILURE, locked_archive=LINUX, policy="", approvals="", other_answers=()):
     address = f"{host}/corp/tool"
     tool = release(address, "1.0.0", platforms=(LINUX, MAC))
     text = HEADER + block(address, "1.0.0", (tool.h1(LINUX), tool.h1(MAC), tool.zh(locked_archive)))
@@ -40,7 +40,7 @@ def decide(host, code=ProblemCode.DNS_FAILURE, locked_archive=LINUX, policy="", 
         policy=read_policy(policy.encode(), path="policy.hcl", folder=Path()),
         approvals=read_approvals(approvals.encode(), path="approvals.hcl"),
     )
-    return has_made_up_host(entry, audit(tool, failed, mirror(tool, LINUX)), context)
+    return has_made_up_host(entry, audit(tool, failed, mirror(tool, LINUX), *other_answers), context)
 
 
 def test_host_needs_a_reserved_name_or_an_earlier_approval():
@@ -61,3 +61,9 @@ def test_host_needs_a_reserved_name_or_an_earlier_approval():
 )
 def test_real_registry_can_have_a_reserved_name(sign_of_registry):
     assert not decide(RESERVED, **sign_of_registry)
+
+
+def test_another_failed_source_does_not_hide_a_request_for_a_token():
+    source = mirror(release(f"{RESERVED}/corp/tool", "1.0.0"), LINUX).source
+    timed_out = replace(silent(source, "no response"), cause=Cause(code=ProblemCode.TIMEOUT, stage=Stage.PACKAGE))
+    assert not decide(RESERVED, ProblemCode.CREDENTIALS_REQUIRED, other_answers=[timed_out])

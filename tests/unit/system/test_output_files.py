@@ -215,3 +215,9 @@ def test_checkout_in_shared_memory_is_not_taken_for_a_device(victim: Path) -> No
         write(planted)
         assert is_regular_report(planted)
     assert victim.read_bytes() == ORIGINAL
+
+
+def test_planted_link_to_the_device_directory_is_refused(tree: Path) -> None:
+    (tree / "reports").symlink_to("/dev")
+    with pytest.raises(SaveError):
+        write(Path("reports/null"))
