@@ -53,7 +53,7 @@ def _suggest_next_step(fix: EntryFix, mirror: SourceSpec, approvals: Approvals) 
     versions = {entry.version for entry in (fix.previous, fix.after) if entry is not None}
     records = (record for version in versions for record in approvals.list_for(fix.after.address, version))
     if any(record.is_patched_build for record in records):
-        return "you have a patched build, so restore the lock file, and upgrade with the mirror among the sources"
+        return "to keep your patched build, restore the lock file. Then upgrade again with that mirror as a source"
     return "make sure that the mirror has the release. To copy the publisher's packages, " + _suggest_copying(mirror)
 
 

@@ -124,7 +124,7 @@ async def _fetch_upstream_files(
 
 
 def _is_unavailable(failure: Unresolved) -> bool:
-    """An archive's revision is its digest. That of a maintenance page would later look like a moved module."""
+    """A maintenance page counts as an outage. If its digest were locked, the real archive would look changed."""
     return failure.is_outage or failure.is_not_archive
 
 

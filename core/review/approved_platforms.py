@@ -39,7 +39,7 @@ def find_locked_builds(entry: LockedProvider, approvals: Approvals) -> ApprovedB
 
 
 def find_patched_builds(entry: LockedProvider, approvals: Approvals) -> dict[Platform, set[Hash]]:
-    """Return the locked hashes of the approved builds that stand in for a publisher's package."""
+    """Return the locked hashes of the approved builds that replace a publisher's package."""
     patched: dict[Platform, set[Hash]] = {}
     for approval in approvals.list_for(entry.address, entry.version):
         locked = approval.hashes & entry.hash_set

@@ -44,7 +44,7 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "approved build is missing",
         "The lock file has your approved build of a package that the publisher also has, but no mirror in use serves "
         "that build. `init` then installs the publisher's package without your patches, or fails. It is also "
-        "reported if a version change leaves such a build for the publisher's package.",
+        "reported if a version change replaces your patched build with the publisher's package.",
         "Put your build back on the mirror. If you no longer use it, remove its hash from the lock file.",
     ),
     ProblemCode.APPROVAL_EXPIRING: ProblemDescription(

@@ -85,8 +85,8 @@ def report_lost_patches(platforms: frozenset[Platform], old: LockedProvider) -> 
     return Problem(
         code=ProblemCode.APPROVED_BUILD_MISSING,
         severity=Severity.WARNING,
-        message=f"version {old.version} had your patched build for {format_platforms(platforms)}, but the new entry "
-        "locks no approved one",
+        message=f"version {old.version} had your patched build for {format_platforms(platforms)}, but no approved "
+        "build of the new version is locked",
         hint="if you still need the patch, put your build of the new version on the mirror, and lock it in the TUI's "
         "mirror review",
     )

@@ -56,7 +56,7 @@ def select_saved_providers(
 
 
 def will_be_confirmed(package: MirrorPackage, checks: Mapping[ProviderAddress, OriginCheck]) -> bool:
-    """Return whether saving the mirror makes it the only judge of a package, which then passes without an approval."""
+    """Return whether the saved mirror will be the package's only source, so that it passes without an approval."""
     check = checks.get(package.provider.address)
     if check is None or not package.is_downloaded:
         return False
