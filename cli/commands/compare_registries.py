@@ -33,11 +33,12 @@ def run_compare_registries(
     output_format: str,
     recursive: bool = False,
 ) -> int:
-    """Print the comparison and return the exit code. Raises InputError for an invalid host."""
+    """Print the comparison and return the exit code. Raises InputError for an invalid host or policy."""
     options = load_options(raw_options, paths, recursive=recursive)
     registries = parse_registries(hosts)
     runtime = build_command_runtime(options, paths, recursive=recursive)
-    discovered = search_lock_files(paths, create_context_loader(options, runtime), None, recursive=recursive)
+    finder = create_context_loader(options, runtime)
+    discovered = search_lock_files(paths, finder, None, recursive=recursive)
     print_skipped_paths(discovered.skipped)
     loaded = [
         load_lock_file(entry, runtime.second_reader)
@@ -47,8 +48,9 @@ def run_compare_registries(
     ]
     print_load_errors(loaded)
     check_hash_limit(loaded)
+    lock_files = (entry.lock_file for entry in loaded if entry.lock_file is not None)
+    readable = [(lock_file, finder.load_rules(lock_file).policy) for lock_file in lock_files]
     with show_progress() as report:
-        readable = [entry.lock_file for entry in loaded if entry.lock_file is not None]
         compared = run_interruptible(compare_files(readable, registries, options, runtime, report))
     load_code = select_exit_code(unusable=any(entry.lock_file is None for entry in loaded))
     code = combine_exit_codes((load_code, *(file.exit_code for file in compared)))

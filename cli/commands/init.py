@@ -5,6 +5,7 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -50,6 +51,8 @@ from lockwarden.core.workspace.lock_files import (
     load_search_entry,
     search_lock_files,
 )
+
+_DECLARE_HINT: Final = "if you build such a provider yourself, name it in a `sources` block with `in_house = true`"
 
 
 def run_init(paths: tuple[str, ...], raw_options: RawOptions, *, recursive: bool, write: bool) -> int:
@@ -114,7 +117,7 @@ def _build_policy(
 
     entries = summarize_entries(audits, lock_files, approved)
     _warn_about_unofficial_keys(audits)
-    _warn_about_public_names(audits)
+    _suggest_declarations(collect_audits(*reviews).values())
     _warn_about_missing_platforms(propose_platforms(entries, platforms), lock_files, options)
     return content, entries
 
@@ -202,12 +205,14 @@ def _save_origin_check(content: bytes, audits: Collection[Audit], proxied_hosts:
     return with_sources(parse_generated_policy(content), [], patterns, with_origin=True)
 
 
-def _warn_about_public_names(audits: Iterable[Audit]) -> None:
+def _suggest_declarations(audits: Collection[Audit]) -> None:
     if names := sorted({str(audit.address) for audit in audits if is_in_house_on_public_host(audit)}):
         _warn(
             f"the public registry does not have {summarize_names(names, 3)}, so a stranger could publish that name",
-            "give an in-house provider a private host name in its `source`, or register its namespace yourself",
+            _DECLARE_HINT,
         )
+    if names := sorted({str(audit.address) for audit in audits if has_no_registry_host(audit)}):
+        _warn(f"no registry responded for {summarize_names(names, 3)}", _DECLARE_HINT)
 
 
 def _warn_about_unofficial_keys(audits: Iterable[Audit]) -> None:
@@ -312,7 +317,7 @@ def _choose_policy(lock_files: Iterable[LockFile], finder: ContextFinder) -> tup
         found = _find_policy(file, finder)
         if found is None:
             continue
-        saved = _read_saved_mirrors(found)
+        saved = _read_saved_sources(found)
         if saved is None or found.path.parent != directory:
             raise InputError(
                 f"a policy already applies to {file.path}: {found.path}",
@@ -327,14 +332,15 @@ def _choose_policy(lock_files: Iterable[LockFile], finder: ContextFinder) -> tup
     return directories.pop() / POLICY_FILE_NAME, existing
 
 
-def _read_saved_mirrors(found: FoundPolicy) -> Policy | None:
-    """Return the policy if it only saves mirrors, as the mirror review does. No generated rule conflicts with those."""
+def _read_saved_sources(found: FoundPolicy) -> Policy | None:
+    """Return the policy if it only saves mirrors or declares in-house providers. No generated rule conflicts."""
     try:
         policy = build_policy(found.data, path=found.name, directory=found.path.parent, files=None)
     except PolicyError:
         return None
-    mirrors = tuple(block for block in policy.sources if block.mirrors and not block.trust_registry_hashes)
-    if mirrors and policy.rules == Policy(sources=mirrors).rules:
+    saved = (block for block in policy.sources if block.mirrors or block.in_house)
+    blocks = tuple(block for block in saved if not block.trust_registry_hashes)
+    if blocks and policy.rules == Policy(sources=blocks).rules:
         return policy
     return None
 

@@ -108,7 +108,8 @@ def _format_keys(result: RunResult, audits: Sequence[Audit], uses: Iterable[KeyU
     yield from format_unknown_issuers(find_unknown_issuers(audits))
     others = collect_run_signings(result.reviews)
     yield from format_other_signatures(others, locked)
-    if audits and not any(source_result.source.is_origin for audit in audits for source_result in audit.source_answers):
+    has_registry = any(not audit.is_in_house for audit in audits)
+    if has_registry and all(audit.origin is None for audit in audits):
         yield from ("",) if others else ()
         yield (
             "No GPG keys found: only mirrors were queried, and they publish none. Add `--with-origin` to query "
@@ -125,7 +126,9 @@ def _format_missing_keys(audits: Iterable[Audit]) -> Iterator[str]:
     groups: defaultdict[tuple[str, str, str], list[str]] = defaultdict(list)
     for audit in audits:
         name = f"{audit.address} {audit.version}"
-        if audit.origin is None:
+        if audit.is_in_house:
+            groups["No key known", "in-house, so no registry was queried", ""].append(name)
+        elif audit.origin is None:
             reason = "the origin registry was not queried, and mirrors do not publish signing keys"
             groups["No key", reason, ""].append(name)
         for result in audit.source_answers:

@@ -1,4 +1,4 @@
-"""Add the sources that `--with-origin` and the policy's `sources` blocks ask for. Performs no I/O."""
+"""Apply `--with-origin` and the policy's `sources` blocks to a list of sources. Performs no I/O."""
 
 from collections import defaultdict
 from collections.abc import Collection, Sequence
@@ -9,7 +9,9 @@ from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.source_specs import SourceSpec, build_mirror_spec
 from lockwarden.core.cli_config.parser.settings import Direct
 from lockwarden.core.evidence.source_answers import SourceKind
+from lockwarden.core.policy.in_house import find_common_declarations
 from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.values.mirror_locations import comparable_location
 
 
@@ -35,6 +37,12 @@ def add_saved_sources(specs: Sequence[SourceSpec], policy: Policy, *, mirrors: b
         saved = replace(source, saved_for=tuple(patterns))
         specs = add_origin(specs, saved) if source.kind is SourceKind.DIRECT else _append_source(specs, saved)
     return tuple(specs)
+
+
+def declare_in_house(specs: Sequence[SourceSpec], context: ReviewContext) -> tuple[SourceSpec, ...]:
+    """Keep the declared providers away from the registries, whichever option or setting has added those."""
+    patterns = find_common_declarations((context.policy, *context.deciding_policies))
+    return tuple(replace(spec, in_house=patterns) for spec in specs)
 
 
 def _append_source(specs: Sequence[SourceSpec], source: SourceSpec) -> tuple[SourceSpec, ...]:

@@ -25,6 +25,7 @@ from lockwarden.core.evidence.source_answers import DIRECT, Problem, SourceKind
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.approval_remedies import NAME_MIRROR_HINT
 from lockwarden.core.values.clients import CLIENT_NAMES, is_placeholder_host
 from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.origins import BY_DEFAULT
@@ -118,6 +119,8 @@ def is_served(
     """Return whether the source serves the provider under `reader`'s rules. May block."""
     if spec.unproxied_host not in {"", address.hostname.ascii}:
         return False
+    if spec.kind is SourceKind.DIRECT and spec.is_in_house(address):
+        return False
     if spec.is_vendored:
         return contains(spec.location, address)
     if spec.saved:
@@ -166,7 +169,7 @@ def with_sources(
     serving = select_serving_sources(release.address, sources, reader=reader, contains=contains)
     for id_, spec in serving.items():
         chosen.setdefault((spec.kind, comparable_location(spec.location)), id_)
-    problems = release.problems if chosen else (*release.problems, build_no_source_problem(release.address, reader))
+    problems = release.problems if chosen else (*release.problems, build_no_source_problem(release, reader))
     methods = tuple(id_ for id_ in chosen.values() if not serving[id_].added)
     if any(sources[id_].unproxied_host for id_ in chosen.values()):
         chained = False  # `init` would use the proxy, which is not queried.
@@ -214,12 +217,23 @@ def matches_client_sources(specs: Iterable[SourceSpec], configured: Iterable[Sou
     def list_methods(sources: Iterable[SourceSpec]) -> list[SourceSpec]:
         # Vendored mirrors differ from root to root.
         methods = (spec for spec in sources if not spec.added and not spec.is_vendored)
-        return [replace(spec, id="", prefers_mirrors=False, backend_host="") for spec in methods]
+        return [replace(spec, id="", prefers_mirrors=False, backend_host="", in_house=()) for spec in methods]
 
     return list_methods(specs) == list_methods(configured)
 
 
-def build_no_source_problem(address: ProviderAddress, reader: Client | None = None) -> Problem:
+def mark_in_house(release: ReleasePlan, specs: Iterable[SourceSpec]) -> ReleasePlan:
+    return replace(release, is_in_house=any(spec.is_in_house(release.address) for spec in specs))
+
+
+def build_no_source_problem(release: ReleasePlan, reader: Client | None = None) -> Problem:
+    if release.is_in_house:
+        return Problem(
+            code=ProblemCode.NO_SOURCE,
+            severity=Severity.WARNING,
+            message="this in-house provider was not checked, because no mirror is among its sources",
+            hint=NAME_MIRROR_HINT,
+        )
     clients = "Terraform and OpenTofu" if reader is None else CLIENT_NAMES[reader]
     return Problem(
         code=ProblemCode.NO_SOURCE,
@@ -227,7 +241,7 @@ def build_no_source_problem(address: ProviderAddress, reader: Client | None = No
         message="this provider was not checked because no installation method in the CLI configuration matches it. "
         f"{clients} cannot install it with this configuration",
         hint=Hint(
-            f"use `--source direct` to check the origin registry, or run `lockwarden config {address}` to "
+            f"use `--source direct` to check the origin registry, or run `lockwarden config {release.address}` to "
             "list the installation methods",
             Action.ADD_SOURCE,
         ),

@@ -19,7 +19,7 @@ from lockwarden.core.bundles.replay import Replayer
 from lockwarden.core.bundles.replayed_source import ReplayedSource
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.evidence.recorded import RecordedEvidence
-from lockwarden.core.evidence.source_answers import Audit, SourceRef
+from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
 from lockwarden.core.review.verdicts.recorded_evidence import mark_as_recorded
 from lockwarden.core.sources.interface import Source
 from lockwarden.core.sources.local.reading import DirectoryReader
@@ -108,13 +108,27 @@ class RecordedNames(Struct, frozen=True):
 
 
 def restore_recorded_sources(
-    release: ReleasePlan, served: ReleaseSources | None, live: Iterable[str] = ()
+    release: ReleasePlan, served: ReleaseSources | None, specs: Mapping[str, SourceSpec], live: Iterable[str]
 ) -> ReleasePlan:
     """Restrict the plan to its recorded and `live` sources. A release that was not recorded uses all sources."""
+    if release.is_in_house:
+        return _restore_mirrors(release, served, specs, live)
     if served is None:
         return release
-    problems = release.problems if served.sources else (*release.problems, build_no_source_problem(release.address))
+    problems = release.problems if served.sources else (*release.problems, build_no_source_problem(release))
     return replace(release, sources=served.sources.union(live), chain=served.chain, problems=problems)
+
+
+def _restore_mirrors(
+    release: ReleasePlan, served: ReleaseSources | None, specs: Mapping[str, SourceSpec], live: Iterable[str]
+) -> ReleasePlan:
+    """A bundle that is older than the declaration has a registry's response, which must not apply."""
+    mirrors = frozenset(source_id for source_id, spec in specs.items() if spec.kind is not SourceKind.DIRECT)
+    if served is not None:
+        mirrors &= served.sources.union(live)
+    if not mirrors:
+        release = replace(release, problems=(*release.problems, build_no_source_problem(release)))
+    return replace(release, sources=mirrors)
 
 
 async def run_recorded(plan: AuditPlan, report: EventCallback, evidence: OpenedEvidence) -> tuple[Audit, ...]:

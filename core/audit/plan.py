@@ -8,6 +8,7 @@ from pathlib import Path
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.audit.added_sources import declare_in_house
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
@@ -42,6 +43,7 @@ def plan_audit(
         selected = runtimes[lock_file.client]
         specs = selected.resolve_root_sources(options, Path(lock_file.path).parent)
         specs = selected.add_policy_sources(specs, options, context.policy)
+        specs = declare_in_house(specs, context)
         if context.root.backend_host:
             specs = tuple(_set_backend_host(spec, context.root.backend_host) for spec in specs)
         members.setdefault((selected.get_client_settings(lock_file), specs), []).append((lock_file, context))

@@ -80,6 +80,8 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     """The platforms whose packages at the origin registry are tested without a download."""
     is_changed: bool = False
     """Whether the change under review edits the release's entry. A reviewer waits for these results."""
+    is_in_house: bool = False
+    """See `Audit.is_in_house`."""
     hiding_mirrors: tuple[str, ...] = ()
     """See `Audit.hiding_mirrors`."""
     hidden_mirrors: tuple[str, ...] = ()

@@ -15,6 +15,7 @@ from lockwarden.core.audit.audit_log import log_audits, log_sources
 from lockwarden.core.audit.configured_sources import (
     apply_dev_override,
     get_repository_template,
+    mark_in_house,
     matches_client_sources,
     report_skipped_sources,
     select_serving_sources,
@@ -213,6 +214,7 @@ class AuditRunner:
         self, releases: Sequence[ReleasePlan], specs: Mapping[str, SourceSpec], settings: ClientSettings
     ) -> tuple[ReleasePlan, ...]:
         """Attach to each release the sources that serve it. Performs blocking I/O."""
+        releases = [mark_in_house(release, specs.values()) for release in releases]
         if self._runtime.evidence is not None:
             recorded = self._runtime.evidence.replayer.plan.release_sources
             live = self._runtime.evidence.recorded.live_sources
@@ -220,7 +222,7 @@ class AuditRunner:
 
             return tuple(
                 restore_recorded_sources(
-                    release, recorded.get((settings.client, release.address, release.version)), live
+                    release, recorded.get((settings.client, release.address, release.version)), specs, live
                 )
                 for release in releases
             )
@@ -286,7 +288,7 @@ class AuditRunner:
 
     def _create_source(self, ref: SourceRef, spec: SourceSpec, settings: ClientSettings) -> VersionedSource:
         evidence, method = self._runtime.evidence, spec.method
-        if self._live is not None and evidence is not None and spec in evidence.mirrors:
+        if self._live is not None and evidence is not None and replace(spec, in_house=()) in evidence.mirrors:
             return self._live._create_source(ref, spec, settings)
         if self._options.offline and ref.kind.traits.is_remote:
             from lockwarden.core.sources.offline import OfflineSource

@@ -470,6 +470,7 @@ class _ReleaseAudit:
             source_answers=tuple(map(self._attach_attestations, results)),
             problems=problems,
             chain=release.chain,
+            is_in_house=release.is_in_house,
             hiding_mirrors=release.hiding_mirrors,
             installed_copies=self._installed_copies,
             registry_date=self._registry_date,

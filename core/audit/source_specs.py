@@ -12,6 +12,7 @@ from msgspec import Struct
 from lockwarden.core.cli_config.parser.settings import Method
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind, SourceRef
 from lockwarden.core.system.symlinks import make_absolute_directory
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.mirror_locations import MAX_LENGTH, SCHEME, network_mirror_location, oci_mirror_location
 from lockwarden.core.values.source_redaction import redact_source
@@ -46,6 +47,8 @@ class SourceSpec(Struct, frozen=True, kw_only=True):
     """The only registry that this source serves. It is queried directly, although a `host` block names a proxy."""
     backend_host: str = ""
     """For the origin: the host that localterraform.com stands for in these lock files."""
+    in_house: tuple[ProviderPattern, ...] = ()
+    """The providers that the policy declares as in-house. An origin registry does not serve them."""
     is_vendored: bool = False
     """Whether this is an implied mirror beside the lock files, such as `terraform.d/plugins`."""
 
@@ -53,6 +56,9 @@ class SourceSpec(Struct, frozen=True, kw_only=True):
     def saved(self) -> bool:
         """Whether the source comes from a policy."""
         return bool(self.saved_for)
+
+    def is_in_house(self, address: ProviderAddress) -> bool:
+        return any(pattern.matches(address) for pattern in self.in_house)
 
 
 def parse_source_spec(text: str, *, directory: Path, insecure_hosts: frozenset[str] = frozenset()) -> SourceSpec:

@@ -7,6 +7,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.added_sources import declare_in_house
 from lockwarden.core.audit.batch import LockedRelease, build_review, index_by_release, plan_releases
 from lockwarden.core.audit.configured_sources import ORIGINS
 from lockwarden.core.audit.evidence_search import Sources
@@ -68,23 +69,30 @@ class MirrorComparer:
         """
         finder = create_context_loader(self._options, self._runtime)
         collector = EvidenceCollector(finder, (review.lock_file for review in reviews))
+        groups: dict[tuple[ClientSettings, SourceSpec], list[Review]] = {}
+        for review in reviews:
+            [origin] = declare_in_house([ORIGINS], review.context)
+            groups.setdefault((review.settings, origin), []).append(review)
+
         results = []
-        for settings in dict.fromkeys(review.settings for review in reviews):
-            group = [review for review in reviews if review.settings == settings]
+        for (settings, origin), group in groups.items():
             plans = plan_releases((review.lock_file, review.context) for review in group)
             if only is not None:
                 plans = tuple(plan for plan in plans if plan.address == only)
-            audits = index_by_release(await self._audit_releases(plans, settings, mirror, platforms, report))
-            group = await asyncio.to_thread(_evaluate, group, audits, settings, only)
+            audits = index_by_release(await self._audit_releases(plans, settings, origin, mirror, platforms, report))
+            evaluated = await asyncio.to_thread(_evaluate, group, audits, settings, only)
             async with open_audit_runner(self._options, self._runtime.select_client(settings.client), report) as runner:
-                origin = Sources(runner, [ORIGINS], settings)
-                results += [await search_evidence(review, _select_downloaded, collector, origin) for review in group]
+                sources = Sources(runner, [origin], settings)
+                results += [
+                    await search_evidence(review, _select_downloaded, collector, sources) for review in evaluated
+                ]
         return results
 
     async def _audit_releases(
         self,
         plans: Sequence[ReleasePlan],
         settings: ClientSettings,
+        origin: SourceSpec,
         mirror: SourceSpec,
         platforms: PlatformChoice,
         report: EventCallback,
@@ -98,7 +106,7 @@ class MirrorComparer:
             open_audit_runner(self._options, runtime, report) as origin_runner,
             open_audit_runner(self._options, replace(runtime, package_store=store), report) as mirror_runner,
         ):
-            query_origin = partial(origin_runner.audit, specs=[ORIGINS], settings=settings)
+            query_origin = partial(origin_runner.audit, specs=[origin], settings=settings)
             origins = await query_origin(plans, platforms=PlatformChoice(requested=frozenset()))
             mirrors = await mirror_runner.audit(
                 plans, specs=[_serve_all(mirror)], platforms=platforms, settings=settings
@@ -197,6 +205,8 @@ def _merge(at_origin: Audit, on_mirror: Audit, mirror: SourceSpec) -> Audit:
         outcome=Outcome.NOT_ASKED,
         detail="the CLI configuration does not use this mirror for this provider",
     )
+    if at_origin.is_in_house:
+        at_origin = replace(at_origin, problems=())  # It had no source, but the merged audit has the mirror.
     return replace(at_origin, source_answers=(*at_origin.source_answers, *(on_mirror.source_answers or [excluded])))
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import audit_files
+from lockwarden.core.audit.configured_sources import is_served
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import SourceGroup, plan_audit
 from lockwarden.core.audit.runtime import Runtime
@@ -187,12 +188,16 @@ class _Checker:
 
         A change must not choose the hosts that its own check contacts.
         """
-        old_sources = {spec for group in self._plan(old.files) for spec in group.sources}
+        old_groups = self._plan(old.files)
+        old_sources = {spec for group in old_groups for spec in group.sources}
+        old_sources_by_path = {lock_file.path: group.sources for group in old_groups for lock_file, _ in group.files}
         unqueried = {}
         for group in self._plan(new.files):
             for (lock_file, _), spec in product(group.files, group.sources):
                 if _is_new_source(spec, lock_file, old_sources) and _is_chosen_by_change(spec, lock_file, affected):
                     unqueried[lock_file.path] = _name_source(spec)
+                elif host := _find_unhidden_registry(spec, lock_file, old_sources_by_path.get(lock_file.path, ())):
+                    unqueried[lock_file.path] = host
         return unqueried
 
     def _plan(self, files: Sequence[LoadedLockFile]) -> tuple[SourceGroup, ...]:
@@ -212,6 +217,15 @@ def _is_new_source(spec: SourceSpec, lock_file: LockFile, old_sources: Iterable[
     same = [old for old in old_sources if (old.location, old.unproxied_host) == (spec.location, spec.unproxied_host)]
     addresses = (entry.address for entry in lock_file.entries if _serves(spec, entry.address))
     return not all(any(_serves(old, address) for old in same) for address in addresses)
+
+
+def _find_unhidden_registry(spec: SourceSpec, lock_file: LockFile, old_sources: Sequence[SourceSpec]) -> str:
+    """Return the host that would be sent the name of a provider that the old policy declares as in-house."""
+    for address in (entry.address for entry in lock_file.entries):
+        was_declared = any(old.is_in_house(address) for old in old_sources)
+        if was_declared and spec.kind is SourceKind.DIRECT and is_served(spec, address):
+            return address.hostname.display
+    return ""
 
 
 def _serves(spec: SourceSpec, address: ProviderAddress) -> bool:

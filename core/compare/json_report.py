@@ -123,7 +123,7 @@ class ComparedFileJson(Struct, frozen=True, kw_only=True):
     path: str
     comparisons: list[RegistryComparisonJson]
     passed_over: list[str]
-    """Providers skipped because they belong to other registries."""
+    """Providers skipped because they belong to other registries, or are declared as in-house."""
     problems: list[ProblemJson]
 
     @classmethod
@@ -132,7 +132,7 @@ class ComparedFileJson(Struct, frozen=True, kw_only=True):
         return cls(
             path=file.path,
             comparisons=[RegistryComparisonJson.from_comparison(comparison) for comparison in file.comparisons],
-            passed_over=[str(address) for address in file.skipped],
+            passed_over=[str(address) for address in (*file.skipped, *file.in_house)],
             problems=[ProblemJson.from_problem(problem) for problem in problems],
         )
 

@@ -259,6 +259,8 @@ class ComparedFile(Struct, frozen=True, kw_only=True):
     comparisons: tuple[RegistryComparison, ...]
     skipped: tuple[ProviderAddress, ...]
     """Providers that belong to other registries."""
+    in_house: tuple[ProviderAddress, ...] = ()
+    """Providers that the policy declares, and whose names no registry may receive."""
 
     @property
     def exit_code(self) -> ExitCode:

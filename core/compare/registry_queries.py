@@ -13,6 +13,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.compare.registry_comparison import ComparedFile, compare_registries
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.policy.model import Policy
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import OPENTOFU_REGISTRY, TERRAFORM_REGISTRY
@@ -58,17 +59,23 @@ def parse_registries(hosts: Sequence[str]) -> ComparedRegistries:
 
 
 async def compare_files(
-    files: Iterable[LockFile],
+    files: Iterable[tuple[LockFile, Policy]],
     registries: ComparedRegistries,
     options: AuditOptions,
     runtime: Runtime,
     report: EventCallback,
 ) -> tuple[ComparedFile, ...]:
-    """Compare every locked provider at both registries, ignoring policies and mirrors.
+    """Compare every locked provider at both registries, ignoring mirrors. A policy only excludes its in-house ones.
 
     Raises ToolError if a required executable is missing.
     """
-    lock_files = tuple(files)
+    lock_files, in_house = [], []
+    for original, policy in files:
+        declared = tuple(entry.address for entry in original.providers if policy.find_in_house_rule(entry.address))
+        published = tuple(entry for entry in original.providers if entry.address not in declared)
+        lock_files.append(replace(original, providers=published))
+        in_house.append(declared)
+
     sides: list[LoadedLockFile] = []
     for number, lock_file in enumerate(lock_files):
         pairs = [(entry, registries.resolve_addresses(entry.address)) for entry in lock_file.providers]
@@ -99,6 +106,7 @@ async def compare_files(
                     for (provider, other), address in zip(both, locked, strict=True)
                 ),
                 skipped=tuple(provider.address for provider in lock_file.providers if provider.address not in locked),
+                in_house=in_house[number],
             )
         )
     return tuple(compared)

@@ -43,7 +43,8 @@ def _build_section(file: ComparedFile) -> Section:
         else "no locked provider comes from either of the compared registries"
     )
     skipped = (Item(f"· skipped {address}: not from either of the compared registries") for address in file.skipped)
-    return Section(f"{file.path}: {status}", (*map(_build_item, file.comparisons), *skipped))
+    in_house = (Item(f"· skipped {address}: in-house") for address in file.in_house)
+    return Section(f"{file.path}: {status}", (*map(_build_item, file.comparisons), *skipped, *in_house))
 
 
 def _build_item(compared: RegistryComparison) -> Item:

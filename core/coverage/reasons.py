@@ -84,7 +84,7 @@ def suggest_filling(mirror: SourceRef, audit: Audit, platform: Platform) -> str:
     """Say how to copy a package from the origin registry to a mirror. Return an empty string if that cannot work."""
     origin = audit.origin
     is_unpublished = audit.is_unpublished(platform) or (origin is not None and origin.outcome is Outcome.NOT_THERE)
-    if is_unpublished or is_placeholder_host(audit.address.hostname.ascii):
+    if is_unpublished or audit.is_in_house or is_placeholder_host(audit.address.hostname.ascii):
         return ""
     is_directory = mirror.kind is SourceKind.FILESYSTEM_MIRROR
     if is_directory and audit.recorded is not None:

@@ -194,7 +194,10 @@ def _build_unknown_provider_error(address: ProviderAddress, target: FixTarget, w
     elif requirements:
         hint += f" at {list_locations(requirements, target.format_path)}"
     # A mirror that only the policy saves supplies packages, but no list of versions.
-    if was_approved_as_in_house(address, target.context):
+    if target.context.policy.find_in_house_rule(address):
+        message = "no mirror in use lists this in-house provider"
+        hint = "add its mirror to your CLI configuration, or pass the mirror with `--source`"
+    elif was_approved_as_in_house(address, target.context):
         hint = "this provider was approved as your own. Add its mirror to your CLI configuration"
     return NoMatchingVersionError(wanted, message, hint=hint)
 
@@ -329,7 +332,7 @@ async def blame_lagging_mirror(
     # The user never configured this directory, and may not know that `init` prefers it to the registry.
     if hiding:
         return FixRefusedError(message, hint=suggest_unhiding(address, [source.location for source in hiding]))
-    if is_placeholder_host(address.hostname.ascii):
+    if _has_no_registry(address, target):
         return FixRefusedError(message, hint="add the provider's package to the mirror, or change the constraint")
 
     way_forward = _suggest_lock_and_fill(address, upgrade, mirror)
@@ -371,7 +374,7 @@ async def find_mirror_lag(
     """Return None if the mirrors hide no version that is newer than `selected`."""
     sources = releases.list_installation_sources(address)
     is_mirrored = bool(sources) and all(source.kind is not SourceKind.DIRECT for source in sources)
-    if not is_mirrored or is_placeholder_host(address.hostname.ascii):
+    if not is_mirrored or _has_no_registry(address, target):
         return None
     if not releases.queries_origin(address):
         hint = ""
@@ -399,6 +402,11 @@ async def find_mirror_lag(
         hint = _STRANGER_HINT
     best = (allowed or newer)[0]
     return MirrorLag(message=f"the origin registry has {best}, which the mirror lacks", hint=hint, newest=newer[0])
+
+
+def _has_no_registry(address: ProviderAddress, target: FixTarget) -> bool:
+    is_declared = target.context.policy.find_in_house_rule(address) is not None
+    return is_declared or is_placeholder_host(address.hostname.ascii)
 
 
 async def _may_be_strangers(

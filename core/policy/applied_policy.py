@@ -54,9 +54,14 @@ def apply_policy(policy: Policy, audit: Audit, now: datetime = NO_TIME) -> Appli
     if audit.trusts_registry_hashes and policy.requires_signed_hashes(audit.address):
         # A reported h1 is unsigned. The TUI can add such a rule after the audit has skipped the downloads.
         audit = replace(audit, trusts_registry_hashes=False)
+    if audit.is_in_house and policy.find_in_house_rule(audit.address) is None:
+        # A proposed policy is applied to the same audit. Without the declaration, the registry was merely not queried.
+        audit = replace(audit, is_in_house=False)
     original = audit
     audit, signature_findings = _apply_non_gpg_rules(policy, apply_key_expiry(policy, audit, now), now)
     keys = policy.keys_for(audit.address)
+    if audit.is_in_house:
+        keys = ()  # Only a registry serves GPG signatures, so a pin with a wider pattern is for other providers.
     if not keys and not policy.mirrors_for(audit.address):
         return AppliedPolicy(before_policy=original, audit=audit, problems=signature_findings)
     pins = Pins.of(audit, keys)

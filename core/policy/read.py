@@ -18,6 +18,7 @@ from lockwarden.core.policy.approval_rules import SETTINGS, ApprovalRules
 from lockwarden.core.policy.deny_blocks import DENY_SETTINGS, read_deny_block
 from lockwarden.core.policy.ignore_blocks import IGNORE_SETTINGS, read_ignore_block
 from lockwarden.core.policy.impossible_patterns import find_impossible_patterns
+from lockwarden.core.policy.in_house import report_invalid_declarations
 from lockwarden.core.policy.model import (
     MAX_BYTES,
     DenyRule,
@@ -60,7 +61,9 @@ _KINDS: Final[Mapping[str, BlockSchema]] = {
     REQUIRE: BlockSchema(label="", settings=("providers", *(setting.name for setting in REQUIRE_SETTINGS))),
     DENY: BlockSchema(label="", settings=DENY_SETTINGS),
     IGNORE: BlockSchema(label="", settings=IGNORE_SETTINGS),
-    SOURCES: BlockSchema(label="", settings=("providers", "mirrors", "with_origin", "trust_registry_hashes")),
+    SOURCES: BlockSchema(
+        label="", settings=("providers", "mirrors", "with_origin", "trust_registry_hashes", "in_house")
+    ),
     APPROVALS: BlockSchema(label="", settings=SETTINGS),
 }
 GpgKeyReader = Callable[[bytes], tuple[KeyValidity, ...]]
@@ -100,6 +103,7 @@ def read_policy(
             reader.add_block(block)
         others: tuple[OtherKey | TrustedIdentity, ...] = (*reader.others.keys, *reader.others.identities)
         report_duplicate_rules(reader.keys, reader.mirrors, reader.requirements, others, diagnostics)
+        report_invalid_declarations(reader.sources, reader.keys, diagnostics)
     except TooManyDiagnostics:
         pass
     if diagnostics.diagnostics:
@@ -237,7 +241,8 @@ class _PolicyParser:
         mirrors = block.parse_each(block.read_strings("mirrors"), self._parse_mirror)
         with_origin = block.read_bool("with_origin") or False
         trusts_registry = block.read_bool("trust_registry_hashes") or False
-        if self._has_no_new_errors(error_count) and not (mirrors or with_origin or trusts_registry):
+        in_house = block.read_bool("in_house") or False
+        if self._has_no_new_errors(error_count) and not (mirrors or with_origin or trusts_registry or in_house):
             self._diagnostics.add(
                 block.line,
                 "this `sources` block has no effect: it adds neither a mirror nor the origin registry",
@@ -250,6 +255,7 @@ class _PolicyParser:
                 mirrors=mirrors,
                 with_origin=with_origin,
                 trust_registry_hashes=trusts_registry,
+                in_house=in_house,
             )
         )
 

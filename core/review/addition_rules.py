@@ -37,7 +37,7 @@ def restrict_rows(
     approved: ApprovalLookup,
     denials: Sequence[Problem],
     *,
-    of_unknown_publisher: Mapping[Hash, Restriction],
+    in_house_restrictions: Mapping[Hash, Restriction],
 ) -> Iterator[HashRow]:
     """Mark the restricted rows. A restricted `new` hash becomes `offered`, so that nothing suggests it."""
     unmatched = _find_unmatched_hashes(entry, evidence)
@@ -46,8 +46,8 @@ def restrict_rows(
             yield _restrict(row, Restriction(RestrictionKind.DENIAL, denials[0].message, denials[0].hint))
         elif violation := next(_find_violations(row.hash, evidence, requirements, approved), ""):
             yield _restrict(row, Restriction(RestrictionKind.POLICY, violation))
-        elif row.hash in of_unknown_publisher:
-            yield _restrict(row, of_unknown_publisher[row.hash])
+        elif row.hash in in_house_restrictions:
+            yield _restrict(row, in_house_restrictions[row.hash])
         elif (
             row.hash in unmatched
             and approved(row.hash) is None
@@ -109,6 +109,9 @@ def _find_unmatched_hashes(entry: LockedProvider, evidence: Evidence) -> dict[Ha
     A package that matches no locked hash is either a new platform or a replacement. It is a new platform only if the
     mirror serves a locked package, and no locked hash is left over that could belong to the replaced package.
     """
+    # A declared provider has a stricter rule, which `--accept-unmatched-mirror` does not lift.
+    if evidence.audit.is_in_house:
+        return {}
     if evidence.has_authority or not any(hash_.usable for hash_ in entry.hash_set):
         return {}
     results = evidence.audit.source_answers

@@ -14,7 +14,7 @@ from lockwarden.core.coverage.chain import ChainVerdict
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review import version_advice
-from lockwarden.core.review.approved_builds import iter_approved_builds, iter_mismatched_builds
+from lockwarden.core.review.approved_builds import iter_approved_builds, iter_builds_needing_approval
 from lockwarden.core.review.approved_packages import (
     DownloadedPackage,
     find_package_approval,
@@ -203,6 +203,8 @@ class _EntryPlanner:
             return approved
         if problem.code in {ProblemCode.OTHER_BYTES, ProblemCode.INSTALL_FAILS} and self._update_for_approval:
             return self._update_for_approval
+        if problem.code is ProblemCode.NOT_APPROVED and (next_step := self._skip_in_house_approval()):
+            return next_step
         # If the team builds the platform itself, it needs no other version.
         if problem.code is ProblemCode.INSTALL_FAILS and suggests(offer, Action.FIX, Action.REVIEW_MISMATCH):
             return self.plan(offer)
@@ -276,7 +278,17 @@ class _EntryPlanner:
 
     @cached_property
     def _update_for_approval(self) -> str:
-        return _skip_approval(iter_mismatched_builds(self._provider), self._context)
+        return _skip_approval(iter_builds_needing_approval(self._provider), self._context)
+
+    def _skip_in_house_approval(self) -> str:
+        """If the change or the branch's target has the missing approvals, return the step that remains."""
+        provider = self._provider
+        is_proposed = any(
+            reason.kind is ReasonKind.APPROVAL_PROPOSED for row in provider.rows for reason in row.reasons
+        )
+        if is_proposed and provider.proposed is not None and not provider.proposed.has_failed:
+            return _MERGE_APPROVAL
+        return self._update_for_approval
 
     def _lock_approved_build(self, platform: str) -> str:
         """Return nothing if the platform has no approved build to lock."""

@@ -69,6 +69,11 @@ class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
         return self.audit is None
 
     @property
+    def is_in_house(self) -> bool:
+        """Whether the audit skipped the registry, because the policy declares the provider."""
+        return self.audit is not None and self.audit.is_in_house
+
+    @property
     def offers_constraint_edit(self) -> bool:
         """Whether a hint suggests an upgrade that edits a constraint."""
         hints = (self.way_out, *(problem.hint for problem in self.problems))

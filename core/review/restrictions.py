@@ -16,6 +16,8 @@ class RestrictionKind(StrEnum):
     UNMATCHED_MIRROR = "unmatched-mirror"
     UNKNOWN_PUBLISHER = "unknown-publisher"
     """A public registry serves a release under the name of an in-house provider."""
+    NOT_APPROVED = "not-approved"
+    """The provider is declared as in-house, and neither an approval nor a trusted source covers the hash."""
 
 
 class Restriction(Struct, frozen=True):
@@ -24,12 +26,12 @@ class Restriction(Struct, frozen=True):
     kind: RestrictionKind
     reason: str
     advice: str = ""
-    """The hint for a denial or an unknown publisher."""
+    """The hint for a denial, an unknown publisher or a missing approval."""
 
     @property
     def hint(self) -> str:
         """What the user can do about the restriction."""
-        if self.kind in {RestrictionKind.DENIAL, RestrictionKind.UNKNOWN_PUBLISHER}:
+        if self.kind in {RestrictionKind.DENIAL, RestrictionKind.UNKNOWN_PUBLISHER, RestrictionKind.NOT_APPROVED}:
             return self.advice
         if self.kind is RestrictionKind.POLICY:
             return (

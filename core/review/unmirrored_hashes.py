@@ -20,7 +20,7 @@ def excuse_unmirrored_hashes(
     rows: tuple[HashRow, ...], entry: LockedProvider, evidence: Evidence, context: ReviewContext
 ) -> tuple[HashRow, ...]:
     """Change `unexplained` to `unchecked` for each hash that only the origin registry could explain."""
-    has_registry = not is_placeholder_host(entry.address.hostname.ascii)
+    has_registry = not evidence.audit.is_in_house and not is_placeholder_host(entry.address.hostname.ascii)
     if evidence.origin is not None or not evidence.mirror_has_release or not has_registry:
         return rows
     # If one of the mirror's packages is not locked, a leftover hash may show that the package was swapped.

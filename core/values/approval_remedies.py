@@ -9,6 +9,10 @@ from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.versions import Version
 
 MAY_BE_OWN_VERSION: Final = "check whether the release was withdrawn. If it is your own build, it needs an approval: "
+NAME_MIRROR_HINT: Final = Hint(
+    "pass this provider's mirror with `--source`, or add it to `mirrors` in the policy's `sources` block",
+    Action.ADD_IN_HOUSE_MIRROR,
+)
 RENEW_HASH_HINT: Final = Hint(
     "to renew the approval, run " + quote_command("") + ", select the hash and press `R`", Action.RENEW_HASH
 )

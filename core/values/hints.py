@@ -20,6 +20,7 @@ class Action(Enum):
     ADD_DIRECT_SOURCE = auto()
     ADD_MIRROR_SOURCE = auto()
     ADD_OCI_SOURCE = auto()
+    ADD_IN_HOUSE_MIRROR = auto()
     ADD_ORIGIN = auto()
     ADD_OWN_MIRROR = auto()
     ADD_SOURCE = auto()

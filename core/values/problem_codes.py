@@ -121,6 +121,7 @@ class ProblemCode(StrEnum):
     SAVED_SOURCE_SKIPPED = "saved-source-skipped", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     REGISTRY_PROXIED = "registry-proxied", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     ORIGIN_REQUIRED = "origin-required", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
+    NOT_APPROVED = "not-approved", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     NOT_SIGNED = "not-signed", Exit.NORMAL, Fix.VERSION, Ignore.ALLOWED
     SIGNATURE_REQUIRED = "signature-required", Exit.NORMAL, Fix.HASHES, Ignore.ALLOWED
     # Non-GPG signatures

@@ -28,6 +28,8 @@ def explain_missing_signer(view: View, release: str) -> MissingSigner:
         return MissingSigner(summary=summary, reason="The audit stopped before it verified a signature.")
     if provider.is_pending:
         return MissingSigner(summary=f"{summary} yet", reason="The audit is still running.", indicator=WAITING)
+    if provider.is_in_house:
+        return MissingSigner(summary=summary, reason="The provider is in-house, so no registry was queried.")
     if provider.audit is not None and provider.audit.origin is not None:
         return MissingSigner(summary=summary, reason="No signature from the origin registry was verified.")
     return MissingSigner(

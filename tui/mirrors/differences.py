@@ -44,6 +44,7 @@ WORDINGS: Final = {
         _ERROR, "may have another executable", "may have another executable", "files not compared"
     ),
     GroupKind.NOT_AT_ORIGIN: Wording(_ERROR, "is not at the origin", "are not at the origin", "not at the origin"),
+    GroupKind.IN_HOUSE: Wording(_WARNING, "is in-house (not compared)", "are in-house (not compared)", "in-house"),
     GroupKind.PENDING: Wording(
         _UNKNOWN, "differs (files not compared yet)", "differ (files not compared yet)", "comparing files…"
     ),

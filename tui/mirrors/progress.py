@@ -18,7 +18,7 @@ class ComparisonProgress:
         if isinstance(event, PackageChecked):
             self._packages += 1
         # The origin registries are queried first. A release is done only once the mirror has responded too.
-        elif isinstance(event, ProviderAudited) and event.audit.origin is None:
+        elif isinstance(event, ProviderAudited) and event.audit.source_answers and event.audit.origin is None:
             self._done.add((event.audit.address, event.audit.version))
 
     def describe(self) -> str:

@@ -255,6 +255,10 @@ def _describe_saving(compared: MirrorReview) -> Iterator[str]:
     if refused := summarize_names(abbreviate_addresses(confirmed).values(), _MAX_NAMED_PROVIDERS):
         yield f"▲ `check` can then pass the left-out packages of {refused}. To refuse a version, deny it"
 
+    unpublished = (package.provider.address for package in compared.selection if will_be_confirmed(package, providers))
+    if own := summarize_names(abbreviate_addresses(unpublished).values(), _MAX_NAMED_PROVIDERS):
+        yield f"· If you build {own}, add a `sources` block with `in_house = true`"
+
     # Nothing changes for a provider that already has `with_origin`.
     unset = abbreviate_addresses(package.provider.address for package in compared.packages if _lacks_origin(package))
     for check, warning in _ORIGIN_WARNINGS.items():

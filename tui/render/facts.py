@@ -222,6 +222,8 @@ def _describe_signers(review: Review, provider: ProviderReview) -> str:
     for fingerprint in sorted(list_signer_fingerprints(provider.audit)):
         standing = get_key_standing(context.policy, provider.address, fingerprint, context.proposed_policy)
         keys.append(f"{fingerprint[-_KEY_ID_DIGITS:]}, {_STANDINGS.get(standing.kind, standing.text)}")
+    if provider.is_in_house:
+        return "in-house, so no registry was queried"
     if not keys:
         return "no GPG signature was verified"
     comparisons = (

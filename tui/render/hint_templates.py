@@ -18,6 +18,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.ADD_DIRECT_SOURCE: "press ⟨with origin⟩ to add the origin registry to the sources",
     Action.ADD_MIRROR_SOURCE: "press ⟨sources⟩ to add {url} as a source",
     Action.ADD_OCI_SOURCE: "press ⟨sources⟩ to add the provider's OCI repository as oci://REGISTRY/REPOSITORY",
+    Action.ADD_IN_HOUSE_MIRROR: "press ⟨sources⟩ to add this provider's mirror",
     Action.ADD_ORIGIN: "press ⟨with origin⟩ to check the origin registry too",
     Action.ADD_OWN_MIRROR: "press ⟨sources⟩ to add the mirror that has your build of version {version}, and try again",
     Action.ADD_SOURCE: "press ⟨sources⟩ to add a source to check against, such as `direct` (the origin registry)",

@@ -325,6 +325,8 @@ def _break_line(text: str, width: int) -> list[str]:
 def _describe_signer_change(change: SignerChange, row: Row) -> str:
     # Mirrors serve no signatures, so the release must not read as unsigned.
     audit = next((entry.provider.audit for entry in row.entries if entry.provider is not None), None)
+    if audit is not None and audit.is_in_house:
+        return "in-house"
     if change is SignerChange.NEW_UNKNOWN and audit is not None and audit.origin is None:
         return "signature not checked"
     return _SIGNER_CHANGES[change]

@@ -37,6 +37,8 @@ def compare_sources(old: Policy, new: Policy) -> Iterator[RuleChange]:
     if old_origin is None and new_origin is not None:
         yield RuleChange(text="adds the origin registry to every check", new_rule=new_origin)
 
+    yield from _compare_declarations(old, new)
+
     trusting = [block.rule for block in new.sources if block.trust_registry_hashes]
     if trusting and not any(block.trust_registry_hashes for block in old.sources):
         text = "the registry's h1 hashes are now accepted without a download (`trust_registry_hashes`)"
@@ -49,6 +51,18 @@ def compare_sources(old: Policy, new: Policy) -> Iterator[RuleChange]:
     for location, rule in old_mirrors.items():
         if location not in new_mirrors:
             yield RuleChange(text=f"no longer adds the mirror {location} to every check", old_rule=rule)
+
+
+def _compare_declarations(old: Policy, new: Policy) -> Iterator[RuleChange]:
+    """`in_house` replaces the registry's checks with approvals, so each direction turns off a check."""
+    old_rules = [block.rule for block in old.sources if block.in_house]
+    new_rules = [block.rule for block in new.sources if block.in_house]
+    if new_rules and not old_rules:
+        text = "the origin registry and its signatures are no longer checked (`in_house`)"
+        yield RuleChange(text=text, is_weaker=True, new_rule=new_rules[0])
+    if old_rules and not new_rules:
+        text = "packages from a registry or a mirror no longer need an approval (`in_house`)"
+        yield RuleChange(text=text, is_weaker=True, old_rule=old_rules[0])
 
 
 def _find_origin_rule(policy: Policy) -> Rule | None:

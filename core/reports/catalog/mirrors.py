@@ -13,6 +13,14 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Pass `--with-origin` to also check the origin registry, or set `trusted = true` in the policy's `mirror` "
         "block. To turn this warning into an error, set `origin = true` in the policy's `require` block.",
     ),
+    ProblemCode.NOT_APPROVED: ProblemDescription(
+        "in-house package not approved",
+        "The policy declares the provider as in-house. A locked hash has no valid approval, and neither a trusted "
+        "mirror nor a signer that the policy names confirms it.",
+        "Compare the hash with the one from your build pipeline, and approve the package in the TUI's mirror review. "
+        "If you did not build the package, restore the lock file.",
+        severity=Severity.ERROR,
+    ),
     ProblemCode.ORIGIN_REQUIRED: ProblemDescription(
         "origin required",
         "The policy requires the origin registry to confirm the hashes (`origin = true`), but they only match an "

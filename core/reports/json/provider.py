@@ -204,6 +204,8 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
     hashes: list[HashJson]
     release_date: ReleaseDateJson | UnsetType = UNSET
     """The date that `min_age_days` was checked against. Absent without that rule, or if there is no date."""
+    in_house: bool | UnsetType = UNSET
+    """True if the policy declares the provider as in-house, so that no registry was queried. Otherwise absent."""
     moved_from: str | UnsetType = UNSET
     """The registry.terraform.io address in the lock file, if OpenTofu migrates that entry. Otherwise absent."""
     omitted: OmittedJson | UnsetType = UNSET
@@ -231,6 +233,7 @@ class ProviderJson(Struct, frozen=True, kw_only=True):
             summary=None if audit is None else audit.summary,
             changes=changes,
             alarmed=provider.key_changed,
+            in_house=provider.is_in_house or UNSET,
             keys=keys,
             other_signatures=other_signatures,
             problems=problems,

@@ -252,7 +252,9 @@ def _describe_hashes(result: RunResult, providers: Sequence[ProviderReview]) -> 
 def _describe_missing_origins(providers: Sequence[ProviderReview]) -> Iterator[str]:
     """Point out providers whose confirmed hashes rest on a mirror or cache alone."""
     confirmed = [provider for provider in providers if provider.counts.get(Verdict.CONFIRMED)]
-    outcomes = Counter(map(_get_origin_outcome, confirmed))
+    if in_house := {provider.address for provider in confirmed if provider.is_in_house}:
+        yield f"{format_count(len(in_house), 'provider is', 'providers are')} in-house"
+    outcomes = Counter(_get_origin_outcome(provider) for provider in confirmed if not provider.is_in_house)
     if unchecked := outcomes[Outcome.NOT_ASKED] + outcomes[Outcome.NO_ANSWER]:
         scope = "" if unchecked == len(providers) else f" for {format_count(unchecked, 'provider')}"
         yield f"The origin registry and its signatures were not checked{scope}"

@@ -118,6 +118,8 @@ def _explain_missing_signer(entries: Entries) -> str:
     audits = [provider.audit for _, provider in entries if provider.audit is not None]
     if not audits:
         return "signature not checked"
+    if all(audit.is_in_house for audit in audits):
+        return "in-house"
     if all(get_signing_status(audit) is Signing.UNKNOWN for audit in audits):
         return "signature not verified"
     return "no accepted signature"

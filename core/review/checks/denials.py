@@ -119,6 +119,8 @@ def _list_fingerprints(signature: SignedBy) -> tuple[str, str]:
 
 def has_no_registry(audit: Audit) -> bool:
     """A host such as `corp.local` usually stands for own builds, but it can be a real private registry."""
+    if audit.is_in_house:
+        return True
     return is_placeholder_host(audit.address.hostname.ascii) and not any(_iter_signatures(audit))
 
 

@@ -28,6 +28,7 @@ def check_mirror_only(
     ]
     mirrors = " and ".join(sorted({evidence.audit.name_source(source) for _, source in matches}))
     rule = next((requirement.rule for requirement in requirements if requirement.origin), None)
+    can_add_origin = evidence.origin is None and not evidence.audit.is_in_house
     if matches and rule is not None:
         yield Problem(
             code=ProblemCode.ORIGIN_REQUIRED,
@@ -36,7 +37,7 @@ def check_mirror_only(
             "origin registry",
             hint=suggest_origin_check(evidence.audit) if evidence.origin is None else _TRUST_MIRROR_HINT,
         )
-    elif evidence.origin is None and not all(
+    elif can_add_origin and not all(
         any(is_signed_with(scheme, hash_, evidence) for scheme in SignatureScheme) for hash_, _ in matches
     ):
         yield Problem(

@@ -94,6 +94,11 @@ def check_release_age(audit: Audit, policy: Policy, now: datetime) -> Iterator[P
 
 def _explain_missing_date(audit: Audit, rule: PolicyRequirement) -> tuple[str, str]:
     """Return the reason and a hint."""
+    if audit.is_in_house:
+        return (
+            "an in-house provider has no release dates",
+            "leave it out of that block's `providers`, or " + _suggest_exemption(audit, rule),
+        )
     if audit.origin is None:
         return "mirrors have no release dates", WITH_ORIGIN_HINT
     if audit.registry_date is None:

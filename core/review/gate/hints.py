@@ -69,8 +69,8 @@ def suggest_approving_repair(repair: Repair, *, lacks_mirror: bool = False) -> s
 
 def suggest_origin(purpose: str, provider: ProviderReview) -> Iterator[str]:
     """Suggest `--with-origin`, unless it cannot work."""
-    is_offline = provider.audit is not None and provider.audit.is_offline
-    if not is_offline and not is_placeholder_host(provider.address.hostname.ascii):
+    skips_origin = provider.audit is not None and (provider.audit.is_offline or provider.audit.is_in_house)
+    if not skips_origin and not is_placeholder_host(provider.address.hostname.ascii):
         yield Hint(f"add `--with-origin` to {purpose} the origin registry", Action.ADD_ORIGIN)
 
 

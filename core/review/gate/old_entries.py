@@ -20,7 +20,7 @@ from lockwarden.core.review.repair_rules import (
     was_published,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Hash
+from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.approval_remedies import ApproveVersion, Route
 from lockwarden.core.values.hints import find_remedy
 from lockwarden.core.values.remedies import REVIEW_HINT, DenyVersion, ReviewMismatch
@@ -52,7 +52,7 @@ def check_kept_release(
     # 1. Only missing or wrong hashes can be repaired. New hashes would make other errors disappear from the report.
     if error := find_unfixable_error(current, FIXED_BY_HASHES):
         hint: str = REVIEW_HINT
-        if error.code in DENIAL_CODES:
+        if error.code in {*DENIAL_CODES, ProblemCode.NOT_APPROVED}:
             hint = error.hint
         if find_remedy(error.hint, ReviewMismatch):
             hint = ApproveVersion(current.address, version, Route.LOCKED).offer()

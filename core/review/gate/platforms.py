@@ -81,7 +81,7 @@ def _suggest_other_package(missing: frozenset[Platform], draft: ProviderReview, 
     # The mirror has the packages, but a pinned key accepts them only with the origin registry's signature.
     packages = (package for result in audit.source_answers for package in result.packages)
     served = {package.platform for package in packages if package.outcome is Outcome.ANSWERED}
-    if missing <= served and audit.origin is None:
+    if missing <= served and audit.origin is None and not audit.is_in_house:
         return suggest_origin_check(audit)
     other_version = suggest_version_for(missing, entry, audit, rules)
     return other_version or "select other platforms, or a version or mirror that has this package"

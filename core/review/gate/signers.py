@@ -45,6 +45,9 @@ def compare_with_earlier_runs(repair: Repair) -> Iterator[Refusal | Problem | st
     if old is None or old.entry.version == new.entry.version or rules.policy.keys_for(new.address):
         return
 
+    if new.is_in_house:
+        return
+
     message = f"the signing keys of {old.entry.version} and {new.entry.version} could not be compared"
     # A mirror serves no signatures. `check --base` has no finding about the signers there, so this has no code.
     if not is_at_origin(new):

@@ -27,6 +27,8 @@ def identify_signers(audit: Audit, policy: Policy) -> Signers:
     origin, host = audit.origin, audit.address.hostname.ascii
 
     # 1. Only the origin registry serves GPG signatures. Not querying it is a choice, not a failure.
+    if audit.is_in_house:
+        return Signers(note=_build_note("the provider is in-house"))
     if has_no_registry(audit):
         return Signers(note=_build_note("the provider has no registry"))
     if origin is None:

@@ -24,6 +24,7 @@ class GroupKind(IntEnum):
     UNKNOWN_FILES = auto()
     """The files differ, and the comparison cannot tell whether the executable is one of them."""
     NOT_AT_ORIGIN = auto()
+    IN_HOUSE = auto()
     OTHER_FILES = auto()
     PENDING = auto()
     REPACKAGED = auto()
@@ -72,6 +73,8 @@ def find_difference(package: MirrorPackage, diffs: PackageDiffs) -> Difference:
         return Difference(GroupKind.RENEWAL)
     if package.approved and package.locked:
         return Difference(GroupKind.APPROVED)
+    if package.status is MirrorStatus.MIRROR_ONLY and package.provider.is_in_house:
+        return Difference(GroupKind.IN_HOUSE)
     if package.status is not MirrorStatus.DIFFERENT:
         return Difference(_KINDS_BY_STATUS[package.status])
 

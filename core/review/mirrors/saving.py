@@ -24,6 +24,7 @@ class OriginCheck(Enum):
     OFF_FOR_TOKEN = auto()
     OFF_FOR_PROXY = auto()
     OFF_WITHOUT_REGISTRY = auto()
+    OFF_FOR_IN_HOUSE = auto()
 
     @property
     def is_on(self) -> bool:
@@ -46,19 +47,24 @@ def select_saved_providers(
     chosen = {package.provider.address for package in selected}
     checks = {}
     for address, own in served.items():
+        # A declared provider's packages pass only with an approval, so saving the mirror confirms none of them.
+        undeclared = [package for package in own if not package.provider.is_in_house]
+        if not undeclared:
+            checks[address] = OriginCheck.OFF_FOR_IN_HOUSE
+            continue
         is_selected = address in chosen
         is_refused = not is_selected and not any(package.approved for package in own)
         # With no publisher to compare with, the saved mirror would confirm the refused packages by itself.
-        if is_refused and all(map(_has_no_publisher, own)):
+        if is_refused and all(map(_has_no_publisher, undeclared)):
             continue
-        checks[address] = _decide_origin_check(own, proxied_hosts, is_selected=is_selected)
+        checks[address] = _decide_origin_check(undeclared, proxied_hosts, is_selected=is_selected)
     return checks
 
 
 def will_be_confirmed(package: MirrorPackage, checks: Mapping[ProviderAddress, OriginCheck]) -> bool:
     """Return whether the saved mirror will be the package's only source, so that it passes without an approval."""
     check = checks.get(package.provider.address)
-    if check is None or not package.is_downloaded:
+    if check is None or not package.is_downloaded or package.provider.is_in_house:
         return False
     return check is OriginCheck.OFF_WITHOUT_REGISTRY or _has_no_publisher(package)
 
@@ -92,7 +98,7 @@ def _decide_origin_check(
 
 def _get_origin(package: MirrorPackage) -> SourceResult:
     audit = package.provider.audit
-    assert audit is not None and audit.origin is not None  # noqa: S101, PT018 - a comparison queries the origin
+    assert audit is not None and audit.origin is not None  # noqa: S101, PT018 - the provider is not declared
     return audit.origin
 
 

@@ -277,9 +277,10 @@ class Evidence(Struct, frozen=True, dict=True):
         """Return whether the run uses a bundle, and only a live mirror knows the hash.
 
         The bundle is there to check that mirror. So the mirror must not confirm a package that was added to it later.
+        A declared in-house package needs no record, because it passes only with an approval or a trusted source.
         """
         recorded = self.audit.recorded
-        if recorded is None or self.has_authority:
+        if recorded is None or self.has_authority or self.audit.is_in_house:
             return False
         sources = {observation.source for observation in self.get_observations(hash_) if not observation.refused}
         return bool(sources) and sources.issubset(recorded.live_sources)

@@ -6,6 +6,7 @@ from typing import Final, assert_never
 
 from lockwarden.core.evidence.observations import Basis
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
+from lockwarden.core.policy.in_house import suggest_declaring
 from lockwarden.core.policy.pins import has_checksum_documents
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, make_open_reason
@@ -17,6 +18,7 @@ from lockwarden.core.review.verdicts.unchecked_packages import (
     list_unchecked_packages,
 )
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode
+from lockwarden.core.values.approval_remedies import NAME_MIRROR_HINT
 from lockwarden.core.values.clients import is_placeholder_host
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.hints import join_hints, quote_command
@@ -45,6 +47,9 @@ def _iter_pending_checks(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
     yield from evidence.pending_mirror_checks
     if evidence.is_missing_from_bundle(hash_):
         yield make_open_reason(ReasonKind.SOURCE_NOT_QUERIED, "the evidence bundle has no record of this package")
+    if evidence.audit.is_in_house:
+        yield from _iter_in_house_checks(hash_, evidence)
+        return
     origin = evidence.origin
     if origin is None:
         if not evidence.mirror_has_release:
@@ -81,6 +86,20 @@ def _iter_pending_checks(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
             )
         case _:
             assert_never(origin.outcome)
+
+
+def _iter_in_house_checks(hash_: Hash, evidence: Evidence) -> Iterator[Reason]:
+    """The mirrors have all that is known about a declared provider."""
+    for result in _list_fallback_mirrors(evidence):
+        yield from iter_pending_mirror_checks(result)
+    if hash_.scheme == ZH:
+        yield from _iter_unpacked_packages(evidence)
+    if _is_on_no_source(evidence.audit):
+        yield make_open_reason(ReasonKind.RELEASE_NOT_FOUND, f"no mirror in use has the in-house {evidence.release}")
+
+
+def _is_on_no_source(audit: Audit) -> bool:
+    return all(result.outcome is Outcome.NOT_THERE for result in audit.source_answers)
 
 
 def _iter_checksum_gaps(evidence: Evidence) -> Iterator[Reason]:
@@ -168,11 +187,12 @@ def _list_unavailable_sources(evidence: Evidence) -> tuple[SourceResult, ...]:
 
 
 def _list_fallback_mirrors(evidence: Evidence) -> tuple[SourceResult, ...]:
-    """Return the mirrors that can confirm a hash by themselves because the origin lacks the release.
+    """Return the mirrors that can confirm a hash by themselves because the origin lacks the release, or there is none.
 
     There are none if keys are pinned, since the required signature would have to come from the origin.
     """
-    applies = evidence.origin is not None and not evidence.has_authority and not evidence.trusted_keys
+    needs_no_origin = evidence.origin is not None or evidence.audit.is_in_house
+    applies = needs_no_origin and not evidence.has_authority and not evidence.trusted_keys
     return tuple(result for result in evidence.audit.source_answers if applies and not result.source.is_origin)
 
 
@@ -185,7 +205,10 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
     if unavailable := _list_unavailable_sources(evidence):
         hint = _collect_hints(unavailable) or "run the check again when the registry or mirror is reachable"
         return add_bundle_hint(hint, evidence.audit) if _may_be_air_gapped(evidence.audit) else hint
-    if evidence.origin is None and not evidence.mirror_has_release:
+    if evidence.audit.is_in_house and _is_on_no_source(evidence.audit):
+        return NAME_MIRROR_HINT
+    can_add_origin = evidence.origin is None and not evidence.audit.is_in_house
+    if can_add_origin and not evidence.mirror_has_release:
         return suggest_origin(hash_, evidence.audit)
     if _is_signature_missing(evidence):
         return "keep this hash, and run the check again when the release has a signature by a pinned key"
@@ -215,21 +238,19 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
                     Action.CHECK_PLATFORM,
                     platform=target,
                 )
-            return (
-                hint + ", or " + suggest_origin(hash_, evidence.audit)
-                if evidence.origin is None and not claimed
-                else hint
-            )
+            return hint + ", or " + suggest_origin(hash_, evidence.audit) if can_add_origin and not claimed else hint
         return join_hints((f"run a check that downloads {target}, which may match this hash", _collect_hints(failed)))
     return _suggest_download_fix(tuple(package for _, package in likely if package is not None))
 
 
 def suggest_origin_check(audit: Audit) -> str:
     """Return the way to bring the origin registry's evidence into an audit that lacks it."""
+    if audit.is_in_house:
+        return "an in-house provider has no registry, so leave it out of the policy's rules that need one"
     if audit.is_offline or audit.recorded is not None:
         return _BUNDLE_HINT  # `--with-origin` cannot work here.
     if is_placeholder_host(audit.address.hostname.ascii):
-        return "if this provider has no registry, verify its packages yourself. Otherwise, " + WITH_ORIGIN_HINT
+        return suggest_declaring(audit.address) + ". Otherwise, " + WITH_ORIGIN_HINT
     return add_bundle_hint(WITH_ORIGIN_HINT, audit)
 
 

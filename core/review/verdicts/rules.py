@@ -249,6 +249,8 @@ def _explain_no_evidence(hash_: Hash, evidence: Evidence) -> str:
         if others:
             return f"neither {first} nor {' nor '.join(others)} has a package with this hash for {evidence.release}"
         return f"{first} has no package with this hash for {evidence.release}"
+    if evidence.audit.is_in_house:
+        return f"no mirror in use has a package with this hash for the in-house {evidence.release}"
     if not evidence.origin_is_authority:
         return f"{evidence.origin_name} does not have {evidence.release}, and no other source has a matching package"
     if evidence.trusted_keys and hash_.scheme == H1:
@@ -274,6 +276,8 @@ def _build_hint(hash_: Hash, evidence: Evidence) -> Reason:
     if evidence.origin is not None and evidence.origin.outcome is Outcome.NOT_THERE:
         hint = evidence.origin.hint or "check the provider address and version for typos"
         text = hint + f". The hash may still be correct: {evidence.origin_name} has no such release to compare it with"
+    elif evidence.audit.is_in_house:
+        text = "remove this hash unless it belongs to one of your builds. If it does, approve it in the TUI"
     elif evidence.origin is None and not mirrors:
         text = suggest_origin(hash_, evidence.audit)
     elif reinstall := suggest_reinstall(evidence, mirrors):
