@@ -27,6 +27,7 @@ from datetime import UTC, datetime
 from typing import Final, TypeVar
 
 from lockwarden.core.approvals.model import MAX_BYTES, Approval, Approvals
+from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.hcl.blocks import BlockReader, BlockSchema, LocatedString, read_blocks
 from lockwarden.core.hcl.dates import parse_last_day
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics, TooManyDiagnostics, quote_name
@@ -120,7 +121,7 @@ class _ApprovalParser:
             address=address,
             version=version,
             hashes=frozenset(hashes),
-            verdict=verdict.value,
+            verdict=ApprovalVerdict.parse(verdict.value),
             signers=signers,
             by=by.value,
             at=at,

@@ -53,7 +53,7 @@ def _format_record(approval: Approval) -> str:
     settings: list[NamedValue] = [
         ("version", str(approval.version)),
         ("hashes", sorted(hash_.text for hash_ in approval.hashes)),
-        ("verdict", approval.verdict),
+        ("verdict", approval.verdict.text),
     ]
     if approval.signers:
         settings.append(("signed_by", approval.signers))

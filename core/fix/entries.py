@@ -186,7 +186,7 @@ def _find_own_platforms(previous: ProviderReview, target: FixTarget) -> frozense
     unconfirmed = [row for row in previous.rows if row.locked and row.verdict is not Verdict.CONFIRMED]
     # A repackaged archive has the publisher's `h1`. It is unconfirmed only if its package was not downloaded.
     approvals = target.context.approvals.list_for(previous.address, previous.entry.version)
-    published = {hash_ for approval in approvals if not approval.may_be_own_build for hash_ in approval.hashes}
+    published = {hash_ for approval in approvals if not approval.verdict.may_be_own_build for hash_ in approval.hashes}
     unconfirmed = [row for row in unconfirmed if row.hash not in published]
     entry = replace(previous.entry, hashes=tuple(LockedHash(hash=row.hash, line=0) for row in unconfirmed))
     builds = find_locked_builds(entry, target.context.approvals)

@@ -52,7 +52,7 @@ def _suggest_next_step(fix: EntryFix, mirror: SourceSpec, approvals: Approvals) 
     # Publishing a copy of the publisher's packages would overwrite the team's build at the same URL.
     versions = {entry.version for entry in (fix.previous, fix.after) if entry is not None}
     records = (record for version in versions for record in approvals.list_for(fix.after.address, version))
-    if any(record.is_patched_build for record in records):
+    if any(record.verdict.may_be_patched_build for record in records):
         return "to keep your patched build, restore the lock file. Then upgrade again with that mirror as a source"
     return "make sure that the mirror has the release. To copy the publisher's packages, " + _suggest_copying(mirror)
 

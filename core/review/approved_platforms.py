@@ -39,11 +39,11 @@ def find_locked_builds(entry: LockedProvider, approvals: Approvals) -> ApprovedB
 
 
 def find_patched_builds(entry: LockedProvider, approvals: Approvals) -> dict[Platform, set[Hash]]:
-    """Return the locked hashes of the approved builds that replace a publisher's package."""
+    """Return the locked hashes of the approved builds that may replace a publisher's package. Only for warnings."""
     patched: dict[Platform, set[Hash]] = {}
     for approval in approvals.list_for(entry.address, entry.version):
         locked = approval.hashes & entry.hash_set
-        if locked and approval.platform and approval.is_patched_build:
+        if locked and approval.platform and approval.verdict.may_be_patched_build:
             patched.setdefault(approval.platform, set()).update(locked)
     return patched
 
@@ -71,7 +71,7 @@ def find_expected_builds(
 
 def _is_successor(record: Approval, before: Approval) -> bool:
     # A repackaged archive has the publisher's `h1`. Locking that does not show that the root wants an own build.
-    is_same_kind = before.may_be_own_build or not record.may_be_own_build
+    is_same_kind = before.verdict.may_be_own_build or not record.verdict.may_be_own_build
     return is_same_kind and record.platform in {None, before.platform}
 
 

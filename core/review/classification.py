@@ -66,7 +66,7 @@ def _find_approved_builds(entry: LockedProvider | None, context: ReviewContext) 
         return frozenset()
     release = (entry.address, entry.version)
     records = (record for record in context.approvals.records if (record.address, record.version) == release)
-    approved = (hash_ for record in records if record.may_be_own_build for hash_ in record.hashes)
+    approved = (hash_ for record in records if record.verdict.may_be_own_build for hash_ in record.hashes)
     return entry.hash_set.intersection(approved)
 
 

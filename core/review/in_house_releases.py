@@ -37,8 +37,17 @@ def has_unknown_publisher(address: ProviderAddress, policy: Policy) -> bool:
 def was_approved_as_in_house(address: ProviderAddress, context: ReviewContext) -> bool:
     """Return whether an approver found, in any version, that the registry lacks a platform that every publisher has."""
     records = (*context.approvals.records, *context.rules.editable_approvals.records)
-    own = (record for record in records if record.address == address and record.is_mirror_only)
+    own = (record for record in records if record.address == address and record.verdict.is_mirror_only)
     return any(str(record.platform) == _USUAL_PLATFORM for record in own)
+
+
+def is_approved_patch(audit: Audit, approvals: Approvals) -> bool:
+    """Return whether the registry has the release, and an approver has compared a build with its publisher's.
+
+    The verdict alone is not enough, because someone may have written it by hand for an in-house provider.
+    """
+    records = approvals.list_for(audit.address, audit.version)
+    return Evidence(audit).origin_has_release and any(record.verdict.is_patched_build for record in records)
 
 
 def collect_origin_hashes(evidence: Evidence) -> frozenset[Hash]:
@@ -64,7 +73,7 @@ def may_be_in_house(entry: LockedProvider, audit: Audit | None, context: ReviewC
     # A record that has expired, or waits for its signature, still says where its hashes came from.
     release = entry.address, entry.version
     records = (*context.approvals.list_for(*release), *context.rules.editable_approvals.list_for(*release))
-    if locked and not locked.difference(*(record.hashes for record in records if record.is_mirror_only)):
+    if locked and not locked.difference(*(record.hashes for record in records if record.verdict.is_mirror_only)):
         return True
     return audit is not None and _is_foreign_to_registry(entry, audit, context)
 
@@ -79,7 +88,7 @@ def _is_foreign_to_registry(entry: LockedProvider, audit: Audit, context: Review
         return may_be_mirrored and not _was_locked_from_registry(entry, evidence)
 
     # 2. The stranger has published the locked version too.
-    return _locks_only_trusted_builds(entry, evidence)
+    return _locks_only_trusted_builds(entry, evidence, context.approvals)
 
 
 def _was_locked_from_registry(entry: LockedProvider, evidence: Evidence) -> bool:
@@ -89,8 +98,10 @@ def _was_locked_from_registry(entry: LockedProvider, evidence: Evidence) -> bool
     return any(hash_.scheme == ZH and not evidence.get_observations(hash_) for hash_ in entry.hash_set)
 
 
-def _locks_only_trusted_builds(entry: LockedProvider, evidence: Evidence) -> bool:
+def _locks_only_trusted_builds(entry: LockedProvider, evidence: Evidence, approvals: Approvals) -> bool:
     if not evidence.origin_has_release or not (evidence.trusted_mirrors or evidence.unqueried_mirrors):
+        return False
+    if is_approved_patch(evidence.audit, approvals):
         return False
     locked = select_package_hashes(entry)
     if not locked or locked & collect_origin_hashes(evidence):
@@ -111,7 +122,7 @@ def restrict_unknown_publisher(
 
     if records := _list_in_house_approvals(entry, origin, evidence, context.approvals):
         basis = f"was approved as your own build ({records[0]})"
-    elif _locks_only_trusted_builds(entry, evidence):
+    elif _locks_only_trusted_builds(entry, evidence, context.approvals):
         basis = "has a trusted mirror, no locked hash matches the registry's packages"
     else:
         return {}
@@ -130,7 +141,7 @@ def _list_in_house_approvals(
 
     # 1. A team may publish its own packages later.
     published = frozenset[Hash]().union(*evidence.origin_h1s.values())
-    in_house = [record for record in records if record.is_mirror_only and record.hashes.isdisjoint(published)]
+    in_house = [record for record in records if record.verdict.is_mirror_only and record.hashes.isdisjoint(published)]
     own = frozenset[Hash]().union(*(record.hashes for record in in_house))
 
     # 2. The root has already accepted this publisher.

@@ -40,6 +40,7 @@ class ProblemCode(StrEnum):
     INCOMPLETE = "incomplete", Exit.INCOMPLETE, Fix.REVIEW, Ignore.NEVER
     APPROVED = "approved", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     APPROVED_BUILD_MISSING = "approved-build-missing", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
+    APPROVAL_VERDICT_UNKNOWN = "approval-verdict-unknown", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     APPROVAL_EXPIRING = "approval-expiring", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     MORE_RESULTS = "more-results", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     # Changes against the base

@@ -39,6 +39,9 @@ class Wording(NamedTuple):
 WORDINGS: Final = {
     GroupKind.REPLACEMENT: Wording(_ERROR, "may be a REPLACEMENT", "may be REPLACEMENTS", "may be a REPLACEMENT"),
     GroupKind.DENIED: Wording(_ERROR, "is DENIED by the policy", "are DENIED by the policy", "DENIED"),
+    GroupKind.WITHDRAWN_OR_OWN: Wording(
+        _ERROR, "is WITHDRAWN or your own", "are WITHDRAWN or your own", "WITHDRAWN or yours"
+    ),
     GroupKind.EXECUTABLE: Wording(_ERROR, "has another executable", "have another executable", "EXECUTABLE differs"),
     GroupKind.UNKNOWN_FILES: Wording(
         _ERROR, "may have another executable", "may have another executable", "files not compared"

@@ -47,6 +47,13 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "reported if a version change replaces your patched build with the publisher's package.",
         "Put your build back on the mirror. If you no longer use it, remove its hash from the lock file.",
     ),
+    ProblemCode.APPROVAL_VERDICT_UNKNOWN: ProblemDescription(
+        "unknown verdict in an approval",
+        "The approval is valid, but its `verdict` does not say what kind of build was approved. The guards against a "
+        "lost patch and a stranger's release need that.",
+        "Set `verdict` to `different` for a patched build, `repackaged` for another zip of the publisher's files, or "
+        "`mirror only` for a package that the registry lacks.",
+    ),
     ProblemCode.APPROVAL_EXPIRING: ProblemDescription(
         "approval needs renewal",
         "An approval that is still needed is in its last 30 days, or the approval of a mirror's package has expired.",

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from datetime import date, datetime
 
 from lockwarden.core.approvals.model import Approval
+from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.review.checks.requirements import (
     find_hashes_without_signature,
@@ -17,7 +18,7 @@ from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Hash
+from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES
 
 
@@ -78,19 +79,42 @@ def build_approval(
     signers = {
         fingerprint for disposition in dispositions.values() for fingerprint in disposition.signed_by_fingerprints
     }
-    platforms = {platform for row in rows for platform in row.platforms}
-    single_platform = len(platforms) == 1 and all(row.platforms for row in rows)
+    renewed = _find_renewed(review, provider, rows)
     return Approval(
         path="",
         line=0,
         address=provider.address,
         version=provider.entry.version,
         hashes=frozenset(row.hash for row in rows),
-        verdict=", ".join(dict.fromkeys(str(row.verdict) for row in rows)),
+        verdict=choose_verdict(", ".join(dict.fromkeys(row.verdict for row in rows)), renewed),
         signers=tuple(sorted(signers)),
         by=by,
         at=at,
         reason=reason,
         until=until,
-        platform=platforms.pop() if single_platform else None,
+        platform=_choose_platform(rows, renewed),
     )
+
+
+def choose_verdict(current: str, renewed: Approval | None) -> ApprovalVerdict:
+    """A renewal keeps what the first approver found. A release that has appeared or vanished since must not change it."""
+    if renewed is not None and renewed.verdict.is_known:
+        return renewed.verdict
+    return ApprovalVerdict.parse(str(current))
+
+
+def _find_renewed(review: Review, provider: ProviderReview, rows: Sequence[HashRow]) -> Approval | None:
+    """Return the latest record that has all of the hashes."""
+    hashes = {row.hash for row in rows}
+    records = review.context.rules.editable_approvals.list_for(provider.address, provider.entry.version)
+    return max((record for record in records if hashes <= record.hashes), key=lambda record: record.at, default=None)
+
+
+def _choose_platform(rows: Sequence[HashRow], renewed: Approval | None) -> Platform | None:
+    platforms = {platform for row in rows for platform in row.platforms}
+    if len(platforms) == 1 and all(row.platforms for row in rows):
+        return platforms.pop()
+    # No source serves the package, so only the earlier record knows its platform.
+    if not platforms and renewed is not None:
+        return renewed.platform
+    return None

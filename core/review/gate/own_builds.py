@@ -13,6 +13,7 @@ from lockwarden.core.review.in_house_releases import (
     UNKNOWN_PUBLISHER_HINT,
     collect_origin_hashes,
     has_unknown_publisher,
+    is_approved_patch,
     list_trusted_own_builds,
     may_be_in_house,
     was_approved_as_in_house,
@@ -52,8 +53,11 @@ def check_new_publisher(repair: Repair) -> Iterator[Refusal]:
         return
     if was_approved_as_in_house(entry.address, repair.rules):
         yield Refusal(f"the provider was approved as your own, so {suspicion}", UNKNOWN_PUBLISHER_HINT)
-    # Nothing tells an in-house provider from a patched build. An extra platform is neither.
-    elif any(not audit.is_unpublished(package.platform) for package in list_trusted_own_builds(evidence)):
+        return
+
+    # Only an approval tells a patched build from an in-house provider. An extra platform is neither.
+    has_other_builds = any(not audit.is_unpublished(package.platform) for package in list_trusted_own_builds(evidence))
+    if has_other_builds and not is_approved_patch(audit, repair.rules.approvals):
         yield Refusal(f"the trusted mirror has other packages, so {suspicion}", UNKNOWN_PUBLISHER_HINT)
 
 

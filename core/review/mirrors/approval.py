@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.approvals.record import append_approvals
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
-from lockwarden.core.review.editing.recording import build_approval
+from lockwarden.core.review.editing.recording import build_approval, choose_verdict
 from lockwarden.core.review.mirrors.comparison import MirrorPackage
 from lockwarden.core.review.review import Review
 
@@ -40,5 +40,6 @@ def build_record(
     if package.due is not None:
         rows = tuple(row for row in rows if row.hash in package.due.hashes | package.required_hashes)
     approval = build_approval(review, package.provider, rows, reason=reason, by=by, at=at, until=until)
+    verdict = choose_verdict(package.status, renewed=package.due)
     # The release's signers did not sign this package.
-    return replace(approval, verdict=str(package.status), signers=())
+    return replace(approval, verdict=verdict, signers=())

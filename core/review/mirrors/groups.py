@@ -20,6 +20,7 @@ class GroupKind(IntEnum):
 
     REPLACEMENT = auto()
     DENIED = auto()
+    WITHDRAWN_OR_OWN = auto()
     EXECUTABLE = auto()
     UNKNOWN_FILES = auto()
     """The files differ, and the comparison cannot tell whether the executable is one of them."""
@@ -73,6 +74,8 @@ def find_difference(package: MirrorPackage, diffs: PackageDiffs) -> Difference:
         return Difference(GroupKind.RENEWAL)
     if package.approved and package.locked:
         return Difference(GroupKind.APPROVED)
+    if package.may_be_withdrawn:
+        return Difference(GroupKind.WITHDRAWN_OR_OWN)
     if package.status is MirrorStatus.MIRROR_ONLY and package.provider.is_in_house:
         return Difference(GroupKind.IN_HOUSE)
     if package.status is not MirrorStatus.DIFFERENT:
