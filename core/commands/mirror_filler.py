@@ -15,6 +15,7 @@ from lockwarden.core.audit.release_plans import ReleasePlan
 from lockwarden.core.cache.retained_packages import RetainingStore
 from lockwarden.core.evidence.events import EventCallback, PackageChecked
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.filled_mirror import MirroredPackage
 from lockwarden.core.reports.mirror_platforms import PlatformStatus, check_platforms
 from lockwarden.core.reports.model.result import FileResult
@@ -26,6 +27,7 @@ from lockwarden.core.review.mirrors.platforms import MirrorPlatforms
 from lockwarden.core.review.mirrors.selection import (
     FillStatus,
     Selection,
+    choose_package,
     compare_with_existing,
     find_release_blocker,
     is_locked_but_unchecked,
@@ -79,6 +81,7 @@ class MirrorFiller:
         self._results: dict[tuple[LockedRelease, Platform], MirroredPackage] = {}
         self._locked: dict[LockedRelease, frozenset[Hash]] = {}
         """The hashes that any of the lock files has."""
+        self._entries: defaultdict[LockedRelease, list[LockedProvider]] = defaultdict(list)
 
     @property
     def packages(self) -> tuple[MirroredPackage, ...]:
@@ -141,6 +144,8 @@ class MirrorFiller:
     async def fill(self, files: Sequence[FileResult]) -> tuple[FileResult, ...]:
         """Copy the lock files' packages, and add a problem for each one that is missing or wrong in the mirror."""
         reviews = [file.review for file in files if file.review is not None]
+        for provider in (provider for review in reviews for provider in review.providers):
+            self._entries[provider.address, provider.entry.version].append(provider.entry)
         outcomes: defaultdict[tuple[str, ProviderAddress], list[_Outcome]] = defaultdict(list)
         # Each step needs the result of the previous one for all files, because lock files share releases.
         for step in (self._copy_selected, self._place_existing, self._verify_remaining):
@@ -252,7 +257,9 @@ class MirrorFiller:
     async def _place(self, review: Review, provider: ProviderReview, selection: Selection) -> MirroredPackage:
         """Bring one package into the mirror if it is not there yet."""
         release, platform = (provider.address, provider.entry.version), selection.platform
-        package, existing = selection.package, self._original.get((release, platform))
+        copies = [copy for copy in self._list_existing(release) if copy.platform == platform]
+        package = choose_package(selection, copies, self._entries[release])
+        existing = self._original.get((release, platform))
         if existing is not None and keeps_existing(review, provider, existing):
             package = existing.facts  # An approved build stays, although the sources have another one or none.
         if package is None:

@@ -23,6 +23,7 @@ from builders.audits import (
 )
 from builders.audits import h1 as h1_of
 from lockwarden.core.approvals.model import Approval
+from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.evidence.observations import Document, Observation
 from lockwarden.core.evidence.source_answers import Audit, SourceResult
 from lockwarden.core.lockfile.model import LockFile
@@ -110,7 +111,7 @@ def approval(
         address=address,
         version=version,
         hashes=frozenset(hashes),
-        verdict="unexplained",
+        verdict=ApprovalVerdict.parse("unexplained"),
         signers=(),
         by="Ann <ann@example.test>",
         at=datetime(2026, 5, 20, 9, 30, tzinfo=UTC),

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from builders.audits import ADDRESS, FINGERPRINT, VERSION
 from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals
+from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.policy.model import NO_POLICY, Policy, Rule, TrustedKey
@@ -70,7 +71,7 @@ def approval(
         address=address,
         version=VERSION,
         hashes=frozenset(hashes),
-        verdict="unexplained",
+        verdict=ApprovalVerdict.parse("unexplained"),
         signers=(),
         by=by,
         at=datetime(2026, 5, 20, 10, 0, tzinfo=UTC),

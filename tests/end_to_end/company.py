@@ -2,6 +2,7 @@
 
 import json
 import shutil
+from collections import defaultdict
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -17,6 +18,7 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
+from contract.oci.kinds import MemoryRepository
 from end_to_end.fix_project import MIRROR_URL, Project, render_rule
 from fakes.git_commands import git
 from servers.https import make_world_handler
@@ -24,22 +26,23 @@ from servers.https import make_world_handler
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed, write_unpacked
 from lockwarden.demo.packages import zip_package
 from lockwarden.demo.releases import build_registry_sites
-from lockwarden.demo.world import World
+from lockwarden.demo.world import Response, World
 
 HOST = "registry.terraform.io"
 PROVIDERS = PATCHED, REZIPPED, MAC_BUILD, IN_HOUSE = "acme/widget", "acme/gauge", "acme/relay", "corp/tool"
 VERSIONS = OLD, NEW, NEWEST = "1.0.0", "1.1.0", "1.2.0"
 ROOTS = ("dev", "prod")
 POLICY, APPROVALS = ".lockwarden.hcl", ".lockwarden/approvals.hcl"
-NETWORK, PACKED, UNPACKED = "network", "packed", "unpacked"
+NETWORK, PACKED, UNPACKED, OCI = "network", "packed", "unpacked", "oci"
+OPENTOFU_HOST, OCI_HOST = "registry.opentofu.org", "mirror.example.test"
 _VERDICTS = {PATCHED: "different", REZIPPED: "repackaged", MAC_BUILD: "mirror only", IN_HOUSE: "mirror only"}
 
 
-def make_public_releases(key_maker):
+def make_public_releases(key_maker, host=HOST):
     key = make_key(key_maker, "publisher")
     platforms = {PATCHED: (LINUX, DARWIN), REZIPPED: (LINUX, DARWIN), MAC_BUILD: (LINUX,)}
     return {
-        (name, version): make_release(key_maker, key, f"{HOST}/{name}", version, platforms=platforms[name])
+        (name, version): make_release(key_maker, key, f"{host}/{name}", version, platforms=platforms[name])
         for name in platforms
         for version in VERSIONS
     }
@@ -52,6 +55,28 @@ def build_package(name, version, platform, label):
 
 def zip_again(package, year=2026):
     return zip_package(package.files, modified=datetime(year, 1, 1, tzinfo=UTC))
+
+
+def build_oci_site(mirrored):
+    """Return the responses of an OCI registry that has the packages in OpenTofu's layout."""
+    repositories = defaultdict(MemoryRepository)
+    for (name, version), packages in mirrored.items():
+        repositories[name].provider(version, {platform: package.archive for platform, package in packages.items()})
+    site = {"/v2/": Response.from_json({})}
+    for name, repository in repositories.items():
+        site[f"/v2/{name}/tags/list"] = Response.from_json({"name": name, "tags": list(repository.tags)})
+        for digest, content in repository.blobs.items():
+            site[f"/v2/{name}/blobs/{digest}"] = Response.from_bytes(content)
+        for digest, (media_type, body) in repository.manifests.items():
+            headers = (("Content-Type", media_type), ("Docker-Content-Digest", digest))
+            site[f"/v2/{name}/manifests/{digest}"] = Response(headers=headers, body=body)
+        for tag, digest in repository.tags.items():
+            site[f"/v2/{name}/manifests/{tag}"] = site[f"/v2/{name}/manifests/{digest}"]
+    return OCI_HOST, site
+
+
+def render_declaration():
+    return f'sources {{\n  providers = ["{HOST}/corp/*"]\n  in_house = true\n}}\n'
 
 
 def list_problems(result, severity="error"):
@@ -74,12 +99,20 @@ class Company:
     layout: str = NETWORK
     mirrored: dict = field(default_factory=dict)
     """The mirror's packages by provider and version, and then by platform."""
+    strangers: tuple = ()
+    """The releases that someone else has published under the in-house provider's name."""
     world: World | None = None
+
+    @property
+    def client(self):
+        return "tofu" if HOST == OPENTOFU_HOST else "terraform"
 
     @property
     def mirror(self):
         if self.layout == NETWORK:
             return MIRROR_URL
+        if self.layout == OCI:
+            return f"oci://{OCI_HOST}/{{namespace}}/{{type}}"
         return str(self.project.directory.parent / "mirror")
 
     @property
@@ -112,6 +145,9 @@ class Company:
         method = f'filesystem_mirror {{ path = "{self.mirror}" }}'
         if self.layout == NETWORK:
             method = f'network_mirror {{ url = "{self.mirror}" }}'
+        if self.layout == OCI:
+            template = OCI_HOST + "/${namespace}/${type}"
+            method = f'oci_mirror {{\n repository_template = "{template}"\n include = ["{HOST}/*/*"]\n }}'
         self.cli_configuration.write_text(f"provider_installation {{\n  {method}\n}}\n")
 
     def publish(self, version):
@@ -134,30 +170,43 @@ class Company:
         """Publish the current packages. Later commands run as on another machine, without a cache."""
         copies = [self._get_copy(*release) for release, packages in self.mirrored.items() if packages]
         published = {(PATCHED, OLD), *self.mirrored}
-        registries = build_registry_sites(tuple(item for key, item in self.public.items() if key in published))
-        self.world = World.from_sites([*registries, build_mirror_site(MIRROR_URL, copies)])
+        releases = (*(item for key, item in self.public.items() if key in published), *self.strangers)
+        mirror = build_oci_site(self.mirrored) if self.layout == OCI else build_mirror_site(MIRROR_URL, copies)
+        self.world = World.from_sites([*build_registry_sites(releases), mirror])
         self.project.server.serve(make_world_handler(self.world))
-        if self.layout != NETWORK:
+        if self.layout in {PACKED, UNPACKED}:
             shutil.rmtree(self.mirror, ignore_errors=True)
             {PACKED: write_packed, UNPACKED: write_unpacked}[self.layout](Path(self.mirror), copies)
         shutil.rmtree(self.project.lockwarden.environment["XDG_CACHE_HOME"], ignore_errors=True)
+
+    def let_stranger_publish(self, key_maker, *versions):
+        key, address = make_key(key_maker, "stranger"), f"{HOST}/{IN_HOUSE}"
+        self.strangers = tuple(make_release(key_maker, key, address, version) for version in versions)
+        self.serve()
+
+    def list_leaks(self):
+        """Return the commands' requests that named the in-house provider to the registry."""
+        requests = self.project.server.journal.requests
+        return [request.path for request in requests if request.host == HOST and IN_HOUSE in request.path]
 
     def _get_copy(self, name, version):
         return MirroredRelease(address=f"{HOST}/{name}", version=version, packages=self.mirrored[name, version])
 
     def lock(self, root, version, *, as_bot=False):
         """Write a lock file. A bot knows only the publisher's hashes, if there is a publisher."""
-        text = render_header()
+        text = render_header(self.client)
         for name in sorted(self.names):
             hashes = []
             if public := self.public.get((name, version)):
                 hashes += list_hashes(public, public.packages)
             if not as_bot or not public:
                 hashes += [package.h1 for package in self.mirrored[name, version].values()]
+                if self.layout == OCI:
+                    hashes += {package.zh for package in self.mirrored[name, version].values()}.difference(hashes)
             text += render_entry(self._get_copy(name, version), hashes)
         self.project.write({f"{root}/{LOCK_FILE}": text})
 
-    def approve(self, version, *, names_platform=True, age_days=1):
+    def approve(self, version, *, names_platform=True, age_days=1, verdict=None):
         """Append hand-written approvals of what the mirror serves now."""
         path = self.project.directory / APPROVALS
         path.parent.mkdir(exist_ok=True)
@@ -168,7 +217,7 @@ class Company:
                 fields = {
                     "version": version,
                     "hashes": package.hashes,
-                    "verdict": _VERDICTS[name],
+                    "verdict": verdict or _VERDICTS[name],
                     "by": "Ada <ada@example.test>",
                     "at": f"{datetime.now(UTC) - timedelta(days=age_days):%Y-%m-%dT%H:%M:%SZ}",
                     "reason": "our build",

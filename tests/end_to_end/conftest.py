@@ -11,7 +11,7 @@ import pytest
 from builders.document_signing import ed25519
 from builders.three_providers import ThreeProviders
 from end_to_end.cli_config_helpers import OCI_HOST, MakeLockFile
-from end_to_end.company import Company, make_public_releases
+from end_to_end.company import OPENTOFU_HOST, Company, make_public_releases
 from end_to_end.fix_project import Project, make_releases
 from end_to_end.oci_mirrors import create_locked_project, push_providers
 from end_to_end.registry_runs import RegistryRun, registry_run
@@ -184,6 +184,19 @@ def public_releases(key_maker: KeyMaker) -> dict[tuple[str, str], Release]:
 @pytest.fixture
 def company(project: Project, public_releases) -> Company:
     return Company(project, public_releases)
+
+
+@pytest.fixture(scope="session")
+def opentofu_releases(key_maker: KeyMaker) -> dict[tuple[str, str], Release]:
+    return make_public_releases(key_maker, OPENTOFU_HOST)
+
+
+@pytest.fixture
+def tofu_company(project: Project, opentofu_releases, monkeypatch) -> Company:
+    """The same company with OpenTofu as its client, which can install from an OCI mirror."""
+    for module in ("company", "company_review"):
+        monkeypatch.setattr(f"end_to_end.{module}.HOST", OPENTOFU_HOST)
+    return Company(project, opentofu_releases)
 
 
 @pytest.fixture

@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.approvals.record import append_approval
+from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.hcl.parser import read_hcl
@@ -194,7 +195,7 @@ def test_approval_round_trips(
         address=ProviderAddress.parse(f"{host}/{name}/x"),
         version=Version(1, 2, patch),
         hashes=accepted,
-        verdict=fields[0],
+        verdict=ApprovalVerdict.parse(fields[0]),
         signers=signers,
         by=fields[1],
         at=at.replace(microsecond=0),

@@ -97,7 +97,7 @@ def build_approval(
 
 
 def choose_verdict(current: str, renewed: Approval | None) -> ApprovalVerdict:
-    """A renewal keeps what the first approver found. A release that has appeared or vanished since must not change it."""
+    """A renewal keeps what the first approver found, even if the registry has since gained or lost the release."""
     if renewed is not None and renewed.verdict.is_known:
         return renewed.verdict
     return ApprovalVerdict.parse(str(current))

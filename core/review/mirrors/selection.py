@@ -1,15 +1,17 @@
 """Decide which packages `fill-mirror` may copy, and what happens to a file that the mirror already has."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from enum import StrEnum
 from typing import Final
 
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
+from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.approved_builds import iter_mismatched_builds
 from lockwarden.core.review.approved_packages import (
     DownloadedPackage,
+    find_approved_packages,
     find_package_approval,
 )
 from lockwarden.core.review.approved_platforms import find_patched_builds
@@ -52,6 +54,8 @@ class Selection(Struct, frozen=True, kw_only=True):
     platform: Platform
     package: PackageFacts | None = None
     """None if no package may be copied."""
+    patched: tuple[PackageFacts, ...] = ()
+    """The approved patched builds that may be copied in its place."""
     reason: str = ""
     """Why no package may be copied."""
 
@@ -135,7 +139,25 @@ def _select_package(review: Review, provider: ProviderReview, audit: Audit, plat
         return Selection(platform=platform, reason=reasons[0] if reasons else "no source supplied the package")
     # Commands after `init` check only the h1, so a package with a locked h1 is the more useful one.
     best = max(candidates, key=lambda package: (bool(package.h1s & accepted), package.zh in accepted))
-    return Selection(platform=platform, package=best)
+    approved = find_approved_packages(audit, review.context.approvals, review.context.today)
+    patched = (build.facts for build, approval in approved.items() if approval.verdict.is_patched_build)
+    return Selection(platform=platform, package=best, patched=tuple(build for build in patched if build in candidates))
+
+
+def choose_package(
+    selection: Selection, existing: Collection[PackageFacts], entries: Collection[LockedProvider]
+) -> PackageFacts | None:
+    """Prefer an approved patched build, provided that it breaks no root and replaces nothing.
+
+    `existing` are the output's packages for the platform, and `entries` are the selected roots' entries of the release.
+    """
+    for build in selection.patched:
+        is_locked_everywhere = all(build.h1s & entry.hash_set for entry in entries)
+        # A damaged archive has no `h1`, and is replaced in any case.
+        replaces_nothing = all(package.h1_directory in {None, build.h1_directory} for package in existing)
+        if is_locked_everywhere and replaces_nothing:
+            return build
+    return selection.package
 
 
 def _find_rejection(review: Review, provider: ProviderReview, package: PackageFacts, accepted: frozenset[Hash]) -> str:
@@ -236,7 +258,7 @@ def report_uncovered_platform(provider: ProviderReview, platform: Platform) -> l
 def report_missing_patches(
     review: Review, provider: ProviderReview, mirrored: Iterable[PackageFacts]
 ) -> Iterator[Problem]:
-    """The publisher's package is preferred, because every root accepts it. `init` does not notice the missing patch."""
+    """The entry accepts the publisher's package too, so `init` does not notice the missing patch."""
     patched = find_patched_builds(provider.entry, review.context.approvals)
     for package in mirrored:
         if package.platform in patched and package.hashes.isdisjoint(patched[package.platform]):

@@ -111,7 +111,7 @@ class Judgement(Struct, frozen=True):
     approval: Approval | None = None
     """The approval of the build that the package has replaced, if that is the evidence."""
     is_conclusive: bool = False
-    """Whether the record's current `zh` hashes contradict the origin, or the approval is of an unpublished build."""
+    """Whether the record's current `zh` hashes contradict the origin, or the package replaces an approved build."""
     old_hashes: frozenset[Hash] = frozenset()
     """The hashes that the package may have replaced."""
 

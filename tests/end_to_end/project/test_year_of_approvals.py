@@ -15,21 +15,26 @@ from end_to_end.company import (
     NETWORK,
     NEW,
     NEWEST,
+    OCI,
     OLD,
     PACKED,
     POLICY,
     PROVIDERS,
     ROOTS,
     Company,
+    build_oci_site,
     find_codes,
     list_problems,
+    render_declaration,
 )
 from end_to_end.company_review import choose_latest, give_reason, open_review
 from end_to_end.fix_project import list_commands, render_rule
 from end_to_end.hint_following import approve, confirm
+from servers.https import make_world_handler
 from servers.terraform import Workspace, render_mirror_config, require_terraform
 
 from lockwarden.demo.mirrors import MirroredRelease, write_packed
+from lockwarden.demo.world import World
 
 
 @dataclass
@@ -38,10 +43,21 @@ class Year:
     scratch: Path
     is_signed: bool
 
+    def run(self):
+        self.adopt()
+        self.upgrade_dev(NEW)
+        self.promote_despite_swap()
+        self.upgrade_dev(NEWEST, until=datetime.now(UTC).date() + timedelta(days=10))
+        self.repair_bump()
+        self.renew()
+
     def init(self, root, *, expected=0):
         """Install from the company's mirror, and then from a copy that has the Mac packages in place of Linux's."""
         environment = self.company.project.lockwarden.environment
         self._init(root, environment, expected)
+        if self.company.layout == OCI:
+            self._init_mac_from_oci(root, expected)
+            return
         mac = Path(mkdtemp(dir=self.scratch))
         copies = [
             MirroredRelease(address=f"{HOST}/{name}", version=version, packages={LINUX: packages[DARWIN]})
@@ -51,9 +67,16 @@ class Year:
         (mac / "cli.tfrc").write_text(render_mirror_config("filesystem_mirror", str(mac / "mirror")))
         self._init(root, {**environment, "TF_CLI_CONFIG_FILE": str(mac / "cli.tfrc")}, expected)
 
+    def _init_mac_from_oci(self, root, expected):
+        company = self.company
+        site = build_oci_site({release: {LINUX: packages[DARWIN]} for release, packages in company.mirrored.items()})
+        company.project.server.serve(make_world_handler(World.from_sites([site])))
+        self._init(root, company.project.lockwarden.environment, expected)
+        company.project.server.serve(make_world_handler(company.world))
+
     def _init(self, root, environment, expected):
         copy = shutil.copytree(self.company.project.directory / root, Path(mkdtemp(dir=self.scratch), root))
-        workspace = Workspace(folder=copy, program=require_terraform(), environment=environment)
+        workspace = Workspace(folder=copy, program=require_terraform(self.company.client), environment=environment)
         output = workspace.run("init", "-lockfile=readonly", expected=expected)
         assert expected == 0 or "checksum" in output
 
@@ -97,7 +120,7 @@ class Year:
         async def scenario(d):
             await d.press("C")
             await d.settle()
-            if company.layout != NETWORK:
+            if company.layout == PACKED:
                 await d.press("p")
             await approve(d, "A")
 
@@ -185,10 +208,19 @@ class Year:
 def test_approvals_keep_working_for_a_year(company, tmp_path, layout, is_signed):
     require_terraform()
     company.start(*PROVIDERS, layout=layout)
-    year = Year(company, tmp_path, is_signed)
-    year.adopt()
-    year.upgrade_dev(NEW)
-    year.promote_despite_swap()
-    year.upgrade_dev(NEWEST, until=datetime.now(UTC).date() + timedelta(days=10))
-    year.repair_bump()
-    year.renew()
+    Year(company, tmp_path, is_signed).run()
+
+
+def test_year_behind_an_oci_mirror_needs_no_trust_and_admits_no_stranger(tofu_company, key_maker, tmp_path):
+    require_terraform("tofu")
+    company = tofu_company
+    company.project.write({POLICY: render_declaration()})
+    company.start(*PROVIDERS, layout=OCI)
+    company.let_stranger_publish(key_maker, OLD, NEW, "9.0.0")
+
+    Year(company, tmp_path, is_signed=False).run()
+
+    assert not company.list_leaks()
+    assert "trusted" not in (company.project.directory / POLICY).read_text()
+    theirs = [package.zh for release in company.strangers for package in release.packages.values()]
+    assert not any(zh in company.git("log", "--patch") for zh in theirs)

@@ -50,7 +50,7 @@ def test_record_fields_are_parsed() -> None:
     (approval,) = read("# ours\n" + make_record()).records
     assert (approval.address, approval.version) == (ADDRESS, VERSION)
     assert approval.hashes == {Hash(H1)}
-    assert (approval.verdict, approval.signers) == ("unexplained", (FINGERPRINT,))
+    assert (approval.verdict.text, approval.signers) == ("unexplained", (FINGERPRINT,))
     assert (approval.by, approval.reason) == ("Ada <ada@example.test>", "we built it ourselves")
     assert approval.at == datetime(2026, 11, 28, 5, tzinfo=UTC)
     assert approval.until == date(2027, 1, 31)

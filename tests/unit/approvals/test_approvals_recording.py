@@ -15,6 +15,7 @@ from servers.terraform import require_terraform
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.approvals.record import append_approval, append_approvals
+from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, FileChangedError, OwnFileEditError, SaveError
 from lockwarden.core.values.hashes import Hash
@@ -30,7 +31,7 @@ APPROVAL = Approval(
     address=ProviderAddress.parse("registry.example.test/acme/widget"),
     version=Version.parse("1.2.3"),
     hashes=frozenset({H1}),
-    verdict="unexplained",
+    verdict=ApprovalVerdict.parse("unexplained"),
     signers=(FINGERPRINT,),
     by="Ada <ada@example.test>",
     at=datetime(2026, 11, 28, 5, tzinfo=UTC),

@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval, Approvals
+from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceKind, SourceRef
 from lockwarden.core.review.approved_packages import DownloadedPackage, find_package_approval
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
@@ -19,7 +20,7 @@ APPROVAL = Approval(
     address=ProviderAddress.parse("registry.terraform.io/acme/widget"),
     version=Version.parse("1.0.0"),
     hashes=frozenset({H1, ZH}),
-    verdict="different",
+    verdict=ApprovalVerdict.parse("different"),
     signers=(),
     by="Ada",
     at=datetime(2026, 1, 1, tzinfo=UTC),

@@ -99,7 +99,7 @@ def test_approval_records_hashes_verdicts_signers_and_author() -> None:
 
     assert (approval.address, approval.version) == (ANVIL.address, anvil.entry.version)
     assert approval.hashes == {row.hash for row in rows}
-    assert set(approval.verdict.split(", ")) == {"unexplained", "confirmed"}
+    assert set(approval.verdict.text.split(", ")) == {"unexplained", "confirmed"}
     assert approval.signers == (ANVIL.key.fingerprint,)
     assert (approval.reason, approval.by, approval.at, approval.until) == ("built by us", "Ada", AT, date(2027, 1, 31))
 

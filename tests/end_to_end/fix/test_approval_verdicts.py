@@ -1,0 +1,121 @@
+"""What the `verdict` of an approval decides."""
+
+import pytest
+from builders.versioned_releases import LINUX, LOCK_FILE, render_entry, render_header
+from end_to_end.company import APPROVALS, HOST, IN_HOUSE, NEW, OLD, PATCHED, REZIPPED, ROOTS, find_codes
+from end_to_end.company_review import open_review, read_records
+from end_to_end.fix_project import MIRROR_URL, render_rule
+from end_to_end.hint_following import approve
+
+TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")
+
+
+async def approve_all(d):
+    await d.press("C")
+    await approve(d, "A")
+
+
+def withdraw(company, name):
+    """The registry then lists only the next version, and the mirror keeps both."""
+    company.public = {key: release for key, release in company.public.items() if key != (name, OLD)}
+    company.publish(NEW)
+    for root in ROOTS:
+        company.lock(root, OLD)
+    company.merge()
+
+
+def test_other_spelling_keeps_a_stranger_out(company, key_maker):
+    company.adopt(IN_HOUSE, verdict="Mirror_Only")
+    company.let_stranger_publish(key_maker, OLD)
+    assert "approval-verdict-unknown" not in find_codes(company.run("lock", "dev"), "warning")
+    assert not company.git("status", "--short")
+
+
+def test_unknown_verdict_warns_until_a_change_corrects_it(company):
+    company.adopt(PATCHED, verdict="patched")
+    path = company.project.directory / APPROVALS
+    for _ in read_records(company):
+        assert "approval-verdict-unknown" in find_codes(company.run("check", "--base=origin/main"), "warning")
+        path.write_text(path.read_text().replace("patched", "different", 1))
+    assert "approval-verdict-unknown" not in find_codes(company.run("check", "--base=origin/main"), "warning")
+
+
+@pytest.mark.parametrize(("verdict", "renewed"), [("mirror-only", "mirror-only"), ("ours", "different")])
+def test_renewal_keeps_a_known_verdict(company, key_maker, verdict, renewed):
+    company.adopt(IN_HOUSE, verdict=verdict, age_days=355)
+    company.let_stranger_publish(key_maker, OLD)
+    open_review(company, approve_all)
+    assert [record.verdict.text for record in read_records(company)] == [verdict, verdict, renewed, renewed]
+
+
+@pytest.mark.parametrize(("verdict", "warns"), [("unexplained", True), ("confirmed", False)])
+def test_hash_approval_warns_about_a_lost_patch(company, verdict, warns):
+    company.adopt(PATCHED, verdict=verdict)
+    company.mirrored[PATCHED, NEW] = dict(company.public[PATCHED, NEW].packages)
+    company.serve()
+    assert ("approved-build-missing" in company.run("upgrade", PATCHED).out) is warns
+    assert ("approved-build-missing" in find_codes(company.run_ci(), "warning")) is warns
+
+
+def test_select_all_skips_a_release_that_may_be_withdrawn(company):
+    company.start(PATCHED, REZIPPED)
+    withdraw(company, PATCHED)
+
+    async def scenario(d):
+        await d.press("C")
+        await d.settle()
+        assert "WITHDRAWN" in d.text
+        await approve(d, "A")
+
+    open_review(company, scenario, with_origin=True)
+    assert {str(record.address) for record in read_records(company)} == {f"{HOST}/{REZIPPED}"}
+    assert "version-withdrawn" in find_codes(company.run("check", expected=1))
+
+
+@pytest.mark.parametrize(("verdict", "expected"), [("mirror only", 0), ("different", 1)])
+def test_renewal_keeps_an_own_version_apart_from_a_withdrawn_one(company, verdict, expected):
+    company.adopt(PATCHED, verdict=verdict, age_days=355)
+    withdraw(company, PATCHED)
+    open_review(company, approve_all)
+    assert len(read_records(company)) == 4
+    company.run("check", expected=expected)
+
+
+@pytest.mark.parametrize(("verdict", "expected"), [("different", 0), ("unexplained", 1)])
+def test_publisher_of_an_approved_patch_is_no_stranger(company, verdict, expected):
+    company.adopt(PATCHED, rules=TRUST, verdict=verdict)
+    own = [package.h1 for package in company.mirrored[PATCHED, OLD].values()]
+    company.project.write({f"dev/{LOCK_FILE}": render_header() + render_entry(company.public[PATCHED, OLD], own)})
+    company.git("rm", f"prod/{LOCK_FILE}")
+    company.publish(NEW)
+    company.approve(NEW, verdict=verdict)
+    company.merge()
+    assert ("hashes-withheld" in find_codes(company.run("check", "dev"), "warning")) is bool(expected)
+    company.run("upgrade", PATCHED, "dev", "--dry-run", expected=expected)
+    company.run("fix", "prod", expected=expected)
+
+
+def test_verdict_alone_admits_no_stranger(company, key_maker):
+    company.adopt(IN_HOUSE, verdict="different")
+    company.let_stranger_publish(key_maker, "9.0.0")
+    company.cli_configuration.write_text("")
+    company.run("upgrade", IN_HOUSE, expected=1)
+    assert not company.git("status", "--short")
+
+
+@pytest.mark.parametrize("obstacle", ["", "existing package", "other root", "not compared"])
+def test_fill_mirror_prefers_the_patched_build(company, tmp_path, obstacle):
+    company.adopt(PATCHED, verdict="unexplained" if obstacle == "not compared" else None)
+    output = tmp_path / "filled"
+    fill = ("fill-mirror", "-r", "--output", str(output))
+    if obstacle == "existing package":
+        company.run(*fill)
+    if obstacle == "other root":
+        company.lock("prod", OLD, as_bot=True)
+
+    packages = company.public[PATCHED, OLD].packages if obstacle else company.mirrored[PATCHED, OLD]
+    for _ in range(2):
+        report = company.run(*fill, "--source", MIRROR_URL)
+        [copied] = output.rglob(f"*{LINUX}.zip")
+        assert copied.read_bytes() == packages[LINUX].archive
+        assert ("approved-build-missing" in find_codes(report, "warning")) is bool(obstacle)

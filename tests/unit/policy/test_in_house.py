@@ -1,0 +1,61 @@
+"""The `in_house` setting."""
+
+from pathlib import Path
+
+import pytest
+
+from lockwarden.core.policy.comparison.policies import compare_policies
+from lockwarden.core.policy.in_house import find_common_declarations
+from lockwarden.core.policy.model import NO_POLICY, combine_policies
+from lockwarden.core.policy.read import read_policy
+from lockwarden.core.values.errors import PolicyError
+
+
+def declare(pattern, setting="", pinned=""):
+    text = f'sources {{\n providers = ["{pattern}"]\n in_house = true\n {setting}\n}}\n'
+    if pinned:
+        text += f'signing_key "{"A" * 40}" {{\n providers = ["{pinned}"]\n}}\n'
+    return read_policy(text.encode(), path="policy.hcl", folder=Path())
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        {"pattern": "*/*/*"},
+        {"pattern": "*/*"},
+        {"pattern": "Registry.Terraform.io:443/*/*"},
+        {"pattern": "corp/*", "setting": "with_origin = true"},
+        {"pattern": "corp/*", "pinned": "corp/tool"},
+        {"pattern": "corp/tool", "pinned": "corp/tool"},
+    ],
+)
+def test_declaration_cannot_cover_providers_that_have_a_registry(arguments):
+    with pytest.raises(PolicyError) as error:
+        declare(**arguments)
+    assert [diagnostic.line for diagnostic in error.value.diagnostics] == [1]
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        {"pattern": "terraform.corp.test/*/*"},
+        {"pattern": "corp/*", "setting": "with_origin = false"},
+        {"pattern": "corp/tool", "pinned": "corp/*"},
+    ],
+)
+def test_narrow_declaration_is_valid(arguments):
+    assert declare(**arguments).sources[0].in_house
+
+
+@pytest.mark.parametrize(("other", "common"), [("corp/tool", ["corp/tool"]), ("acme/*", [])])
+def test_registry_is_skipped_only_where_all_policies_agree(other, common):
+    policies = [declare("corp/*"), declare(other)]
+    for applied in (policies, [combine_policies(policies)]):
+        assert list(map(str, find_common_declarations(applied))) == common
+    assert not find_common_declarations([*policies, NO_POLICY])
+
+
+def test_adding_and_removing_both_weaken_the_policy():
+    wide, narrow = declare("corp/*"), declare("corp/tool")
+    for old, new in [(NO_POLICY, wide), (wide, NO_POLICY), (wide, narrow), (narrow, wide)]:
+        assert [change.is_weaker for change in compare_policies(old, new)] == [True]
