@@ -114,9 +114,10 @@ async def audit_groups(
     if not runners:
         return []
     queue = ReleaseQueue(max(runner.jobs for _, runner in runners))
+    shared_hashes = _collect_hashes_to_record(group for group, _ in runners)
     runs = []
     for group, runner in runners:
-        earlier, current = await _prepare_group(runner, group, platforms, skipped, queue)
+        earlier, current = await _prepare_group(runner, group, platforms, skipped, queue, shared_hashes)
         reporter = _GroupReporter(group, skipped, partial(report, group.settings))
         runs.append(partial(_run_group, runner, group, earlier, current, reporter, read_constraints))
     # All plans join the queue in the same iteration of the event loop, before any release starts.
@@ -125,16 +126,25 @@ async def audit_groups(
     return [task.result() for task in tasks]
 
 
+def _collect_hashes_to_record(groups: Iterable[SourceGroup]) -> dict[LockedRelease, frozenset[Hash]]:
+    """A bundle replays a release from the same sources for every root, so they must cover the hashes of all roots."""
+    files = [file for group in groups if group.runtime.recorder is not None for file in group.files]
+    return {(plan.address, plan.version): plan.locked for plan in plan_releases(files)}
+
+
 async def _prepare_group(
     runner: AuditRunner,
     group: SourceGroup,
     platforms: PlatformChoice,
     skipped: Mapping[str, frozenset[ProviderAddress]],
     queue: ReleaseQueue,
+    shared_hashes: Mapping[LockedRelease, frozenset[Hash]],
 ) -> tuple[AuditPlan | None, AuditPlan]:
     """Return the plans for the versions that the base locked, if there are any, and for the current ones."""
     prepare = partial(runner.prepare, specs=group.sources, settings=group.settings, queue=queue)
     releases = plan_releases(group.files, skipped, platforms)
+    if shared_hashes:
+        releases = tuple(replace(plan, locked=shared_hashes[plan.address, plan.version]) for plan in releases)
     earlier = None
     if previous := _plan_previous_versions(group.files, releases, is_replayable=runner.is_replayable):
         explain = any(release.locked for release in previous)

@@ -16,7 +16,7 @@ from lockwarden.core.bundles.redaction import strip_url_secrets
 from lockwarden.core.cli_config.parser.settings import NetworkMirror
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.sources.local.reading import DirectoryReader
-from lockwarden.core.values import Client, ProviderAddress
+from lockwarden.core.values import Client, ProviderAddress, Version
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.oci_templates import expand_repository
 from lockwarden.core.workspace.lock_files import LoadedLockFile
@@ -38,6 +38,7 @@ class RecordedPlan:
     def __init__(self, recorder: Recorder) -> None:
         self._recorder = recorder
         self._names: dict[str, str] = {}
+        self._origins: dict[tuple[Client, ProviderAddress, Version], SourceRef] = {}
 
     def record_sources(self, refs: Iterable[SourceRef], specs: Mapping[str, SourceSpec]) -> None:
         """Record the sources, omitting the paths of local directories."""
@@ -68,17 +69,37 @@ class RecordedPlan:
             for ref in served:
                 if ref.kind is SourceKind.OCI_MIRROR:
                     self._record_repository(ref, specs[ref.id], release.address)
+            chain = release.chain
+            origin = self._select_origin(release, served, client)
+            if origin is not None and origin not in served:
+                served = [origin, *(ref for ref in served if not ref.is_origin)]
+                chain = ()  # These are no longer the installation methods of one root.
             record = ReleaseRecord(
                 address=str(release.address),
                 version=str(release.version),
                 sources=sorted(map(self._get_redacted_id, served)),
-                chain=[self._names.get(source_id, source_id) for source_id in release.chain],
+                chain=[self._names.get(source_id, source_id) for source_id in chain],
             )
             self._recorder.record_release(client, record)
 
     def wrap_reader(self, ref: SourceRef, reading: DirectoryReader) -> DirectoryReader:
         """Wrap a directory reader so that its results are recorded."""
         return RecordingDirectory(reading, self._recorder, self._get_redacted_id(ref))
+
+    def _select_origin(self, release: ReleasePlan, served: Sequence[SourceRef], client: Client) -> SourceRef | None:
+        """Return the origin registry that any root has queried for the release. The real one wins over a proxy.
+
+        A bundle has one list of sources for each release. A root without `with_origin` must not take the origin off it.
+        """
+        key = client, release.address, release.version
+        own = next((ref for ref in served if ref.is_origin), None)
+        known = self._origins.get(key)
+        if known is not None and (own is None or self._recorder.sources[known.id].unproxied_host):
+            return known
+        # For a version that only the base locked, no packages are recorded. That origin is of no use to another root.
+        if own is not None and release.locked:
+            self._origins[key] = own
+        return own
 
     def _get_redacted_id(self, ref: SourceRef) -> str:
         """Return the source's ID, or a placeholder if the ID is a local path."""

@@ -11,6 +11,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.observations import ComputedLocally, Observation, OtherSignature, SignedBy
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import (
@@ -19,6 +20,7 @@ from lockwarden.core.evidence.source_answers import (
     HashList,
     Outcome,
     PackageFacts,
+    Problem,
     RegistryDate,
     SourceKind,
     SourceRef,
@@ -26,7 +28,8 @@ from lockwarden.core.evidence.source_answers import (
 )
 from lockwarden.core.policy.model import OtherKey, Policy
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
-from lockwarden.core.values import Action, Hash, Hint
+from lockwarden.core.values import Action, Hash, Hint, ProblemCode, Severity
+from lockwarden.core.values.clients import DEFAULT_REGISTRIES
 from lockwarden.core.values.signature_schemes import SignatureScheme
 
 _UNTRUSTED_OBSERVATION: Final = "the evidence bundle is not signed by a trusted key"
@@ -36,6 +39,7 @@ TRUST_BUNDLE_HINT: Final = Hint(
     Action.TRUST_EVIDENCE_SIGNER,
 )
 _UNTRUSTED_PACKAGE: Final = "the package's hashes come from an evidence bundle that is not signed by a trusted key"
+_FROM_PROXY: Final = "the evidence bundle recorded a proxy, but the policy sets `with_origin`"
 
 
 def mark_as_recorded(audit: Audit, recorded: RecordedEvidence) -> Audit:
@@ -73,6 +77,51 @@ def restrict_untrusted_bundle(audit: Audit, policy: Policy, now: datetime) -> Au
     # No signature covers the registry's date, or the claim that it has none.
     date = None if audit.registry_date is None else RegistryDate(error=_UNTRUSTED_OBSERVATION)
     return replace(audit, source_answers=(*results, *_report_missing_origin(audit, recorded)), registry_date=date)
+
+
+def require_recorded_origin(audit: Audit, policy: Policy) -> Audit:
+    """Treat the origin registry as unavailable if the policy sets `with_origin`, and the bundle did not record it.
+
+    The release may have been recorded for another root, or before the policy had that setting.
+    """
+    if audit.recorded is None or not policy.adds_origin(audit.address):
+        return audit
+
+    # 1. The bundle recorded only mirrors.
+    origin = audit.origin
+    if origin is None:
+        missing = _report_unrecorded_origin(audit, _name_missing_origin(audit))
+        return replace(audit, source_answers=(*audit.source_answers, missing))
+
+    # 2. It recorded a proxy that `with_origin` skips. A proxy can sign its own builds, but not with a pinned key.
+    is_proxied = bool(origin.proxy) and audit.address.hostname.ascii in DEFAULT_REGISTRIES
+    if not is_proxied or origin.outcome is Outcome.NO_ANSWER or policy.keys_for(audit.address):
+        return audit
+    refused = tuple((hash_, replace(observation, refused=_FROM_PROXY)) for hash_, observation in origin.observations)
+    missing = replace(_report_unrecorded_origin(audit, origin.source), observations=refused)
+    others = (result for result in audit.source_answers if result is not origin)
+    return replace(audit, source_answers=(missing, *others))
+
+
+def _report_unrecorded_origin(audit: Audit, source: SourceRef) -> SourceResult:
+    cause = Cause(code=ProblemCode.NOT_IN_EVIDENCE, subject=f"{audit.address} {audit.version}")
+    problem = Problem(
+        code=cause.code,
+        severity=Severity.WARNING,
+        message="the policy sets `with_origin`, but the evidence bundle has no response from "
+        f"{audit.address.hostname.display} for this release",
+        hint="on a machine with network access, run `lockwarden bundle` with this lock file and its policy",
+        source=source.id,
+        cause=cause,
+    )
+    return SourceResult(
+        source=source,
+        outcome=Outcome.NO_ANSWER,
+        detail=problem.message,
+        hint=problem.hint,
+        cause=cause,
+        problems=(problem,),
+    )
 
 
 def _restore_packages(result: SourceResult, live: Collection[SourceResult]) -> SourceResult:
@@ -119,16 +168,19 @@ def _report_missing_origin(audit: Audit, recorded: RecordedEvidence) -> Iterator
     Otherwise an untrusted author could omit the origin to make a mirror's packages confirm hashes.
     """
     if audit.origin is None:
-        source_ids = {result.source.id for result in audit.source_answers}
-        name = next(candidate for candidate in (DIRECT, f"{DIRECT} (not recorded)") if candidate not in source_ids)
-        source = SourceRef(id=name, kind=SourceKind.DIRECT, location="origin registries")
         yield SourceResult(
-            source=source,
+            source=_name_missing_origin(audit),
             outcome=Outcome.NO_ANSWER,
             detail="the evidence bundle has no response from the origin registry. The rest of the bundle is not "
             f"trusted because {recorded.doubt}",
             hint=TRUST_BUNDLE_HINT,
         )
+
+
+def _name_missing_origin(audit: Audit) -> SourceRef:
+    source_ids = {result.source.id for result in audit.source_answers}
+    name = next(candidate for candidate in (DIRECT, f"{DIRECT} (not recorded)") if candidate not in source_ids)
+    return SourceRef(id=name, kind=SourceKind.DIRECT, location="origin registries")
 
 
 def _find_bundle_signer(recorded: RecordedEvidence, policy: Policy, audit: Audit, now: datetime) -> OtherKey | None:

@@ -38,12 +38,17 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.recorded import RecordedEvidence, format_age
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
-from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule, TrustedKey
+from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule, SavedSources, TrustedKey
 from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.context import ReviewContext, build_evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
-from lockwarden.core.review.verdicts.recorded_evidence import mark_as_recorded, restrict_untrusted_bundle
+from lockwarden.core.review.verdicts.recorded_evidence import (
+    mark_as_recorded,
+    require_recorded_origin,
+    restrict_untrusted_bundle,
+)
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
@@ -268,3 +273,26 @@ def test_bundle_never_confirms_more_than_live_audit(release: Audit, hash_: Hash,
 )
 def test_format_age(age: timedelta, expected: str) -> None:
     assert format_age(age) == expected
+
+
+def policy_with_origin(pattern: str, *keys: TrustedKey) -> Policy:
+    block = SavedSources(rule=pinned().rule, providers=(ProviderPattern.parse(pattern),), mirrors=(), with_origin=True)
+    return replace(policy_with(*keys), sources=(block,))
+
+
+def test_with_origin_needs_a_recorded_origin_only_for_its_providers() -> None:
+    mirrored = make_source_result(MIRROR)
+    recorded = mark_as_recorded(audit(mirrored), TRUSTED)
+    assert require_recorded_origin(recorded, policy_with_origin("*/*/*")).origin.outcome is Outcome.NO_ANSWER
+    assert require_recorded_origin(recorded, policy_with_origin("other/*")) == recorded
+    assert require_recorded_origin(audit(mirrored), policy_with_origin("*/*/*")).origin is None
+
+
+def test_recorded_proxy_replaces_a_public_origin_only_with_a_pinned_key() -> None:
+    recorded = mark_as_recorded(audit(replace(make_source_result(ORIGIN), proxy="proxy.example.test")), TRUSTED)
+    public = replace(recorded, address=ProviderAddress.parse("registry.terraform.io/acme/widget"))
+    private = replace(recorded, address=ProviderAddress.parse("registry.corp.test/acme/widget"))
+    key = replace(pinned(), providers=(ProviderPattern.parse("*/*/*"),))
+    assert require_recorded_origin(public, policy_with_origin("*/*/*")).origin.outcome is Outcome.NO_ANSWER
+    assert require_recorded_origin(public, policy_with_origin("*/*/*", key)) == public
+    assert require_recorded_origin(private, policy_with_origin("*/*/*")) == private
