@@ -1,7 +1,7 @@
 """`lockwarden bundle`: run an audit and save its evidence to a file."""
 
 import hashlib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -30,10 +30,11 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
-from lockwarden.core.review.failed_requests import FailedRequests, classify_failed_requests, may_show_outage
+from lockwarden.core.review.failed_requests import classify_failed_requests, may_show_outage
+from lockwarden.core.review.lost_providers import Loss, find_simultaneous_losses, may_show_loss
 from lockwarden.core.signatures.ssh_signing import sign
 from lockwarden.core.system.output_files import write_output_file
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.lock_files import load_lock_files
@@ -70,9 +71,14 @@ def run_bundle(
         return int(ExitCode.UNUSABLE_INPUT)
 
     result = run_audits(loaded.files, options, runtime)
-    failures = _classify_failures(result, output, options, runtime)
+    audits = _list_audits(result)
+    earlier = _replay_existing_bundle(result, output, options, runtime)
+    failures = classify_failed_requests(audits, earlier=earlier, pinned=set(_iter_pinned_providers(result)))
     for request in (*failures.outages, *failures.lasting):
         print_diagnostic(f"could not record {request.message}", hint=request.hint, prefix="lockwarden: warning: ")
+    if losses := find_simultaneous_losses(audits, earlier, _find_unmatched_hashes(result)):
+        _report_losses(output, losses)
+        return int(ExitCode.INCOMPLETE)
     if failures.outages and _has_content(Path(output)):
         print_diagnostic(
             f"{output} was not replaced, because the new bundle would be incomplete",
@@ -102,12 +108,33 @@ def run_bundle(
     return int(ExitCode.OK)
 
 
-def _classify_failures(result: RunResult, output: str, options: AuditOptions, runtime: Runtime) -> FailedRequests:
-    audits = _list_audits(result)
-    earlier: list[Audit] = []
-    if any(map(may_show_outage, audits)) and _has_content(Path(output)):
-        earlier = run_with_progress(partial(replay_recorded_releases, output, result.reviews, options), runtime)
-    return classify_failed_requests(audits, earlier=earlier, pinned=set(_iter_pinned_providers(result)))
+def _replay_existing_bundle(result: RunResult, output: str, options: AuditOptions, runtime: Runtime) -> list[Audit]:
+    """Return the audits in the file that would be replaced. A run in which nothing is missing does not need them."""
+    has_failures = any(may_show_outage(audit) or may_show_loss(audit) for audit in _list_audits(result))
+    needs_history = has_failures or bool(_find_unmatched_hashes(result))
+    if not needs_history or not _has_content(Path(output)):
+        return []
+    return run_with_progress(partial(replay_recorded_releases, output, result.reviews, options), runtime)
+
+
+def _find_unmatched_hashes(result: RunResult) -> set[Hash]:
+    """Return the locked hashes that no source reports."""
+    unmatched: set[Hash] = set()
+    for review in result.reviews:
+        for provider in review.providers:
+            if provider.audit is not None:
+                unmatched |= provider.entry.hash_set.difference(provider.audit.observations)
+    return unmatched
+
+
+def _report_losses(output: str, losses: Iterable[Loss]) -> None:
+    releases = ", ".join(
+        f"{loss.address.namespace}/{loss.address.type} {loss.version} on {loss.source}" for loss in losses
+    )
+    print_diagnostic(
+        f"{output} was not replaced, because several providers that worked in it have lost packages: {releases}",
+        hint=f"{_RETRY_HINT}. To accept the loss, move {output} away first",
+    )
 
 
 def _iter_pinned_providers(result: RunResult) -> Iterator[ProviderAddress]:

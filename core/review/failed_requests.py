@@ -119,7 +119,7 @@ class _OutageRules:
         if result.source.is_origin and _find_discovery_failure(audit) is not None:
             if self._before[name].passed_discovery or audit.address in self._pinned:
                 return False
-            return bool(self._before[name].queried) or has_no_registry_host(audit)
+            return self._is_still_without_registry(audit, result) or has_no_registry_host(audit)
 
         # 2. The release's download host is gone. It failed last time too, so the rest can be renewed at no loss.
         was_broken = (audit.address, audit.version) in self._broken_before[name]
@@ -158,9 +158,22 @@ class _OutageRules:
         if result.source.is_origin and audit.address in self._pinned:
             return True
 
-        # 4. One provider may have been withdrawn. A mirror or a private registry may lack all that others supply.
+        # 4. The host was no registry last time either, however many providers name it now.
+        if self._is_still_without_registry(audit, result):
+            return False
+
+        # 5. One provider may have been withdrawn. A mirror or a private registry may lack all that others supply.
         is_expected_there = name in DEFAULT_REGISTRIES or not _is_supplied(audit)
         return is_expected_there and len(now.providers - before.providers) > 1
+
+    def _is_still_without_registry(self, audit: Audit, result: SourceResult) -> bool:
+        """Return whether a private host's discovery failed last time too, and other evidence can be renewed."""
+        before = self._before[identify_server(audit, result)]
+        is_private = result.source.is_origin and audit.address.hostname.ascii not in DEFAULT_REGISTRIES
+        failed_twice = result.ended_at is Stage.DISCOVERY and bool(before.queried) and not before.passed_discovery
+        # If no source works at all, this machine's network may be down.
+        has_other_evidence = bool(self._served) or _is_supplied(audit)
+        return is_private and failed_twice and has_other_evidence
 
     def _is_isolated(self, cause: Cause, audit: Audit, result: SourceResult) -> bool:
         """If all files are refused, missing or invalid, suspect an expired token, a firewall or maintenance."""
@@ -196,7 +209,7 @@ class _OutageRules:
 def has_no_registry_host(audit: Audit) -> bool:
     """Return whether a mirror supplied the provider, and the host in its address seems not to be a registry."""
     cause = _find_discovery_failure(audit)
-    if cause is None:
+    if cause is None or not _is_supplied(audit):
         return False
 
     # 1. These also hit a real registry. Only a made-up name tells the two apart.
@@ -250,11 +263,11 @@ def _has_failed(audit: Audit, result: SourceResult) -> bool:
 
 
 def _find_discovery_failure(audit: Audit) -> Cause | None:
-    """Return why service discovery failed, if the host is private and a mirror supplied the provider."""
+    """Return why service discovery failed, if the host is private."""
     origin = audit.origin
     if origin is None or origin.cause is None or origin.cause.stage is not Stage.DISCOVERY:
         return None
-    if audit.address.hostname.ascii in DEFAULT_REGISTRIES or not _is_supplied(audit):
+    if audit.address.hostname.ascii in DEFAULT_REGISTRIES:
         return None
     return origin.cause
 

@@ -4,7 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.values import ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.errors import Stage
 
@@ -34,10 +34,16 @@ def summarize_servers(audits: Iterable[Audit]) -> defaultdict[str, ServerHealth]
             server.passed_discovery |= result.ended_at is not Stage.DISCOVERY
             if result.outcome is Outcome.ANSWERED or result.versions is not None:
                 server.listed.add(audit.address)
-            # A maintenance page has a `zh` like any other file, but no `h1`.
-            if any(package.h1s for package in result.packages) and not has_unreadable_checksums(result):
+            if list_readable_packages(result):
                 server.served.add((audit.address, audit.version))
     return servers
+
+
+def list_readable_packages(result: SourceResult) -> list[PackageFacts]:
+    if has_unreadable_checksums(result):
+        return []
+    # A maintenance page has a `zh` like any other file, but no `h1`.
+    return [package for package in result.packages if package.h1s]
 
 
 def identify_server(audit: Audit, result: SourceResult) -> str:

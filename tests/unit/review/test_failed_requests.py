@@ -273,3 +273,24 @@ def test_another_version_shows_that_the_download_host_works() -> None:
     before = audit_on(PUBLIC, PUBLISHED)
     newer = replace(before, version=Version.parse("99.0.0"))
     assert count_failures(refused, newer, earlier=[before, newer]) == LASTING
+
+
+@pytest.mark.parametrize("code", [ProblemCode.DNS_FAILURE, ProblemCode.TIMEOUT, ProblemCode.CREDENTIALS_REQUIRED])
+def test_private_host_that_failed_last_time_too_needs_no_mirror(code: ProblemCode) -> None:
+    failed, working = audit_on(PRIVATE, fail_origin(code)), audit_on(PUBLIC, PUBLISHED)
+    assert count_failures(failed, working, earlier=[failed]) == LASTING
+    assert count_failures(failed, working, earlier=[failed], pinned=[failed.address]) == OUTAGE
+    assert count_failures(failed, working, earlier=[audit_on(PRIVATE, PUBLISHED)]) == OUTAGE
+    assert count_failures(failed, working, earlier=[working]) == OUTAGE
+    assert count_failures(failed, earlier=[failed]) == OUTAGE
+
+
+def test_public_registry_that_failed_last_time_too_is_still_down() -> None:
+    failed = audit_on(PUBLIC, fail_origin(ProblemCode.DNS_FAILURE))
+    assert count_failures(failed, audit_on(PRIVATE, PUBLISHED), earlier=[failed]) == OUTAGE
+
+
+@pytest.mark.parametrize(("host", "expected"), [(PRIVATE, NO_FAILURE), (PUBLIC, OUTAGE)])
+def test_more_providers_on_a_host_without_a_discovery_document(host: str, expected: tuple[int, int]) -> None:
+    first, *added = (audit_on(host, replace(UNKNOWN, ended_at=Stage.DISCOVERY), name=name) for name in "abc")
+    assert count_failures(first, *added, audit_on(MADE_UP, MIRRORED), earlier=[first]) == expected
