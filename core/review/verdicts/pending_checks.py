@@ -25,8 +25,10 @@ _MAX_LISTED_PLATFORMS: Final = 3
 WITH_ORIGIN_HINT: Final = Hint("use `--with-origin` to check the origin registry", Action.ADD_ORIGIN)
 RECORD_PACKAGE_HINT: Final = Hint(
     "the evidence bundle has no record of a package that the mirror serves. If you know where it came from, create a "
-    "new bundle with `--source direct`, and another `--source` for the mirror"
+    "new signed bundle without `--source`. The CLI configuration or the policy must name the mirror, and the policy "
+    "must set `with_origin` for your real registries"
 )
+_NO_REGISTRY_ADVICE: Final = "if this provider has no registry, verify its packages yourself. Otherwise, "
 # These hints name `check`, because they also appear in the reports of commands that accept no bundle.
 _EARLIER_BUNDLE_HINT: Final = Hint("`lockwarden check --evidence FILE` can use a bundle that was made earlier")
 _BUNDLE_HINT: Final = Hint(
@@ -226,10 +228,14 @@ def suggest_next_check(hash_: Hash, evidence: Evidence) -> str:
 
 def suggest_origin_check(audit: Audit) -> str:
     """Return the way to bring the origin registry's evidence into an audit that lacks it."""
+    may_be_made_up = is_placeholder_host(audit.address.hostname.ascii)
+    # `--with-origin` cannot work without a network.
     if audit.is_offline or audit.recorded is not None:
-        return _BUNDLE_HINT  # `--with-origin` cannot work here.
-    if is_placeholder_host(audit.address.hostname.ascii):
-        return "if this provider has no registry, verify its packages yourself. Otherwise, " + WITH_ORIGIN_HINT
+        if may_be_made_up:
+            return _NO_REGISTRY_ADVICE + _BUNDLE_HINT
+        return _BUNDLE_HINT
+    if may_be_made_up:
+        return _NO_REGISTRY_ADVICE + WITH_ORIGIN_HINT
     return add_bundle_hint(WITH_ORIGIN_HINT, audit)
 
 

@@ -55,8 +55,8 @@ def test_hint_leads_to_a_bundle_that_covers_an_in_house_provider(company, bundle
     record(company, bundle, "--source=direct")
     result = company.run("check", "dev", *list_options(bundle), expected=3)
     (warning,) = (problem for problem in list_problems(result, "warning") if problem["code"] == "not-at-origin")
-    assert "`--source`" in warning["hint"]
-    record(company, bundle, "--source=direct", f"--source={MIRROR_URL}")
+    assert "without `--source`" in warning["hint"]
+    record(company, bundle)
     company.run("check", "dev", *list_options(bundle))
 
 

@@ -40,6 +40,7 @@ def plan_failure(result):
         ({}, True, True),
         ({"is_offline": True}, False, True),
         ({"address": ProviderAddress.parse("terraform.local/acme/widget")}, True, False),
+        ({"address": ProviderAddress.parse("terraform.local/acme/widget"), "is_offline": True}, False, True),
     ],
 )
 def test_mirror_only_audit(fields, offers_origin: bool, offers_bundle: bool) -> None:
