@@ -82,6 +82,7 @@ nav:
       - How roots are read: roots.md
       - How a change is judged: changes.md
       - Module reference: module-rules.md
+      - Evidence bundle reference: bundle-rules.md
       - TUI and settings: tui.md
       - Reports and exit codes: reports.md
       - Problem codes: problem-codes.md
