@@ -5,11 +5,12 @@ from typing import Final
 
 from textual.content import Content
 
+from lockwarden.core.evidence.source_answers import PackageFacts
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.mirrors.groups import Difference, GroupKind, count_packages, find_difference, group_packages
-from lockwarden.core.values import Severity
+from lockwarden.core.values import Hash, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.mirrors.differences import (
@@ -21,23 +22,18 @@ from lockwarden.tui.mirrors.differences import (
     inflect,
     render_note,
 )
-from lockwarden.tui.mirrors.groups import describe_group, render_groups
+from lockwarden.tui.mirrors.groups import render_groups
 from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name
 from lockwarden.tui.render.styles import SEVERITIES
-from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten, shorten_hash, shorten_start
+from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten, shorten_start
 
 _SETTLED_KINDS: Final = frozenset({GroupKind.APPROVED, GroupKind.IDENTICAL, GroupKind.MISSING})
-_UNVERIFIED_KINDS: Final = frozenset(
-    {GroupKind.EXECUTABLE, GroupKind.UNKNOWN_FILES, GroupKind.NOT_AT_ORIGIN, GroupKind.PENDING}
-)
-"""The packages that are not known to have the publisher's executable."""
 _PLATFORM_WIDTH: Final = 13
-_STATUS_WIDTH: Final = 12
-_MARKS_WIDTH: Final = 19
-"""The check box, the glyph and the status."""
+_MARKS_WIDTH: Final = 6
+"""The check box and the glyph."""
 _MIN_NAME_WIDTH: Final = 16
 _MIN_NOTE_WIDTH: Final = 20
 _MAX_NAMED_ROOTS: Final = 4
@@ -100,7 +96,12 @@ def _align_names(packages: Sequence[MirrorPackage], width: int) -> Iterator[str]
 
 def render_rows(review: MirrorReview, width: int) -> Iterator[Content]:
     """Render one aligned line per package."""
-    for package, name in zip(review.packages, _align_names(review.packages, width - _MARKS_WIDTH), strict=True):
+    names = list(_align_names(review.packages, width - _MARKS_WIDTH))
+    status_width = max((len(package.status) + 2 for package in review.packages), default=0)
+    # A note says more than the status, so the status gives up its column before a name is cut.
+    room = width - _MARKS_WIDTH - status_width - _MIN_NOTE_WIDTH
+    has_status_column = all(measure_width(name) <= room for name in names)
+    for package, name in zip(review.packages, names, strict=True):
         difference = find_difference(package, review.diffs)
         indicator = WORDINGS[difference.kind].indicator
         box, style = "    ", ""
@@ -110,11 +111,15 @@ def render_rows(review: MirrorReview, width: int) -> Iterator[Content]:
             box = "[ ] "
         elif package.status is MirrorStatus.MISSING:
             style = QUIET
-        status = f"{indicator.glyph} {package.status:<{_STATUS_WIDTH}} "
+        status, notes = f"{indicator.glyph} ", list(_list_notes(package, difference))
+        if has_status_column:
+            status += package.status.ljust(status_width)
+        elif not package.needs_decision:
+            notes.append(Content.styled(str(package.status), indicator.style))
         row = Content.assemble(box, (status, indicator.style), (name, style))
 
         # The first note is the most important. The others are shown only in full.
-        first, *others = [*_list_notes(package, difference), _render_lock_state(review, package)]
+        first, *others = [*notes, _render_lock_state(review, package)]
         row += first
         for note in others:
             if row.cell_length + 2 + note.cell_length <= width:
@@ -148,6 +153,8 @@ def _render_lock_state(review: MirrorReview, package: MirrorPackage) -> Content:
 def render_detail(review: MirrorReview, package: MirrorPackage, width: int, *, names_roots: bool) -> Iterator[Content]:
     """Explain a package's status and what the user can do about it."""
     indicator, error = WORDINGS[find_difference(package, review.diffs).kind].indicator, SEVERITIES[Severity.ERROR]
+    # The pane may have only a few lines, and the user must compare these hashes before approving them.
+    yield from _render_hashes("mirror", _select_hashes(package, package.on_mirror), width, "")
     if package.denial:
         yield from render_message(error, package.denial, width, ALARM)
     if package.doubt:
@@ -155,26 +162,34 @@ def render_detail(review: MirrorReview, package: MirrorPackage, width: int, *, n
     if (due := package.due) is not None:
         text = f"approved until {due.expires_on} by {due.by}: {due.reason}"
         yield from render_message(SEVERITIES[Severity.WARNING], text, width)
+    yield from _render_hashes("origin", _select_hashes(package, package.at_origin)[:1], width, QUIET)
     yield from render_message(indicator, describe_files(package, review.diffs.get(package.identity)), width)
-    yield from render_hint(_suggest_action(review, package), width, prefix="→ ")
+    yield from render_hint(_suggest_action(package), width, prefix="→ ")
     if names_roots:
         roots = summarize_roots((use.lock_file.path for use, _ in package.uses), _MAX_NAMED_ROOTS)
-        yield from wrap_hanging(Content.styled("  roots   ", QUIET), render_plain(roots, QUIET), width)
-    for label, facts in (("origin", package.at_origin), ("mirror", package.on_mirror)):
-        if facts is not None and (
-            hash_ := facts.zh if package.status is MirrorStatus.REPACKAGED else facts.h1_directory
-        ):
-            yield render_plain(f"  {label}  {shorten_hash(hash_.text, width - 10)}", QUIET)
+        yield from wrap_hanging(Content.styled("roots   ", QUIET), render_plain(roots, QUIET), width)
 
 
-def _suggest_action(review: MirrorReview, package: MirrorPackage) -> str:
+def _select_hashes(package: MirrorPackage, facts: PackageFacts | None) -> list[Hash]:
+    """Return the hashes that identify the mirror's or the origin's copy of the package."""
+    if facts is None:
+        return []
+    # Both copies have the same `h1`.
+    if package.status is MirrorStatus.REPACKAGED and facts.zh is not None:
+        return [facts.zh]
+    return sorted(facts.h1s | (facts.hashes & package.required_hashes))
+
+
+def _render_hashes(label: str, hashes: Sequence[Hash], width: int, style: str) -> Iterator[Content]:
+    for hash_ in hashes:
+        yield from wrap_hanging(Content.styled(f"{label}  ", QUIET), render_plain(hash_.text, style), width)
+
+
+def _suggest_action(package: MirrorPackage) -> str:
+    if package.needs_decision and package.at_origin:
+        return expand_keys("Press ⟨mirror diff⟩ to compare the files")
     if package.needs_decision:
-        step = "Press ⟨select package⟩ to select it"
-        if review.is_selected(package):
-            step = "Press ⟨select package⟩ to leave it out"
-        if package.at_origin:
-            step += ", or ⟨mirror diff⟩ to compare the files"
-        return expand_keys(step)
+        return ""
     if package.status is MirrorStatus.MISSING:
         return "upload these packages to the mirror if `init` needs to install them"
     return package.hint
@@ -221,9 +236,6 @@ def _describe_decisions(review: MirrorReview) -> str:
 def render_next_step(review: MirrorReview, save_source: bool, width: int) -> Iterator[Content]:
     step = render_plain(expand_keys(_describe_next_step(review)), "bold")
     yield from wrap_hanging(Content.styled("→ ", "$text-accent"), step, width)
-    groups = group_packages(review.selection, review.diffs)
-    if unverified := [describe_group(group) for group in groups if group.difference.kind in _UNVERIFIED_KINDS]:
-        yield from render_message(SEVERITIES[Severity.ERROR], f"Selected: {', '.join(unverified)}", width, ALARM)
 
     # This line comes last, because a message covers the last line.
     if review.is_saved:

@@ -217,6 +217,11 @@ class MirrorScreen(BaseScreen):
         self._draw_detail()
 
     @on(OptionList.OptionHighlighted)
+    def _show_highlighted(self) -> None:
+        """The details of each package start with its hash."""
+        self.query_one("#mirror-detail").scroll_home(animate=False)
+        self._draw_detail()
+
     def _draw_detail(self) -> None:
         if (package := self._highlighted) is not None:
             title = f"{package.provider.address} ({format_platforms(package)})"

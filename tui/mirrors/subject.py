@@ -34,9 +34,28 @@ class _Offer(NamedTuple):
 
 
 def find_concern_subject(concern: Concern, provider: ProviderReview) -> MirrorSubject | None:
-    """A concern names its package by a hash, by a mirror and a platform, or by a platform alone."""
     if renewal := _find_renewal(concern, provider):
         return renewal
+    subject = _find_named_packages(concern, provider)
+    if subject is not None and has_mismatch(provider, subject):
+        return _add_other_mismatches(subject, provider)
+    return subject
+
+
+def _add_other_mismatches(subject: MirrorSubject, provider: ProviderReview) -> MirrorSubject:
+    """The review shows a release's mismatches on one mirror as one problem, so one approval must solve it."""
+    mismatches = {find_remedy(problem.hint, ReviewMismatch) for problem in provider.problems}
+    platforms, hashes = set(subject.platforms), set(subject.hashes)
+    for offer in _iter_offers(provider):
+        is_other_package = offer.mirror == subject.mirror and offer.platform not in subject.platforms
+        if is_other_package and ReviewMismatch(offer.mirror.id, offer.platform) in mismatches:
+            platforms.add(offer.platform)
+            hashes.add(offer.hash)
+    return subject._replace(platforms=frozenset(platforms), hashes=frozenset(hashes))
+
+
+def _find_named_packages(concern: Concern, provider: ProviderReview) -> MirrorSubject | None:
+    """A concern names its package by a hash, by a mirror and a platform, or by a platform alone."""
     if concern.hashes:
         return find_hash_subject(concern.hashes, provider)
     # The registry lacks the whole release, so the concern is about every locked package.

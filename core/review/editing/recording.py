@@ -73,11 +73,9 @@ def build_approval(
     at: datetime,
     until: date | None,
 ) -> Approval:
-    """Build an approval with the current signers, and the platform if all hashes share one. `by` is not verified."""
-    dispositions = {} if provider.audit is None else review.context.apply_policy_to(provider.audit).audit.dispositions
-    signers = {
-        fingerprint for disposition in dispositions.values() for fingerprint in disposition.signed_by_fingerprints
-    }
+    """Build an approval with the signers and the platform that all its hashes share. `by` is not verified."""
+    # The key of the release has not signed a mirror's build or a planted hash.
+    signers = frozenset.intersection(*(row.disposition.signed_by_fingerprints for row in rows))
     platforms = {platform for row in rows for platform in row.platforms}
     single_platform = len(platforms) == 1 and all(row.platforms for row in rows)
     return Approval(
