@@ -94,6 +94,8 @@ def _print_result(app: LockwardenApp) -> None:
     elif verdict.text:
         lines.append(Line(label=verdict.text, styles=(Style.BOLD,)))
     lines += (Line(step, wrap=False) for step in verdict.steps)
+    # These come last, because the commands for many roots fill the terminal.
+    lines += (Line(text, wrap=False) for text in verdict.to_review)
     print_styled(StyledText.from_blocks(lines))
 
 

@@ -16,6 +16,7 @@ from lockwarden.core.reports.model.hash_results import HashResult, get_hash_resu
 from lockwarden.core.reports.model.platform_concerns import list_platforms
 from lockwarden.core.reports.model.release_groups import Edit, RootEntry, group_entries, summarize_roots
 from lockwarden.core.reports.model.upgrades import MAJOR, Upgrade, index_locked_versions, summarize_upgrade
+from lockwarden.core.reports.text.approved_releases import describe_approvals
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.checks.release_age import describe_age
@@ -93,6 +94,8 @@ def list_facts(review: Review, entry: RootEntry, upgrade: Upgrade | None) -> Ite
     provider = entry.provider
     if provider is None:
         return
+    if entry.summary.settled:
+        yield Fact("Settled", render_plain(describe_approvals([(review, provider)]) or "approved"))
     if provider.audit is not None:
         yield _count_hashes(provider, entry.summary)
         yield Fact("Signer", render_plain(_describe_signers(review, provider)))

@@ -32,11 +32,14 @@ def render_finish(overview: Overview, width: int) -> Iterator[Content]:
     indicator = ATTENTION[Attention.PASSED]
     if not finish.is_solved:
         indicator = SEVERITIES[Severity.NOTE]
-    yield render_plain(f"{indicator.glyph} {_introduce(overview)}", indicator.style)
+    introduction = _introduce(overview)
     lines = [line for words in finish.commands for line in _wrap_command(words, width)]
     # Half a command would still run.
     if len(lines) > _MAX_COMMAND_LINES or max(map(measure_width, lines)) > width:
-        lines = ["  The Git commands are too long for this space. Quit to print them."]
+        introduction, lines = "Quit to print the Git commands.", []
+        if len(finish.commands) > 1:
+            introduction = "Make two commits. Quit to print the Git commands."
+    yield render_plain(f"{indicator.glyph} {introduction}", indicator.style)
     yield from (render_plain(line, "$foreground") for line in lines)
     yield from (render_plain(note, QUIET) for note in _note_left_out(finish, _MAX_SHOWN_FILES))
 

@@ -255,6 +255,8 @@ class RowLayout:
         approved = {entry.key: entry.summary.counts.approved for entry in row.entries if entry.summary.counts.approved}
         if approved:
             caveats.append(format_count(sum(approved.values()), "approved hash", "approved hashes"))
+        elif settled := {entry.key for entry in row.entries if entry.summary.settled}:
+            caveats.append(format_count(len(settled), "approved release"))
         return caveats
 
 

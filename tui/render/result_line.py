@@ -1,10 +1,14 @@
 """The result in the header, which is also printed on quitting."""
 
+from collections.abc import Sequence
+
 from lockwarden.core.commands.commit_verdict import Answer, CommitVerdict
 from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
-from lockwarden.core.reports.model.summary import Summary
+from lockwarden.core.reports.model.summary import SharedConcern, Summary
+from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.shell_words import quote_word
+from lockwarden.tui.state.finish import is_git_step, rank_concern
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.sections import Section
 
@@ -41,9 +45,7 @@ def _list_older_problems(overview: Overview) -> list[Concern]:
 
 def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
     """Return ways to state the result, longest first. Even the shortest one names a limit of a pass."""
-    summary, verdict = overview.summary, overview.verdict
-    if verdict is not None:
-        summary = overview.summarize_section(Section.CHANGE)
+    summary, verdict = _summarize_result(overview), overview.verdict
     has_passed = summary.attention in {Attention.WARNING, Attention.PASSED} and not summary.is_pending
     label = summary.label
     counts = _list_counts(summary)
@@ -55,9 +57,7 @@ def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
         if _list_older_problems(overview):
             label = "Change solved"
     elif verdict is not None:
-        label = "Ready to commit"
-        if overview.unstaged_roots:
-            label = "Ready to commit what is staged"
+        label = _state_readiness(overview)
         # The hook does not check what the commit leaves alone, and does not apply new rules yet.
         if not has_passed:
             return tuple(f"{label}. {sentence}" for sentence in _describe_other_problems(summary))
@@ -70,10 +70,72 @@ def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
     if progress:
         return f"{results[0]} ({progress})", *results
 
+    if not has_passed:
+        return tuple(results)
+    return _add_limits(results, summary, overview)
+
+
+def list_open_warnings(overview: Overview) -> list[SharedConcern]:
+    """Return what is left to review once nothing stops the commit, most urgent first."""
+    is_solved = overview.finish is not None and overview.finish.is_solved
+    ends_without_commit = overview.verdict is None and overview.has_written
+    if is_solved or overview.summary.is_pending or not (overview.can_commit or ends_without_commit):
+        return []
+    warnings = []
+    for problem in _summarize_result(overview).problems:
+        concern = problem.concern
+        is_stated_elsewhere = is_git_step(concern) or concern.code is ProblemCode.MIRROR_ONLY
+        if concern.attention is Attention.WARNING and not is_stated_elsewhere:
+            warnings.append(problem)
+    return sorted(warnings, key=lambda problem: rank_concern(problem.concern))
+
+
+def list_named_results(overview: Overview) -> tuple[str, ...]:
+    """Like `list_results`, but name the open warnings in place of counting them. Empty if there are none."""
+    warnings = list_open_warnings(overview)
+    if not warnings:
+        return ()
+    summary, verdict = _summarize_result(overview), overview.verdict
+    # `list_results` reports the errors, which matter more.
+    if summary.attention is not Attention.WARNING:
+        return ()
+
+    if verdict is None:
+        label = summary.label
+    elif verdict.is_ready:
+        label = _state_readiness(overview)
+    else:
+        label = _state_objection(verdict)[-1]
+    descriptions = dict.fromkeys(problem.describe() for problem in warnings)
+    rest = ""
+    if len(descriptions) > 1:
+        rest = f" and {len(descriptions) - 1:,} more"
+    first = warnings[0]
+    results = [f"{label}. To review: {name}{rest}" for name in (first.describe(), first.concern.phrase)]
+    return _add_limits(results, summary, overview)
+
+
+def _summarize_result(overview: Overview) -> Summary:
+    """A verdict is only about the change."""
+    if overview.verdict is None:
+        return overview.summary
+    return overview.summarize_section(Section.CHANGE)
+
+
+def _state_readiness(overview: Overview) -> str:
+    if overview.unstaged_roots:
+        return "Ready to commit what is staged"
+    return "Ready to commit"
+
+
+def _add_limits(results: Sequence[str], summary: Summary, overview: Overview) -> tuple[str, ...]:
     limits = list(summary.caveats)
     if overview.partly_read:
         limits.append("some modules not read")
-    if not has_passed or not limits:
+    # A mirror confirms the hashes of an in-house provider, so no other limit mentions their approval.
+    if summary.settled_tally and not summary.counts.approved:
+        limits.append(summary.settled_tally)
+    if not limits:
         return tuple(results)
     first_limit = limits[0]
     if len(limits) > 1:

@@ -1,7 +1,7 @@
 """Convert the TUI's state to the result that `check` would report."""
 
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -16,11 +16,13 @@ from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.tui.render.checked_sources import list_sources
 from lockwarden.tui.render.git_commands import list_printed_steps
-from lockwarden.tui.render.result_line import describe_older_problems, list_results, rate_result
+from lockwarden.tui.render.result_line import describe_older_problems, list_open_warnings, list_results, rate_result
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
 from lockwarden.tui.state.overview import Overview, OverviewBuilder
 from lockwarden.tui.state.ports import ReviewSetup
 from lockwarden.tui.state.session import Session
+
+_MAX_PRINTED_WARNINGS: Final = 10
 
 
 def build_run_result(files: Files, setup: ReviewSetup) -> RunResult:
@@ -77,21 +79,34 @@ class CommitStatement(NamedTuple):
     """The remaining Git commands, after a line that introduces them."""
     other_failure: str = ""
     """Explains an exit code that is at odds with a favourable answer."""
+    to_review: tuple[str, ...] = ()
+    """The open warnings, after a line that introduces them."""
 
 
 def state_commit_verdict(files: Files) -> CommitStatement:
-    if files.freshness is not Freshness.CURRENT or not (files.commit.has_changes or files.commit.files_to_add):
+    has_work = files.commit.has_changes or files.commit.files_to_add or files.history
+    if files.freshness is not Freshness.CURRENT or not has_work:
         return CommitStatement()
     overview = OverviewBuilder().build(files)
     if overview.verdict is None:
-        return CommitStatement()
+        return CommitStatement(to_review=_describe_open_warnings(overview))
     return CommitStatement(
         text=list_results(overview)[0] + describe_older_problems(overview),
         is_objection=not overview.verdict.is_ready,
         has_passed=rate_result(overview) is Attention.PASSED,
         steps=list_printed_steps(overview),
         other_failure=_explain_exit_code(files, overview),
+        to_review=_describe_open_warnings(overview),
     )
+
+
+def _describe_open_warnings(overview: Overview) -> tuple[str, ...]:
+    lines = list(dict.fromkeys(f"  {problem.describe()}" for problem in list_open_warnings(overview)))
+    if not lines:
+        return ()
+    if rest := lines[_MAX_PRINTED_WARNINGS:]:
+        lines[_MAX_PRINTED_WARNINGS:] = [f"  and {len(rest):,} more"]
+    return "Still to review:", *lines
 
 
 def _explain_exit_code(files: Files, overview: Overview) -> str:

@@ -15,7 +15,7 @@ from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.workspace.edited_files import FileKind
 from lockwarden.tui.render.prose import QUIET
-from lockwarden.tui.render.result_line import describe_older_problems, list_results, rate_result
+from lockwarden.tui.render.result_line import describe_older_problems, list_named_results, list_results, rate_result
 from lockwarden.tui.render.styles import ATTENTION
 from lockwarden.tui.render.text import measure_width, render_plain, shorten, shorten_middle
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
@@ -38,6 +38,8 @@ class Headline(Struct, frozen=True, kw_only=True):
     """The same without the revision. It makes room for the result."""
     results: tuple[str, ...] = ("",)
     """Ways to state the result, longest first."""
+    named_results: tuple[str, ...] = ()
+    """The same with the names of the open warnings. They replace `results`, unless the line is too short for them."""
     remark: str = ""
     """Follows the result at any width, since it counts the problems that the result leaves out."""
     remark_style: str = QUIET
@@ -83,6 +85,7 @@ def build_headline(files: Files, overview: Overview, *, title: str, note: str) -
         comparison=comparison + note,
         short_comparison=short_comparison + note,
         results=list_results(overview, progress.summary if progress.running else ""),
+        named_results=list_named_results(overview),
         remark=describe_older_problems(overview),
         remark_style=remark_style,
         attention=rate_result(overview),
@@ -125,8 +128,10 @@ class Header(Widget):
         wanted = min(measure_width(headline.scope), _MIN_SCOPE_WIDTH)
         if not headline.is_verdict:
             wanted += measure_width(comparison)
-        fitting = (text for text in headline.results if measure_width(text + headline.remark) + wanted <= available)
-        text = next(fitting, headline.results[-1])
+        named = [text for text in headline.named_results if measure_width(text + headline.remark) <= width - 3]
+        results = named or headline.results
+        fitting = (text for text in results if measure_width(text + headline.remark) + wanted <= available)
+        text = next(fitting, results[-1])
         if headline.remark:
             text = shorten(text, max(1, width - measure_width(headline.remark) - 3))
         result = render_plain(text, f"bold {ATTENTION[headline.attention].style}")

@@ -11,6 +11,7 @@ from lockwarden.core.commands.commit_verdict import Answer, CommitVerdict
 from lockwarden.core.policy.model import SavedSources
 from lockwarden.core.reports.model.commit_concerns import is_rejection
 from lockwarden.core.reports.model.concerns import Attention, Concern
+from lockwarden.core.reports.model.entry_concerns import KEY_CODES
 from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.reports.model.summary import Summary
 from lockwarden.core.review.gate.responses import is_at_origin
@@ -84,6 +85,11 @@ def is_git_step(concern: Concern) -> bool:
     """Return whether a warning only asks the user to stage or commit something."""
     asks_for_git = concern.awaits_merge or concern.code is ProblemCode.STAGED_COPY_DIFFERS
     return asks_for_git and concern.attention is Attention.WARNING
+
+
+def rank_concern(concern: Concern) -> tuple[Attention, bool, bool]:
+    """Sort by urgency. No hook stops a new signing key, so it comes before other warnings, and approved ones last."""
+    return concern.attention, concern.code not in KEY_CODES, concern.is_approved
 
 
 def without_git_steps(entry: RootEntry) -> RootEntry:

@@ -10,6 +10,7 @@ from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.release_groups import Edit, RootEntry
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.tui.state.files import Files
+from lockwarden.tui.state.finish import is_git_step, rank_concern
 from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.review_state import Pane, ReviewState, Tab, without_marks
 from lockwarden.tui.state.sections import Section
@@ -21,6 +22,8 @@ class Known(NamedTuple):
     """Identifies the problems and the changes that the list showed before a reload."""
     is_own_write: bool
     """Whether the user has caused the reload from the TUI."""
+    moves_on: bool
+    """Whether that write has ended a step of the review, so that the cursor goes to the next one."""
 
 
 def list_known(before: View, after: Files) -> Known:
@@ -29,19 +32,60 @@ def list_known(before: View, after: Files) -> Known:
         for entry in (None, *root.entries):
             items.update(_iter_problems(before, path, entry), _iter_changes(before, path, entry))
     is_own_write = after.history != before.files.history and after.heads == before.files.heads
-    return Known(frozenset(items), is_own_write)
+    is_new_write = is_own_write and any(write not in before.files.history for write in after.history)
+    # Someone who pins the keys of passing releases is working through the Key tab, and not through the problems.
+    is_managing_keys = _is_inspecting_key(before.state) and not before.concerns
+    return Known(frozenset(items), is_own_write, moves_on=is_new_write and not is_managing_keys)
 
 
-def is_deciding(view: View) -> bool:
+def _is_inspecting_key(state: ReviewState) -> bool:
+    return state.pane is Pane.DETAIL and state.tab is Tab.KEY
+
+
+def _is_deciding(view: View) -> bool:
     """Return whether moving the cursor could make the user's next key act on something else than they intend."""
     state = view.state
     is_inspecting_problem = state.pane is Pane.DETAIL and view.row is not None and view.row.attention.is_problem
-    is_inspecting_key = state.pane is Pane.DETAIL and state.tab is Tab.KEY
-    return bool(view.overview.unsaved) or state.anchor is not None or is_inspecting_problem or is_inspecting_key
+    return bool(view.overview.unsaved) or state.anchor is not None or is_inspecting_problem or _is_inspecting_key(state)
 
 
 def select_news(view: View, known: Known) -> ReviewState | None:
-    """Select the most urgent new problem or, without one, a new change. Return None if the cursor should stay."""
+    """Select what needs attention after a reload. Return None if the cursor should stay."""
+    # While the written entry is being checked, it may still turn out to be the most urgent one.
+    is_checking = view.provider is not None and view.provider.is_pending
+    if known.moves_on and not is_checking and not view.overview.unsaved:
+        urgent = min(_iter_open_problems(view), key=lambda problem: problem.rank, default=None)
+        if urgent is not None:
+            return _select(replace(view.state, tab=Tab.HASHES), urgent.row, urgent.path, urgent.entry)
+    if _is_deciding(view):
+        return None
+    return _select_new_item(view, known)
+
+
+class _OpenProblem(NamedTuple):
+    rank: tuple[int, ...]
+    row: Row
+    path: Path
+    entry: RootEntry | None
+
+
+def _iter_open_problems(view: View) -> Iterator[_OpenProblem]:
+    """Yield the problems that need more than a commit. Among equally urgent ones, the selected row ranks first."""
+    for row in view.listing.selectable:
+        if not row.attention.is_problem:
+            continue
+        for path, entry in _iter_members(view, row):
+            concerns = row.concerns
+            if entry is not None:
+                concerns = entry.summary.concerns
+            for concern in concerns:
+                if concern.attention.is_problem and not is_git_step(concern):
+                    rank = (row.section is Section.OTHER, *rank_concern(concern), row is not view.row)
+                    yield _OpenProblem(rank, row, path, entry)
+
+
+def _select_new_item(view: View, known: Known) -> ReviewState | None:
+    """Select the most urgent new problem or, without one, a new change."""
     kinds = [_iter_problems]
     # The user has just confirmed their own change, and is still working on the selected problem, if there is one.
     if not known.is_own_write:

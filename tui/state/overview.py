@@ -106,6 +106,8 @@ class Overview(Struct, frozen=True, kw_only=True, eq=False, dict=True):
     """The number of changed roots that the verdict does not cover, because the commit leaves them out."""
     has_change: bool = False
     """Whether there is a change to review, which splits the results into sections."""
+    has_written: bool = False
+    """Whether the user has written files that are not committed yet."""
     finish: Finish | None = None
     """Set if every problem of the change is solved, and only Git commands remain."""
     _upgrades: dict[tuple[str, ProviderAddress], Upgrade | None] = msgspec.field(default_factory=dict)
@@ -240,6 +242,7 @@ class OverviewBuilder:
             has_several_roots=files.has_multiple,
             edited_kinds=tuple(dict.fromkeys(edit.kind for edit in edits if edit.kind in _RULE_KINDS)),
             has_change=has_change and not any(root.is_stopped for root in roots.values()),
+            has_written=bool(files.history),
             unstaged_roots=len(files.commit.unstaged),
         )
 

@@ -16,6 +16,7 @@ from lockwarden.core.reports.model.problems import (
     identify_entry_findings,
     identify_known_findings,
 )
+from lockwarden.core.reports.model.settled import has_merged_approvals, is_fully_approved
 from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.repair_rules import FIXED_BY_VERSION, can_fix, find_unfixable_error
@@ -82,6 +83,8 @@ class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):
     """Most urgent first."""
     counted: frozenset[ProblemKey] = frozenset()
     """The errors and warnings that `check` counts."""
+    settled: frozenset[ProblemKey] = frozenset()
+    """The warnings that merged approvals cover. They are neither in `concerns` nor in `counted`."""
     counts: HashCounts = HashCounts()
     old_versions: tuple[Version, ...] = ()
     """The other versions that the base locked. A merge can have two."""
@@ -102,12 +105,19 @@ class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):
         return (*list_phrases(self.concerns), *self.counts.caveats)
 
 
-def summarize_entry(review: Review, provider: ProviderReview, *, folds: bool = True) -> EntrySummary:
+def summarize_entry(
+    review: Review, provider: ProviderReview, *, folds: bool = True, settles: bool = True
+) -> EntrySummary:
     context = review.context
     bumps = find_bumps(provider, context)
     findings = _list_findings(review, provider)
     concerns = list_entry_concerns(review, provider, findings, bumps)
     counted = {key for key, finding in findings.all if _is_counted(finding, review)}
+    settled: set[ProblemKey] = set()
+    if settles and concerns and has_merged_approvals(provider, context):
+        settled = counted & {key for key, finding in findings.all if is_fully_approved(finding, provider, context)}
+        concerns = tuple(concern for concern in concerns if not is_fully_approved(concern, provider, context))
+        counted -= settled
     if folds and concerns:
         folded = fold_problems(findings.all, review, provider)
         concerns, counted = fold_concerns(concerns, folded), fold_keys(counted, folded)
@@ -122,6 +132,7 @@ def summarize_entry(review: Review, provider: ProviderReview, *, folds: bool = T
         attention=attention,
         concerns=concerns,
         counted=frozenset(counted),
+        settled=frozenset(settled),
         counts=count_hashes(provider),
         old_versions=tuple(dict.fromkeys(_iter_old_versions(review, provider))),
         signer_change=max((bump.signer_change for bump in bumps), default=None),
@@ -181,8 +192,9 @@ def _is_fixable(review: Review, provider: ProviderReview, concerns: Iterable[Con
 class EntrySummarizer:
     """Summarises the entries of many roots. Entries that share one evaluation are summarised once."""
 
-    def __init__(self, *, folds: bool = True) -> None:
+    def __init__(self, *, folds: bool = True, settles: bool = True) -> None:
         self.folds = folds
+        self._settles = settles
         self._known: dict[Hashable, tuple[ProviderReview, EntrySummary]] = {}
 
     def summarize(self, review: Review, provider: ProviderReview) -> EntrySummary:
@@ -204,7 +216,8 @@ class EntrySummarizer:
             provider.ignores,
             context.rules.policy_files,
             context.rules.approval_files,
+            bool(provider.problems) and has_merged_approvals(provider, context),
         )
         if key not in self._known:
-            self._known[key] = (provider, summarize_entry(review, provider, folds=self.folds))
+            self._known[key] = (provider, summarize_entry(review, provider, folds=self.folds, settles=self._settles))
         return self._known[key][1]

@@ -86,6 +86,8 @@ class Summary(Struct, frozen=True, kw_only=True):
     """Most urgent first."""
     counted: frozenset[ProblemKey] = frozenset()
     """The errors and warnings that the result line and the TUI's header count."""
+    settled: frozenset[ProblemKey] = frozenset()
+    """The warnings that merged approvals cover in at least one root."""
     counts: HashCounts = HashCounts()
     is_pending: bool = False
     """Whether any entry is still being audited."""
@@ -103,6 +105,13 @@ class Summary(Struct, frozen=True, kw_only=True):
     def tally(self) -> str:
         """Text such as "2 errors, 1 warning". A problem that several roots share counts once."""
         return format_tally(self.counted)
+
+    @property
+    def settled_tally(self) -> str:
+        """Text such as "2 findings settled by approval". A warning that is open in any root is not settled."""
+        if settled := self.settled - self.counted:
+            return f"{format_count(len(settled), 'finding')} settled by approval"
+        return ""
 
     @property
     def changes_to_review(self) -> int:
@@ -188,6 +197,7 @@ def summarize(groups: Sequence[ReleaseGroup], roots: Sequence[RootProblems] = ()
         counted=frozenset().union(
             *(variant.summary.counted for variant in variants), *(root.counted for root in roots)
         ),
+        settled=frozenset().union(*(variant.summary.settled for variant in variants)),
         counts=add_up_counts((variant.summary.counts, len(variant.entries)) for variant in variants),
         is_pending=any(variant.is_pending for variant in variants),
         rests_on_mirror=any(variant.summary.rests_on_mirror for variant in variants),

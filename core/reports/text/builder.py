@@ -49,7 +49,7 @@ def build_report(
     the command's exit code depends on more than the audit.
     """
     names = abbreviate_providers(result)
-    summarizer = EntrySummarizer(folds=not verbose)
+    summarizer = EntrySummarizer(folds=not verbose, settles=result.edits is None)
     if result.edits is None:
         return _build_check_report(result, names, summarizer, rereleases, exit_code, verbose=verbose, quiet=quiet)
     from lockwarden.core.reports.text.edit_rows import EditRows, build_title

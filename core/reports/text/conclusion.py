@@ -12,7 +12,6 @@ from lockwarden.core.reports.model.problems import format_tally, list_ignored_pr
 from lockwarden.core.reports.model.report import Conclusion, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.summary import Summary
-from lockwarden.core.reports.text.approved_releases import count_settled_warnings
 from lockwarden.core.review.checks.release_age import DateSource, find_release_date
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
@@ -77,8 +76,8 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
     """Yield the sentences of the result line, without full stops."""
     if tally := _count_findings(result, summary):
         yield tally
-        if settled := count_settled_warnings(result):
-            yield f"Approvals cover {format_count(settled, 'warning')}, which only `-v` lists"
+    if summary.settled_tally:
+        yield f"{summary.settled_tally} (listed with `-v`)"
     if result.edits is not None:
         yield from _describe_edits(result.edits)
     ignored = list_ignored_problems((*result.files, *result.unlocked_roots))

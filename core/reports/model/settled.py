@@ -1,0 +1,44 @@
+"""Decide which warnings an earlier approval has settled. The TUI and the reports for people do not count those."""
+
+from lockwarden.core.approvals.model import Approval, normalize_approval
+from lockwarden.core.reports.model.concerns import Concern
+from lockwarden.core.reports.model.findings import Finding
+from lockwarden.core.review.approved_packages import find_approved_packages, list_downloaded_packages
+from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.values import ProblemCode
+
+
+def has_merged_approvals(provider: ProviderReview, context: ReviewContext) -> bool:
+    """Return whether the entry passes, and neither it nor its approvals are part of the change under review."""
+    if not context.approvals.records or provider.is_pending or provider.exit_code is not ExitCode.OK:
+        return False
+
+    # A reviewer must see what a change starts to rely on.
+    if provider.changes:
+        return False
+    if context.has_base and not context.change.view_only:
+        return all(file.commit for file in context.rules.approval_files)
+
+    # Without a base, only the TUI compares the working tree with HEAD.
+    head = context.committed
+    if head is None:
+        return True
+    has_new_approval = not _list_approvals(provider, context) <= _list_approvals(provider, head)
+    return not has_new_approval and not head.change.has_changed(provider.entry)
+
+
+def _list_approvals(provider: ProviderReview, context: ReviewContext) -> set[Approval]:
+    return set(map(normalize_approval, context.approvals.list_for(provider.address, provider.entry.version)))
+
+
+def is_fully_approved(warning: Finding | Concern, provider: ProviderReview, context: ReviewContext) -> bool:
+    if not warning.is_approved or provider.audit is None:
+        return False
+    if warning.code is not ProblemCode.NOT_AT_ORIGIN:
+        return True
+
+    # An own version needs approvals only for its locked hashes. The mirror may serve other packages too.
+    approved = find_approved_packages(provider.audit, context.approvals, context.today)
+    return bool(approved) and all(package in approved for package in list_downloaded_packages(provider.audit))
