@@ -23,11 +23,9 @@ from lockwarden.tui.screens.lock_preview import LockPreviewScreen
 from lockwarden.tui.state.entry_diffs import EntryDiff
 from lockwarden.tui.state.previews import Preview
 
-_SUMMARY_SHARE: Final = 0.75
-"""The part of the screen's height that the summary may fill, as in `file_diff.tcss`."""
 _APPROVED_SHARE: Final = 0.4
 _LEFT_OUT_SHARE: Final = 0.25
-"""The parts that the groups may fill, if the warnings leave that much."""
+"""The parts of the screen's height that the groups may fill, if the warnings leave that much."""
 _RESULTS_BY_STATUS: Final = {
     MirrorStatus.DIFFERENT: HashResult.MISMATCH,
     MirrorStatus.REPACKAGED: HashResult.MISMATCH,
@@ -83,6 +81,7 @@ class MirrorPreviewScreen(LockPreviewScreen):
     """Returns True if the user confirms the write."""
 
     DEFAULT_CLASSES = "-long-summary"
+    SUMMARY_SHARE = 0.75
 
     def __init__(
         self,
@@ -111,7 +110,7 @@ class MirrorPreviewScreen(LockPreviewScreen):
         heading, consequences = list(self._render_title(width)), list(self._render_consequences(width))
 
         # The groups get the room that the warnings leave. The approved ones choose first.
-        room = self._count_lines(_SUMMARY_SHARE) - len(heading) - len(consequences)
+        room = self._count_lines(self.SUMMARY_SHARE) - len(heading) - len(consequences)
         reserved = len(list(self._render_left_out(width, 0)))
         groups = render_groups(self._approved, width, min(room - reserved, self._count_lines(_APPROVED_SHARE)))
         left_out_height = room - len(groups) - 1  # One line is for their heading.

@@ -49,6 +49,8 @@ _SHORT_FLAGS: Final = (Column(ColumnName.REGISTRY, 6), Column(ColumnName.LOCAL, 
 _NOTE: Final = Column(ColumnName.NOTE, 10)
 _SHORT_NOTE: Final = Column(ColumnName.NOTE, 4)
 _LONG_NOTE_WIDTH: Final = 34
+_LONG_LOCAL_WIDTH: Final = 15
+"""Has room for "not downloaded" beside a note."""
 _READABLE_HASH_WIDTH: Final = 24
 _MAX_HASH_WIDTH: Final = 67
 
@@ -91,6 +93,10 @@ def _share_spare_width(columns: tuple[Column, ...], spare: int) -> tuple[Column,
     for column in columns[1:-1][:spare]:
         widths[column.name] += 1
         spare -= 1
+    missing = _LONG_LOCAL_WIDTH - widths.get(ColumnName.LOCAL, _LONG_LOCAL_WIDTH)
+    if 0 < missing <= spare - (_READABLE_HASH_WIDTH - widths[ColumnName.HASH]):
+        widths[ColumnName.LOCAL] += missing
+        spare -= missing
     if spare - (_READABLE_HASH_WIDTH - widths[ColumnName.HASH]) >= _LONG_NOTE_WIDTH - widths[ColumnName.NOTE]:
         spare -= _LONG_NOTE_WIDTH - widths[ColumnName.NOTE]
         widths[ColumnName.NOTE] = _LONG_NOTE_WIDTH

@@ -36,9 +36,9 @@ def render_finish(overview: Overview, width: int) -> Iterator[Content]:
     lines = [line for words in finish.commands for line in _wrap_command(words, width)]
     # Half a command would still run.
     if len(lines) > _MAX_COMMAND_LINES or max(map(measure_width, lines)) > width:
-        introduction, lines = "Quit to print the Git commands.", []
+        introduction, lines = "To finish, quit and run the printed Git commands.", []
         if len(finish.commands) > 1:
-            introduction = "Make two commits. Quit to print the Git commands."
+            introduction = "To finish, quit and make two commits with the printed Git commands."
     yield render_plain(f"{indicator.glyph} {introduction}", indicator.style)
     yield from (render_plain(line, "$foreground") for line in lines)
     yield from (render_plain(note, QUIET) for note in _note_left_out(finish, _MAX_SHOWN_FILES))

@@ -92,7 +92,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.RESTORE_PLATFORMS: "unless this is intended, press ⟨fix⟩ to lock the same platforms as before",
     Action.RETRY_AFTER_PIN: "merge the pin before the change that needs it",
     Action.REVIEW_AND_LOCK: "press ⟨sources⟩ to add {platform} to the check, so that {hashes} can be locked",
-    Action.REVIEW_ENTRY: "review the provider's hashes, and press ⟨key tab⟩ to see its signing keys",
+    Action.REVIEW_ENTRY: "press ⟨key tab⟩ to check the provider's signing keys. Check its hashes too",
     Action.SEARCH_RECURSIVELY: "found {path} in a subdirectory; restart with `--recursive`, or {alternative}",
     Action.SELECT_POLICY: (
         "if you trust the policy, take ownership of it with `chown`, or restart with `--policy` and its path"

@@ -13,13 +13,16 @@ from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.release_columns import (
+    GAP,
+    AlignedCells,
     Line,
     ReleaseCells,
+    ReleaseColumns,
     Segment,
+    choose_columns,
     is_major_step,
     lay_out_cells,
     list_cells,
-    measure_columns,
     measure_line,
 )
 from lockwarden.tui.render.root_names import RootNames, name_root, shorten_distinctly
@@ -30,7 +33,6 @@ from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.sections import Section
 
 _INDENT: Final = 2
-_GAP: Final = 2
 _MAX_ALIGNED_NAME: Final = 30
 _EXPLAINS_SIGNER: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNCHECKED})
 """With one of these problems, a comparison of the signing keys would add nothing."""
@@ -47,6 +49,7 @@ class _Parts(NamedTuple):
     """The texts after a row's name, in order."""
 
     scope: str = ""
+    tag: str = ""
     problems: Sequence[str] = ()
     notes: Sequence[str] = ()
 
@@ -59,7 +62,8 @@ class RowLayout:
         self._has_several_roots = overview.has_several_roots
         self._scope_names = RootNames(overview.root_paths)
         self._cells: dict[Hashable, ReleaseCells] = {}
-        self._columns: tuple[int, ...] = ()
+        self._columns = ReleaseColumns()
+        self._count_width = 0
         self._shared_inputs: object = None
         self._laid_out: dict[Hashable, tuple[Row, list[Line]]] = {}
 
@@ -73,7 +77,14 @@ class RowLayout:
         overview = self._overview
         self._measure_releases(rows, previous)
         shown_names = (names, overview.names, overview.root_paths)
-        self._shared_inputs = (self._width, self._columns, self._drifting, shown_names, overview.is_stopped)
+        self._shared_inputs = (
+            self._width,
+            self._columns,
+            self._count_width,
+            self._drifting,
+            shown_names,
+            overview.is_stopped,
+        )
         if previous is not None and previous._scope_names.lock_files == overview.root_paths:
             self._scope_names = previous._scope_names
         known = previous._laid_out if previous and previous._shared_inputs == self._shared_inputs else {}
@@ -95,11 +106,14 @@ class RowLayout:
             cells = known.get(row.key)
             if cells is None or cells.step:
                 cells = list_cells(self._overview.name_provider(row.group.key.address), row.group)
-            self._cells[row.key] = cells
-        if previous is not None and previous._cells == self._cells:
-            self._columns = previous._columns
-        else:
-            self._columns = measure_columns(self._cells.values())
+            self._cells[row.key] = cells._replace(indent=_INDENT * row.depth)
+
+        most_roots = max((len(row.paths) for row in rows if row.key in self._cells), default=0)
+        wanted = 0
+        if most_roots > 1:
+            self._count_width = len(format_count(most_roots, "root"))
+            wanted = GAP + self._count_width
+        self._columns = choose_columns(list(self._cells.values()), self._width - _INDENT, wanted_after=wanted)
 
     def _lay_out_row(self, row: Row, root_names: Mapping[Path, str], column: int) -> list[Line]:
         indicator = self._choose_indicator(row)
@@ -107,37 +121,47 @@ class RowLayout:
         available = self._width - len(indent) - 2
         parts = self._describe(row)
         mark = ((indent, ""), (f"{indicator.glyph} ", indicator.style))
-        name, padding = self._lay_out_name(row, parts, root_names, column, available)
-        details = _join_details(parts, indicator.style)
-        if not name:
-            return _fit_details(parts, indicator.style, available, mark)
-        if not details:
-            return [(*mark, *name)]
-
-        spare = available - measure_line(name) - _GAP - measure_line(details)
-        if spare >= 0:
-            return [(*mark, *name, (" " * (_GAP + min(spare, padding)), ""), *details)]
-        if not parts.problems and list(parts.notes) == [_CHECKING]:
-            # The symbol says the same. A second line would make all later rows jump when the result arrives.
-            parts = parts._replace(notes=())
-        spare = available - measure_line(name) - _GAP - measure_width(parts.scope)
-        if parts.scope and spare >= 0:
-            name = (*name, (" " * (_GAP + min(spare, padding)) + parts.scope, ""))
-            parts = parts._replace(scope="")
-        if not any(parts):
-            return [(*mark, *name)]
-        return [(*mark, *name), *_fit_details(parts, indicator.style, available, ((f"{indent}  ", ""),))]
-
-    def _lay_out_name(
-        self, row: Row, parts: _Parts, root_names: Mapping[Path, str], column: int, available: int
-    ) -> tuple[Line, int]:
-        """Return what the row is about, and the padding that aligns its details with those of similar rows."""
+        margin = ((f"{indent}  ", ""),)
         style = "bold" if row.attention is Attention.FAILED else ""
         if row.key in self._cells:
-            wanted = 0
-            if parts.scope:
-                wanted = _GAP + measure_width(parts.scope)
-            return lay_out_cells(self._cells[row.key], self._columns, available, style, wanted_after=wanted)
+            cells = lay_out_cells(self._cells[row.key], self._columns, available, style)
+        else:
+            cells = AlignedCells(*self._lay_out_name(row, parts, root_names, column, available, style=style))
+        if not cells.line:
+            return _fit_details(parts, indicator.style, available, mark)
+
+        line, rest = self._fill_line(cells, parts._replace(tag=cells.tag), indicator.style, available)
+        lines = [(*mark, *line)]
+        if cells.above:
+            lines = [(*mark, *cells.above), (*margin, *line)]
+        if any(rest):
+            lines += _fit_details(rest, indicator.style, available, margin)
+        return lines
+
+    def _fill_line(self, cells: AlignedCells, parts: _Parts, problem_style: str, available: int) -> tuple[Line, _Parts]:
+        """Add the details that fit in their column. Return the line, and the details for the lines below."""
+        if not any(parts):
+            return cells.line, parts
+        padded = (*cells.line, (" " * (cells.padding + GAP), ""))
+        room = available - measure_line(padded)
+        scope = parts.scope
+        if scope:
+            scope = scope.ljust(self._count_width)
+        details = _join_details(parts._replace(scope=scope), problem_style)
+        if measure_line(details) <= room:
+            return (*padded, *details), _Parts()
+
+        if not parts.problems and list(parts.notes) == [_CHECKING]:
+            # The symbol says the same. A second line would make all later rows jump when the result arrives.
+            return self._fill_line(cells, parts._replace(notes=()), problem_style, available)
+        if scope and measure_width(scope) <= room:
+            return (*padded, (scope, "")), parts._replace(scope="")
+        return cells.line, parts
+
+    def _lay_out_name(
+        self, row: Row, parts: _Parts, root_names: Mapping[Path, str], column: int, available: int, *, style: str
+    ) -> tuple[Line, int]:
+        """Return the roots that the row is about, and the padding that aligns its details with those of others."""
         root = self._overview.roots[row.paths[0]]
         if root.is_stopped and row.kind is RowKind.ROOTS:
             file_at_fault = shorten_middle(row.concerns[0].subject, available)
@@ -218,7 +242,7 @@ class RowLayout:
                 notes.append(_describe_signer_change(change, row))
         if not row.is_heading:
             notes += self._list_caveats(row)
-        return _Parts(scope, list_phrases(row.concerns), notes)
+        return _Parts(scope, problems=list_phrases(row.concerns), notes=notes)
 
     def _describe_scope(self, row: Row) -> str:
         if not self._has_several_roots or isinstance(row.key, tuple):  # The row above names the root.
@@ -287,6 +311,10 @@ def _list_names(paths: Sequence[Path], width: int) -> str:
 
 def _join_details(parts: _Parts, problem_style: str) -> Line:
     segments: list[Segment] = [(parts.scope, "")] if parts.scope else []
+    if parts.tag:
+        if segments:
+            segments.append(("  ", ""))
+        segments.append((parts.tag, MAJOR_STYLE))
     if parts.problems:
         segments += [("  ", "")] if segments else []
         segments.append((escape_and_limit(", ".join(parts.problems)), problem_style))
@@ -306,7 +334,9 @@ def _fit_details(parts: _Parts, problem_style: str, width: int, prefix: Line) ->
     problems = list(parts.problems)
     if len(problems) > 2:
         problems[1:] = [f"and {len(problems) - 1} more problems"]
-    texts = [(parts.scope, ""), *((text, problem_style) for text in problems), (", ".join(parts.notes), QUIET)]
+    texts = [(parts.scope, ""), (parts.tag, MAJOR_STYLE)]
+    texts += ((text, problem_style) for text in problems)
+    texts.append((", ".join(parts.notes), QUIET))
 
     lines: list[Line] = []
     for text, style in texts:

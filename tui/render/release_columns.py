@@ -1,6 +1,6 @@
 """Align the provider, the versions and the kind of change in the list's rows."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup, RootEntry
@@ -14,8 +14,11 @@ Segment = tuple[str, str]
 Line = tuple[Segment, ...]
 
 _TAGS: Final = {Edit.ADDED: "new", Edit.REMOVED: "removed", Edit.HASHES: "edited"}
-_MAX_WIDTHS: Final = (30, 10, 12, 7)
-"""A longer cell shifts the rest of its own row, and does not widen the column of every row."""
+GAP: Final = 2
+_MAX_PROVIDER_WIDTH: Final = 30
+_MAX_VERSION_WIDTH: Final = 10
+_MAX_STEP_WIDTH: Final = 12
+"""A longer cell does not widen the column of every row."""
 
 
 class ReleaseCells(NamedTuple):
@@ -25,6 +28,27 @@ class ReleaseCells(NamedTuple):
     step: str
     """Such as "→ 5.99.1"."""
     tag: str
+    """Marks a major step. Without a step, it names the edit and takes the step's column."""
+    indent: int = 0
+
+
+class ReleaseColumns(NamedTuple):
+    """The widths that all rows share. Each includes the gap before its column."""
+
+    provider: int = 0
+    version: int = 0
+    step: int = 0
+    tag: int = 0
+
+
+class AlignedCells(NamedTuple):
+    line: Line
+    padding: int = 0
+    """Completes the columns."""
+    above: Line = ()
+    """A provider's name that is too long for its column."""
+    tag: str = ""
+    """A tag that has no column."""
 
 
 def list_cells(provider: str, group: ReleaseGroup) -> ReleaseCells:
@@ -50,51 +74,75 @@ def _describe_major(group: ReleaseGroup) -> str:
     return MAJOR
 
 
-def measure_columns(rows: Iterable[ReleaseCells]) -> tuple[int, ...]:
-    widths = [0] * len(_MAX_WIDTHS)
-    for cells in rows:
-        for index, cell in enumerate(cells):
-            if (width := measure_width(cell)) <= _MAX_WIDTHS[index]:
-                widths[index] = max(widths[index], width)
-    return tuple(widths)
+def choose_columns(rows: Sequence[ReleaseCells], available: int, *, wanted_after: int) -> ReleaseColumns:
+    """Choose the columns once for the whole list, leaving `wanted_after` cells free if possible."""
+    version = GAP + _find_widest((measure_width(cells.version) for cells in rows), _MAX_VERSION_WIDTH)
+    step = _find_widest((measure_width(_format_step(cells)) for cells in rows), _MAX_STEP_WIDTH + 1)
+    names = sorted(cells.indent + measure_width(cells.provider) + _measure_overflow(cells, version) for cells in rows)
+    room = available - version - step
+
+    # A long name takes a line of its own. If most names would, the text after the columns moves down instead.
+    if names and names[len(names) // 2] <= room - wanted_after:
+        room -= wanted_after
+    provider = _find_widest(names, min(room, _MAX_PROVIDER_WIDTH))
+    tag = _find_widest((GAP + len(MAJOR) for cells in rows if cells.tag == MAJOR), room - provider)
+    return ReleaseColumns(provider, version, step, tag)
 
 
-def lay_out_cells(
-    cells: ReleaseCells, widths: tuple[int, ...], available: int, style: str, *, wanted_after: int
-) -> tuple[Line, int]:
-    """Return the cells, and the padding that would complete their columns.
+def _find_widest(widths: Iterable[int], limit: int) -> int:
+    return max((width for width in widths if width <= limit), default=0)
 
-    `style` is that of the provider. The alignment gives way if that frees `wanted_after` cells on the same line.
-    """
-    line, padding = _align(cells, widths, style)
-    compact_width = measure_width(" ".join(filter(None, cells)))
-    aligned_width = measure_line(line)
-    saves_a_line = compact_width + wanted_after <= available < aligned_width + wanted_after
-    if aligned_width <= available and not saves_a_line:
-        return line, padding
 
+def _measure_overflow(cells: ReleaseCells, version_width: int) -> int:
+    """A range of old versions grows to the left, so that the arrows stay aligned."""
+    return max(0, GAP + measure_width(cells.version) - version_width)
+
+
+def _format_step(cells: ReleaseCells) -> str:
+    if cells.step:
+        return f" {cells.step}"
+    return f"  {cells.tag}".rstrip()
+
+
+def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, style: str) -> AlignedCells:
+    """`available` is the width after the row's indentation, and `style` is that of the provider."""
+    name: Line = ((escape_and_limit(cells.provider), style),)
+    above: Line = ()
+    start = max(0, columns.provider - cells.indent + GAP - _measure_overflow(cells, columns.version))
+    if not columns.provider:
+        start = measure_line(name) + GAP
+    elif measure_line(name) >= start:
+        name, above = (), ((shorten_middle(cells.provider, available), style),)
+
+    line = (*name, (" " * (start - measure_line(name)) + escape_and_limit(cells.version), ""))
+    step_start = columns.provider - cells.indent + columns.version
+    tag = ""
+    if cells.step:
+        line, tag = _append_at(line, step_start, _format_step(cells), ""), cells.tag
+    elif cells.tag:
+        line = _append_at(line, step_start, _format_step(cells), QUIET)
+    if tag == MAJOR and columns.tag:
+        line, tag = _append_at(line, step_start + columns.step, f"  {tag}", MAJOR_STYLE), ""
+
+    if measure_line(line) > available:
+        return AlignedCells(_compress(cells, available, style))
+    return AlignedCells(line, max(0, sum(columns) - cells.indent - measure_line(line)), above, tag)
+
+
+def _append_at(line: Line, start: int, text: str, style: str) -> Line:
+    return *line, (" " * (start - measure_line(line)), ""), (escape_and_limit(text), style)
+
+
+def _compress(cells: ReleaseCells, available: int, style: str) -> Line:
     # The provider's name gives way last, because a shortened one can look like another.
-    if cells.step and measure_width(" ".join(cells).rstrip()) >= available:
+    if cells.step and measure_width(f"{cells.provider} {cells.version} {cells.step} {cells.tag}".rstrip()) >= available:
         cells = cells._replace(version="")
     tag = f" {cells.tag}".rstrip()
     versions = shorten(f"{cells.version} {cells.step}".strip(), available // 2)
     if measure_width(f"{cells.provider} {versions}{tag}") > available:
         tag = shorten(tag, available // 4)
     provider = shorten_middle(cells.provider, available - measure_width(versions + tag) - 1)
-    return ((provider, style), (f" {versions}", ""), (tag, _choose_tag_style(cells))), 0
-
-
-def _align(cells: ReleaseCells, widths: tuple[int, ...], style: str) -> tuple[Line, int]:
-    segments: list[Segment] = []
-    padding = 0
-    styles = (style, "", "", _choose_tag_style(cells))
-    for cell, width, gap, cell_style in zip(cells, widths, (0, 2, 1, 2), styles, strict=True):
-        if cell:
-            segments += ((" " * (padding + gap), ""), (escape_and_limit(cell), cell_style))
-            padding = max(0, width - measure_width(cell))
-        elif width:
-            padding += gap + width
-    return tuple(segments), padding
+    return ((provider, style), (f" {versions}", ""), (tag, _choose_tag_style(cells)))
 
 
 def _choose_tag_style(cells: ReleaseCells) -> str:

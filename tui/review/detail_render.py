@@ -18,6 +18,7 @@ from lockwarden.core.evidence.observations import (
 )
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.evidence.source_answers import Audit, OciChain, PackageFacts, SourceResult, format_source
+from lockwarden.core.reports.model.hash_results import is_mirror_download_skipped
 from lockwarden.core.reports.text.rereleases import describe_rerelease
 from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.decisions import Decision
@@ -132,7 +133,10 @@ def _render_verification(provider: ProviderReview, row: HashRow, width: int) -> 
         "listed by registry", _UNKNOWN if unchecked and not reported else _format_bool(reported), width
     )
     yield from render_field("trusted mirror", _format_bool(disposition.reported_by_trusted_mirror), width)
-    yield from render_field("verified locally", _format_bool(disposition.verified_locally), width)
+    verified = _format_bool(disposition.verified_locally)
+    if is_mirror_download_skipped(provider, row):
+        verified = "not downloaded"
+    yield from render_field("verified locally", verified, width)
 
 
 def _format_bool(value: bool) -> str:

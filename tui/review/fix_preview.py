@@ -16,7 +16,7 @@ from lockwarden.core.reports.model.release_groups import RootEntry, summarize_ro
 from lockwarden.core.reports.model.summary import SharedConcern, Summary
 from lockwarden.core.reports.text.hold_rows import describe_constraint_edits
 from lockwarden.core.review.checks.denials import check_denials
-from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.candidate_versions import rank_release
 from lockwarden.core.values.hashes import H1
@@ -111,7 +111,8 @@ class FixScreen(LockPreviewScreen):
             if rest := remaining[_MAX_REMAINING:]:
                 yield Content(f"  and {format_count(len(rest), 'more problem')}, listed below the diff")
             hints = list(dict.fromkeys(hint for _, hint in self._plan.refusals))
-            if len(hints) == 1:
+            # The advice to review an entry adds nothing to the lines above.
+            if len(hints) == 1 and not _only_asks_for_review(hints[0]):
                 yield from render_hint(hints[0], width)
         for warning in dict.fromkeys(chain.from_iterable(map(_list_warnings, self.files))):
             yield from render_message(SEVERITIES[Severity.WARNING], warning, width)
@@ -186,6 +187,10 @@ class FixScreen(LockPreviewScreen):
             for message, hint in self._plan.refusals:
                 yield from render_message(SEVERITIES[Severity.ERROR], message, width)
                 yield from render_hint(hint, width)
+
+
+def _only_asks_for_review(hint: str) -> bool:
+    return isinstance(hint, Hint) and hint.action is Action.REVIEW_ENTRY
 
 
 def only_upgrades(files: Sequence[FixedFile]) -> bool:

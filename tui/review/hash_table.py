@@ -11,7 +11,7 @@ from textual.content import Content, Span
 from textual.message import Message
 
 from lockwarden.core.audit.user_settings import COLUMNS
-from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
+from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result, is_mirror_download_skipped
 from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -40,6 +40,7 @@ _SHORT_NOTES: Final = {
     HashResult.NOT_LOCKED: "not locked",
 }
 """For a narrow note column. The explanation above the table describes the bad hashes."""
+_NOT_DOWNLOADED: Final = "not downloaded"
 _SHORT_KEY_ID_WIDTH: Final = 9
 _LONGEST_RESULT: Final = max(len(result.text) for result in HashResult)
 
@@ -57,6 +58,8 @@ class HashLine(Struct, frozen=True, kw_only=True):
     """For an h1, the signers of the archive that it was computed from."""
     registry_lists_scheme: bool = True
     """Whether the registry reports any hash of this kind for the release. Terraform's registry reports no h1."""
+    is_skipped_on_mirror: bool = False
+    """Whether a mirror lists the hash, and its package was not downloaded."""
     is_waiting: bool = False
     """Whether the running audit has yet to download the package."""
 
@@ -125,7 +128,7 @@ class HashTable(LineList[HashKey]):
     def render_entry(self, key: HashKey, width: int) -> Content:
         line, cached = self._lines[key], self._row_cache.get(key)
         if cached is None or cached[1:3] != (width, self._compared) or cached[0] != line:
-            columns = _merge_empty_note(line, self._get_columns(width))
+            columns = _widen_local_cell(line, self._get_columns(width))
             content = _render_row([_build_cell(line, column) for column in columns], columns)
             self._row_cache[key] = cached = (line, width, self._compared, content)
         return cached[3]
@@ -134,12 +137,18 @@ class HashTable(LineList[HashKey]):
         self.post_message(self.HashOpened(key) if opened else self.HashMoved(key))
 
 
-def _merge_empty_note(line: HashLine, columns: tuple[Column, ...]) -> tuple[Column, ...]:
+def _widen_local_cell(line: HashLine, columns: tuple[Column, ...]) -> tuple[Column, ...]:
     """Let "not downloaded" run into the note's column, so that it takes no room from the hash."""
     *others, local, note = columns
-    if local.name is not ColumnName.LOCAL or _build_cell(line, note)[0]:
+    if local.name is not ColumnName.LOCAL or local.width >= len(_NOT_DOWNLOADED):
         return columns
-    return (*others, Column(local.name, local.width + GAP + note.width))
+    merged = Column(local.name, local.width + GAP + note.width)
+    has_note = bool(_build_cell(line, note)[0])
+    # The row's symbol also says that a hash is not locked.
+    is_note_optional = line.is_skipped_on_mirror and not line.row.locked and line.decision in {None, Decision.UNDECIDED}
+    if has_note and not is_note_optional:
+        return columns
+    return (*others, merged)
 
 
 def _render_row(cells: Sequence[_Cell], columns: Sequence[Column]) -> Content:
@@ -260,8 +269,9 @@ def _build_local_cell(line: HashLine, width: int) -> _Cell:
         return "n/a", _MUTED  # It is not the hash of a package.
     # The hash was accepted without a download. Beside its tick, a "no" would read as a failure.
     is_only_listed = bool(line.row.observations) and not line.row.computed
-    if line.result is HashResult.CONFIRMED or (line.result is HashResult.APPROVED and is_only_listed):
-        return next(text for text in ("not downloaded", "skipped") if len(text) <= width), _MUTED
+    is_accepted = line.result is HashResult.CONFIRMED or (line.result is HashResult.APPROVED and is_only_listed)
+    if is_accepted or line.is_skipped_on_mirror:
+        return next(text for text in (_NOT_DOWNLOADED, "skipped") if len(text) <= width), _MUTED
     return "no", _MUTED
 
 
@@ -276,6 +286,7 @@ def build_hash_lines(
             result=get_hash_result(provider, row),
             decision=None if review.decisions.get(key) is None else review.get_decision(provider, row),
             marked=key in marked,
+            is_skipped_on_mirror=is_mirror_download_skipped(provider, row),
             archive_signers=find_archive_signers(row, provider.rows),
             registry_lists_scheme=row.hash.scheme in listed_schemes,
         )

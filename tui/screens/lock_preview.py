@@ -17,6 +17,7 @@ from lockwarden.tui.screens.file_diff import MAX_LINES, FileDiffScreen, render_d
 from lockwarden.tui.state.previews import Preview
 
 _MAX_NAMED_ROOTS: Final = 3
+_SUMMARY_PADDING: Final = 2
 _SCREEN_LINES_PER_ENTRY: Final = 12
 """The facts of an entry take four lines, and may fill a third of the screen."""
 
@@ -24,6 +25,8 @@ _SCREEN_LINES_PER_ENTRY: Final = 12
 class LockPreviewScreen(FileDiffScreen):
     """Returns True if the user confirms the write."""
 
+    SUMMARY_SHARE: ClassVar[float] = 0.6
+    """The part of the screen's height that the summary may fill, as in `file_diff.tcss`."""
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("d", "toggle_raw", "Raw diff", id="diff.raw", tooltip="Show the raw diff, or the result of each hash"),
         Binding("space", "toggle_fold", "Unfold", id="diff.unfold", tooltip="List or fold the confirmed hashes"),
@@ -87,12 +90,23 @@ class LockPreviewScreen(FileDiffScreen):
 
     def _render_evidence(self, width: int) -> Iterator[Content]:
         """Render the facts of the entries that fit above the diff."""
-        if not self.preview.entries:
-            return
-        limit = self._count_entries_above()
-        yield from self._render_entries(self.preview.entries[:limit], width)
-        if rest := self.preview.entries[limit:]:
-            yield Content.styled(f"and {format_count(len(rest), 'more change')}, listed below the diff", QUIET)
+        if self.preview.entries:
+            yield from self._render_first_entries(self._count_entries_above(), width, self._measure_room(width))
+
+    def _render_first_entries(self, count: int, width: int, room: int) -> list[Content]:
+        """Render the facts of `count` entries. Name the other edits if they all fit, and otherwise count them."""
+        lines = list(self._render_entries(self.preview.entries[:count], width))
+        rest = self.preview.entries[count:]
+        if not rest:
+            return lines
+        named = list(islice(self._render_entries(rest, width, max_facts=1), max(0, room)))
+        if len(lines) + len(named) < room:
+            return [*lines, *named, Content.styled("The other signers and hashes are listed below the diff", QUIET)]
+        return [*lines, Content.styled(f"and {format_count(len(rest), 'more change')}, listed below the diff", QUIET)]
+
+    def _measure_room(self, width: int) -> int:
+        above_footer = self.app.size.height - 1
+        return int(above_footer * self.SUMMARY_SHARE) - len(list(self.render_summary(width)))
 
     def render_footer(self, width: int) -> Iterator[Content]:
         if rest := self.preview.entries[self._count_entries_above() :]:
@@ -100,13 +114,22 @@ class LockPreviewScreen(FileDiffScreen):
             yield from islice(self._render_entries(rest, width), MAX_LINES)
 
     def _count_entries_above(self) -> int:
-        return max(1, self.app.size.height // _SCREEN_LINES_PER_ENTRY)
+        """Only the first entry may be cut off at the end of the summary."""
+        width = self.app.size.width - _SUMMARY_PADDING
+        room = self._measure_room(width)
+        count = max(1, self.app.size.height // _SCREEN_LINES_PER_ENTRY)
+        while count > 1 and len(self._render_first_entries(count, width, room)) > room:
+            count -= 1
+        return count
 
-    def _render_entries(self, groups: Iterable[Sequence[RootEntry]], width: int) -> Iterator[Content]:
+    def _render_entries(
+        self, groups: Iterable[Sequence[RootEntry]], width: int, max_facts: int | None = None
+    ) -> Iterator[Content]:
         overview = self.preview.overview
         for entries in groups:
             first, roots = entries[0], ""
             if len(overview.roots) > 1 and len(self.preview.entries) > 1:
                 roots = f"in {summarize_roots([entry.path for entry in entries], _MAX_NAMED_ROOTS)}"
             name = overview.name_provider(first.key.address)
-            yield from render_facts(list_proposed_facts(first, name, self.describe_edit(first), roots), width)
+            facts = list_proposed_facts(first, name, self.describe_edit(first), roots)
+            yield from render_facts(islice(facts, max_facts), width)

@@ -25,6 +25,7 @@ from lockwarden.core.reports.model.folding import Fold, find_folds
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.context import EMPTY_CONTEXT
+from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.incomplete_sources import collect_causes
 from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -93,6 +94,9 @@ def fold_problems(
     context = EMPTY_CONTEXT
     if review is not None:
         context = review.context
+    # An approved warning of a passing entry may be left out, and must not take other findings with it.
+    if provider is not None and provider.exit_code is ExitCode.OK:
+        findings = [keyed for keyed in findings if not keyed.finding.is_approved]
     # A hash that another problem already explains has that problem's code in its key, and follows it.
     keys = {id(finding): key for key, finding in findings if key.code is finding.code}
     folded = {}

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from datetime import date, datetime
 
 from lockwarden.core.approvals.model import Approval
+from lockwarden.core.evidence.dispositions import HashDisposition
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.review.checks.requirements import (
     find_hashes_without_signature,
@@ -74,8 +75,10 @@ def build_approval(
     until: date | None,
 ) -> Approval:
     """Build an approval with the signers and the platform that all its hashes share. `by` is not verified."""
+    dispositions = {} if provider.audit is None else review.context.apply_policy_to(provider.audit).audit.dispositions
     # The key of the release has not signed a mirror's build or a planted hash.
-    signers = frozenset.intersection(*(row.disposition.signed_by_fingerprints for row in rows))
+    signers_of_rows = (dispositions.get(row.hash, HashDisposition()).signed_by_fingerprints for row in rows)
+    signers = frozenset.intersection(*signers_of_rows)
     platforms = {platform for row in rows for platform in row.platforms}
     single_platform = len(platforms) == 1 and all(row.platforms for row in rows)
     return Approval(
