@@ -23,7 +23,7 @@ class Known(NamedTuple):
     is_own_write: bool
     """Whether the user has caused the reload from the TUI."""
     moves_on: bool
-    """Whether that write has ended a step of the review, so that the cursor goes to the next one."""
+    """Whether the cursor goes to the most urgent open problem, even if that is not new."""
 
 
 def list_known(before: View, after: Files) -> Known:
@@ -32,10 +32,9 @@ def list_known(before: View, after: Files) -> Known:
         for entry in (None, *root.entries):
             items.update(_iter_problems(before, path, entry), _iter_changes(before, path, entry))
     is_own_write = after.history != before.files.history and after.heads == before.files.heads
-    is_new_write = is_own_write and any(write not in before.files.history for write in after.history)
     # Someone who pins the keys of passing releases is working through the Key tab, and not through the problems.
     is_managing_keys = _is_inspecting_key(before.state) and not before.concerns
-    return Known(frozenset(items), is_own_write, moves_on=is_new_write and not is_managing_keys)
+    return Known(frozenset(items), is_own_write, moves_on=is_own_write and not is_managing_keys)
 
 
 def _is_inspecting_key(state: ReviewState) -> bool:

@@ -3,7 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from builders.versioned_releases import DARWIN
+from builders.versioned_releases import DARWIN, LINUX
 from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, POLICY, PROVIDERS, REZIPPED, Company, find_codes
 from end_to_end.fix_project import MIRROR_URL, Project, list_codes, render_rule
 
@@ -18,10 +18,12 @@ def test_passing_check_has_one_row_per_release(company: Company) -> None:
         lines = company.run_text("check", selection).out.splitlines()
         assert len(lines) <= 24
         assert "-v" in lines[-1]
+        assert "warning" not in lines[-1]
         for name in PROVIDERS:
             (row,) = (line for line in lines if name in line)
             assert f"approved until {until} on mirror.example.test" in row
             assert "mismatch" not in row
+            assert row.startswith("✓")
 
     assert set(list_codes(company.run_text("check", "-v").out)) == WARNINGS
     assert find_codes(company.run("check"), "warning") == WARNINGS
@@ -52,6 +54,23 @@ def test_upgrade_does_not_call_an_own_build_signed(company: Company, name: str, 
         output = company.run_text(*command).out
         assert "same signer" in output
         assert ("publisher's release" in output) is is_own_build
+
+
+def test_write_counts_the_warnings_that_it_lists(company: Company) -> None:
+    company.adopt(PATCHED)
+    output = company.run_text("fix").out
+    assert "other-bytes" in list_codes(output)
+    assert "warning" in output.splitlines()[-1]
+
+
+def test_approval_does_not_settle_a_failing_init(company: Company) -> None:
+    company.adopt(IN_HOUSE)
+    del company.mirrored[IN_HOUSE, OLD][LINUX]
+    company.serve()
+    company.lock("dev", OLD)
+    output = company.run_text("check", "dev").out
+    assert list_codes(output) == ["install-fails"]
+    assert output.startswith("▲")
 
 
 def test_failing_release_is_not_called_approved(company: Company) -> None:

@@ -27,24 +27,22 @@ async def write_preview(driver: Driver) -> None:
 async def fix_upgrade(driver: Driver) -> None:
     await expect(driver, "Cannot commit: a hash", ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, "Press f")
     await driver.press("f")
+    await expect(driver, "remove 1 bad hash in envs/dev", "add the h1 hash for darwin_arm64 in envs/staging")
     await write_preview(driver)
     await expect(driver, "Cannot commit: signing key")
 
 
 async def pin_key(driver: Driver) -> None:
-    await driver.press("n")
     await expect(driver, "press t")
     await driver.press("t")
     await expect(driver, "Old key", "New key", "Preview (y)")
     await driver.press("y")
     await write_preview(driver)
     await expect(driver, "Cannot commit: a hash")
-    await driver.press("escape")
     await expect(driver, "n Next problem")
 
 
 async def approve_package(driver: Driver) -> None:
-    await driver.press("n")
     await expect(driver, "Press C")
     await driver.press("C")
     await expect(driver, "Packages:", "Press a to approve")

@@ -116,7 +116,8 @@ def test_command_on_a_narrow_screen_has_the_same_words_or_is_not_shown() -> None
     assert max(map(len, lines)) <= 26
     (command,) = "\n".join(lines).replace("\\\n", "").splitlines()
     assert shlex.split(command) == shlex.split(" ".join(words))
-    assert not any("git add" in line.plain for line in render_finish(overview, 14))
+    (line,) = render_finish(overview, 14)
+    assert "git add" not in line.plain
 
 
 def test_approved_mismatch_is_solved_only_with_the_sources_that_the_policy_saves(project: Project) -> None:

@@ -91,7 +91,7 @@ def test_confirmed_hash_is_approvable_if_sshsig_is_required() -> None:
         ] == expected
 
 
-def test_approval_records_hashes_verdicts_signers_and_author() -> None:
+def test_approval_records_hashes_verdicts_and_author() -> None:
     review = build_change_review()
     anvil = review.get_provider(ANVIL.address)
     rows = tuple(row for row in anvil.rows if row.verdict in {Verdict.UNEXPLAINED, Verdict.CONFIRMED})
@@ -100,8 +100,22 @@ def test_approval_records_hashes_verdicts_signers_and_author() -> None:
     assert (approval.address, approval.version) == (ANVIL.address, anvil.entry.version)
     assert approval.hashes == {row.hash for row in rows}
     assert set(approval.verdict.split(", ")) == {"unexplained", "confirmed"}
-    assert approval.signers == (ANVIL.key.fingerprint,)
     assert (approval.reason, approval.by, approval.at, approval.until) == ("built by us", "Ada", AT, date(2027, 1, 31))
+
+
+def test_approval_names_only_keys_that_signed_all_its_hashes() -> None:
+    review = build_change_review()
+    anvil = review.get_provider(ANVIL.address)
+
+    def list_signers(*hashes: Hash) -> tuple[str, ...]:
+        rows = tuple(row for row in anvil.rows if row.hash in hashes)
+        return build_approval(review, anvil, rows, reason="r", by="b", at=AT, until=None).signers
+
+    signed = ANVIL.zh("linux_amd64")
+    assert list_signers(signed) == (ANVIL.key.fingerprint,)
+    assert list_signers(MADE_UP) == ()
+    assert list_signers(signed, MADE_UP) == ()
+    assert list_signers(ANVIL.h1("linux_amd64")) == ()
 
 
 def test_approval_has_no_signers_before_audit() -> None:

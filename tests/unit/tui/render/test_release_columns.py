@@ -1,23 +1,50 @@
-"""The columns of the list are aligned unless that costs a line."""
+"""All rows of the list share their columns."""
 
 import pytest
 
-from lockwarden.tui.render.release_columns import ReleaseCells, lay_out_cells
+from lockwarden.tui.render.release_columns import ReleaseCells, choose_columns, lay_out_cells
 
-CELLS = ReleaseCells(provider="aws", version="1.0.0", step="", tag="")
-WIDTHS = (10, 5, 0, 0)
-ALIGNED, COMPACT = "aws         1.0.0", "aws 1.0.0"
-
-
-@pytest.mark.parametrize(
-    ("available", "wanted_after", "expected"),
-    [
-        pytest.param(17, 0, ALIGNED, id="fits"),
-        pytest.param(16, 0, COMPACT, id="too wide"),
-        pytest.param(17, 8, COMPACT, id="makes room for the next text"),
-        pytest.param(17, 9, ALIGNED, id="the next text needs a line anyway"),
-    ],
+ROWS = (
+    ReleaseCells("hashicorp/aws", "5.80.0…5.90.1", "→ 5.99.1", ""),
+    ReleaseCells("datadog/datadog", "3.57.0", "→ 3.58.0", ""),
+    ReleaseCells("okta/okta", "4.9.1", "→ 5.0.0", "major"),
+    ReleaseCells("grafana/grafana", "3.20.0", "→ 3.22.0", "", indent=2),
+    ReleaseCells("launchdarkly/launchdarkly", "2.23.1", "→ 2.24.0", ""),
 )
-def test_alignment(available: int, wanted_after: int, expected: str) -> None:
-    line, _ = lay_out_cells(CELLS, WIDTHS, available, "", wanted_after=wanted_after)
-    assert "".join(text for text, _ in line) == expected
+COUNT_WIDTH = len("  40 roots")
+
+
+def join(line) -> str:
+    return "".join(text for text, _ in line)
+
+
+def lay_out(available: int):
+    columns = choose_columns(ROWS, available, wanted_after=COUNT_WIDTH)
+    return [lay_out_cells(cells, columns, available - cells.indent, "") for cells in ROWS]
+
+
+@pytest.mark.parametrize("available", [35, 38, 44, 49, 55, 74])
+def test_rows_are_aligned_and_lose_no_text(available: int) -> None:
+    positions = set()
+    for cells, aligned in zip(ROWS, lay_out(available), strict=True):
+        line = " " * cells.indent + join(aligned.line)
+        assert len(line) <= available
+        assert f"{join(aligned.above)} {line} {aligned.tag}".split() == " ".join(cells[:4]).split()
+        positions.add((line.index("→"), len(line) + aligned.padding))
+    assert len(positions) == 1
+
+
+def test_one_long_name_does_not_cost_every_row_a_second_line() -> None:
+    rows = lay_out(49)
+    assert [join(row.above) for row in rows if row.above] == ["launchdarkly/launchdarkly"]
+    assert all(len(join(row.line)) + row.padding + COUNT_WIDTH <= 49 for row in rows)
+
+
+def test_wide_list_has_every_cell_on_one_line() -> None:
+    assert not any(row.above or row.tag for row in lay_out(74))
+
+
+def test_narrow_list_keeps_the_new_version() -> None:
+    for cells, aligned in zip(ROWS, lay_out(22), strict=True):
+        assert cells.step in join(aligned.line)
+        assert len(join(aligned.line)) <= 22

@@ -1,0 +1,51 @@
+"""After a write, the cursor, the header and the text on quitting name what is still open."""
+
+import pytest
+from end_to_end.fix_project import PLANTED_H1, Project
+from end_to_end.hint_following import confirm, open_repository
+from fakes.driver import Driver
+
+from lockwarden.core.values import ProblemCode
+from lockwarden.tui.render.run_result import state_commit_verdict
+
+ROTATED = "new, other key"
+
+
+@pytest.mark.parametrize("keys", [("f",), ("tab", "space", "w"), ("d", "f"), ("L", "f")], ids="-".join)
+@pytest.mark.parametrize("is_staged", [False, True])
+def test_new_key_is_named_after_a_repair(project: Project, keys: tuple[str, ...], is_staged: bool) -> None:
+    repository = open_repository(project, "old", ROTATED)
+    repository.lock("network", "old", PLANTED_H1)
+    repository.lock("billing", ROTATED)
+    if is_staged:
+        repository.git("add", "--all")
+
+    async def scenario(d: Driver) -> None:
+        await d.press(*keys)
+        await confirm(d)
+        assert d.view.concerns[0].code is ProblemCode.CHANGE_NEW_SIGNER
+        assert "new signing key" in d.lines[0]
+        assert "acme/widget 1.1.0: new signing key" in state_commit_verdict(d.app.files).to_review[-1]
+
+    repository.open(scenario, size=(80, 24))
+
+
+def test_warning_of_the_change_comes_before_an_older_error(project: Project) -> None:
+    repository = open_repository(project, "old", ROTATED)
+    repository.add_root("legacy")
+    repository.lock("legacy", "old", PLANTED_H1)
+    project.commit()
+    repository.lock("network", "old", PLANTED_H1)
+    repository.lock("billing", ROTATED)
+
+    async def scenario(d: Driver) -> None:
+        await d.press("f")
+        await confirm(d)
+        assert d.state.root.parent.name == "billing"
+        assert "new signing key, 1 older problem" in d.lines[0]
+        await d.press("z")
+        await confirm(d)
+        assert d.state.root.parent.name == "network"
+        assert not state_commit_verdict(d.app.files).to_review
+
+    repository.open(scenario, size=(80, 24))
