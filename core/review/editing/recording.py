@@ -5,6 +5,7 @@ from datetime import date, datetime
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.approvals.verdicts import ApprovalVerdict
+from lockwarden.core.evidence.dispositions import HashDisposition
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.review.checks.requirements import (
     find_hashes_without_signature,
@@ -74,11 +75,11 @@ def build_approval(
     at: datetime,
     until: date | None,
 ) -> Approval:
-    """Build an approval with the current signers, and the platform if all hashes share one. `by` is not verified."""
+    """Build an approval with the signers and the platform that all its hashes share. `by` is not verified."""
     dispositions = {} if provider.audit is None else review.context.apply_policy_to(provider.audit).audit.dispositions
-    signers = {
-        fingerprint for disposition in dispositions.values() for fingerprint in disposition.signed_by_fingerprints
-    }
+    # The key of the release has not signed a mirror's build or a planted hash.
+    signers_of_rows = (dispositions.get(row.hash, HashDisposition()).signed_by_fingerprints for row in rows)
+    signers = frozenset.intersection(*signers_of_rows)
     renewed = _find_renewed(review, provider, rows)
     return Approval(
         path="",
