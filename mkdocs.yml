@@ -81,6 +81,8 @@ nav:
       - Signature settings: signatures.md
       - How roots are read: roots.md
       - How a change is judged: changes.md
+      - Mirror reference: mirror-rules.md
+      - In-house reference: in-house.md
       - Module reference: module-rules.md
       - Evidence bundle reference: bundle-rules.md
       - TUI and settings: tui.md

@@ -258,10 +258,21 @@ def _load(paths: Iterable[str], finder: ContextFinder, *, recursive: bool) -> li
 def _add_rules(file: LoadedLockFile, policy: Policy, finder: ContextFinder, now: datetime) -> LoadedLockFile:
     if file.lock_file is None:
         return file
+    if not policy.sources:
+        policy = _read_declarations(file.lock_file, finder)
     approvals, _ = finder.load_signed_approvals(file.lock_file)
     return replace(
         file, context=ReviewContext(rules=Rules(policy=policy, approvals=approvals), now=now, today=now.date())
     )
+
+
+def _read_declarations(lock_file: LockFile, finder: ContextFinder) -> Policy:
+    """A proposal ignores the current policy, but must not send the name of a declared provider to a registry."""
+    try:
+        current = finder.load_rules(lock_file).policy
+    except PolicyError:
+        return Policy()  # The proposal may be meant to replace an invalid policy.
+    return Policy(sources=tuple(block for block in current.sources if block.in_house))
 
 
 def _get_lock_files(loaded: Iterable[LoadedLockFile]) -> list[LockFile]:

@@ -66,6 +66,9 @@ class RecordedPlan:
     ) -> None:
         for release in releases:
             served = [ref for ref in refs if release.sources is None or ref.id in release.sources]
+            # A reader whose policy lacks the declaration must find that the registry's response is missing.
+            if release.is_in_house:
+                served += [ref for ref in refs if ref.is_origin][:1]
             for ref in served:
                 if ref.kind is SourceKind.OCI_MIRROR:
                     self._record_repository(ref, specs[ref.id], release.address)

@@ -101,6 +101,7 @@ class Company:
     """The mirror's packages by provider and version, and then by platform."""
     strangers: tuple = ()
     """The releases that someone else has published under the in-house provider's name."""
+    earlier_requests: list = field(default_factory=list)
     world: World | None = None
 
     @property
@@ -173,11 +174,15 @@ class Company:
         releases = (*(item for key, item in self.public.items() if key in published), *self.strangers)
         mirror = build_oci_site(self.mirrored) if self.layout == OCI else build_mirror_site(MIRROR_URL, copies)
         self.world = World.from_sites([*build_registry_sites(releases), mirror])
-        self.project.server.serve(make_world_handler(self.world))
+        self.serve_world(self.world)
         if self.layout in {PACKED, UNPACKED}:
             shutil.rmtree(self.mirror, ignore_errors=True)
             {PACKED: write_packed, UNPACKED: write_unpacked}[self.layout](Path(self.mirror), copies)
         shutil.rmtree(self.project.lockwarden.environment["XDG_CACHE_HOME"], ignore_errors=True)
+
+    def serve_world(self, world):
+        self.earlier_requests += self.project.server.journal.requests
+        self.project.server.serve(make_world_handler(world))
 
     def let_stranger_publish(self, key_maker, *versions):
         key, address = make_key(key_maker, "stranger"), f"{HOST}/{IN_HOUSE}"
@@ -186,7 +191,7 @@ class Company:
 
     def list_leaks(self):
         """Return the commands' requests that named the in-house provider to the registry."""
-        requests = self.project.server.journal.requests
+        requests = (*self.earlier_requests, *self.project.server.journal.requests)
         return [request.path for request in requests if request.host == HOST and IN_HOUSE in request.path]
 
     def _get_copy(self, name, version):

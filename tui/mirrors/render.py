@@ -94,6 +94,12 @@ def _align_names(packages: Sequence[MirrorPackage], width: int) -> Iterator[str]
         yield f"{short}{padding}  {platform:<{platform_width}}  "
 
 
+def render_list_title(review: MirrorReview) -> Content:
+    if all(package.provider.is_in_house for package in review.packages):
+        return Content("In-house packages")
+    return Content("Compared with the origin registry")
+
+
 def render_rows(review: MirrorReview, width: int) -> Iterator[Content]:
     """Render one aligned line per package."""
     names = list(_align_names(review.packages, width - _MARKS_WIDTH))

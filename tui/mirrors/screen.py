@@ -148,7 +148,6 @@ class MirrorScreen(BaseScreen):
         if self._upgrade is not None:
             title = f"Approve the mirror's build of {summarize_names(self._upgrade.releases, 1)} to lock it"
         self.query_one("#mirror-box").border_title = render_plain(title)
-        self.query_one(PackageList).border_title = Content("Compared with the origin registry")
         self._draw_groups()
         self._draw()
         self._show_summary()
@@ -212,6 +211,7 @@ class MirrorScreen(BaseScreen):
 
     def _draw(self) -> None:
         self.query_one("#mirror-results").display = bool(self.compared.packages)
+        self.query_one(PackageList).border_title = render.render_list_title(self.compared)
         self.query_one(PackageList).show(list(render.render_rows(self.compared, self.app.size.width - 5)))
         self._show("#mirror-next", partial(render.render_next_step, self.compared, self._save_source))
         self._draw_detail()

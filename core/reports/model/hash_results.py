@@ -17,6 +17,7 @@ class HashResult(Enum):
     MIRROR_ONLY = Attention.FAILED, "only on a mirror"
     MISMATCH = Attention.FAILED, "differs from origin"
     NOT_AT_ORIGIN = Attention.FAILED, "not at the origin"
+    NOT_APPROVED = Attention.FAILED, "needs an approval"
     UNTRUSTED_PACKAGE = Attention.FAILED, "matches only an unverified package"
     UNCONFIRMED = Attention.FAILED, "not confirmed by a trusted source"
     MALFORMED = Attention.FAILED, "malformed"
@@ -45,6 +46,8 @@ def get_hash_result(provider: ProviderReview, row: HashRow) -> HashResult:
         return _classify_blocking(provider, row)
     if row.verdict is Verdict.UNCHECKED:
         return HashResult.UNCHECKED
+    if row.needs_in_house_approval:
+        return HashResult.NOT_APPROVED
     if row.verdict.is_finding:
         return HashResult.APPROVED
     return HashResult.REPORTED if row.rests_on_report else HashResult.CONFIRMED

@@ -56,9 +56,9 @@ def plant(company, hash_):
         ("upgrade corp/tool --source direct", 1),
         ("keys -r", 0),
         ("keys --release corp/tool=1.0.0", 0),
-        ("list -r --signers --outdated", 0),
+        ("list -r --outdated", 0),
         ("init -r --with-origin", 0),
-        ("sbom -r", 0),
+        ("check -r --format cyclonedx", 0),
         ("package-diff corp/tool@1.0.0 corp/tool@1.0.0", 0),
         ("compare-registries -r", 3),
         ("organisation . --with-origin", 0),
@@ -76,7 +76,7 @@ def test_no_command_sends_the_name_to_a_registry(declared, command, expected):
 
 def test_report_claims_nothing_about_the_registry(declared):
     report = declared.run("check", "dev", "--with-origin")
-    [provider] = json.loads(report.out)["files"][0]["providers"]
+    [provider] = json.loads(report.out)["lock_files"][0]["providers"]
     assert provider["in_house"]
     assert len(provider["findings"]) == 1
     assert not find_codes(report, "warning")
@@ -103,7 +103,7 @@ def test_no_write_adds_an_unapproved_package(declared):
     declared.run("upgrade", IN_HOUSE, expected=1)
     declared.mirrored[IN_HOUSE, OLD]["linux_arm64"] = declared.mirrored[IN_HOUSE, NEW][LINUX]
     declared.serve()
-    declared.run("lock", "dev", "--platform=linux_arm64", "--accept-unmatched-mirror", expected=1)
+    declared.run_text("lock", "dev", "--platform=linux_arm64", "--accept-unmatched-mirror", expected=1)
     declared.run("fix", "dev", "--platform=linux_arm64", expected=1)
     assert not declared.git("status", "--short")
 
@@ -242,7 +242,7 @@ def test_live_mirror_is_checked_with_any_bundle(company, key_maker, bundle, reco
     if recorded == "the mirror":
         company.run_text(*create)
     if recorded == "no source":
-        company.run_text(*create, "--source=direct", expected=3)
+        company.run_text(*create, "--source=direct")
 
     check = ("check", "-r", "--evidence", str(bundle), "--evidence-signers", str(bundle.parent / "signers"))
     company.run(*check, expected=3 if recorded == "no source" else 0)
@@ -250,3 +250,9 @@ def test_live_mirror_is_checked_with_any_bundle(company, key_maker, bundle, reco
     assert company.strangers[0].packages[LINUX].zh not in report.out
     company.swap(IN_HOUSE, OLD, LINUX)
     company.run(*check, "--source", MIRROR_URL, expected=1)
+
+
+def test_bundle_does_not_replace_the_declaration(declared, bundle):
+    declared.run_text("bundle", "-r", "-o", str(bundle), "--sign-key", str(bundle.parent / "id"))
+    (declared.project.directory / POLICY).unlink()
+    declared.run("check", "--evidence", str(bundle), "--evidence-signers", str(bundle.parent / "signers"), expected=3)

@@ -30,7 +30,6 @@ from end_to_end.company import (
 from end_to_end.company_review import choose_latest, give_reason, open_review
 from end_to_end.fix_project import list_commands, render_rule
 from end_to_end.hint_following import approve, confirm
-from servers.https import make_world_handler
 from servers.terraform import Workspace, render_mirror_config, require_terraform
 
 from lockwarden.demo.mirrors import MirroredRelease, write_packed
@@ -70,9 +69,9 @@ class Year:
     def _init_mac_from_oci(self, root, expected):
         company = self.company
         site = build_oci_site({release: {LINUX: packages[DARWIN]} for release, packages in company.mirrored.items()})
-        company.project.server.serve(make_world_handler(World.from_sites([site])))
+        company.serve_world(World.from_sites([site]))
         self._init(root, company.project.lockwarden.environment, expected)
-        company.project.server.serve(make_world_handler(company.world))
+        company.serve_world(company.world)
 
     def _init(self, root, environment, expected):
         copy = shutil.copytree(self.company.project.directory / root, Path(mkdtemp(dir=self.scratch), root))
