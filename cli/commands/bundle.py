@@ -1,6 +1,7 @@
 """`lockwarden bundle`: run an audit and save its evidence to a file."""
 
 import hashlib
+from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from functools import partial
 from pathlib import Path
@@ -26,6 +27,7 @@ from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.bundles.authentication import NAMESPACE, SUFFIX
+from lockwarden.core.evidence.causes import is_outage
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.report import join_escaped
@@ -76,7 +78,10 @@ def run_bundle(
     failures = classify_failed_requests(audits, earlier=earlier, pinned=set(_iter_pinned_providers(result)))
     for request in (*failures.outages, *failures.lasting):
         print_diagnostic(f"could not record {request.message}", hint=request.hint, prefix="lockwarden: warning: ")
-    if losses := find_simultaneous_losses(audits, earlier, _find_unmatched_hashes(result)):
+    losses = find_simultaneous_losses(audits, earlier, _find_unmatched_hashes(result))
+    # An expired password must not invite the user to discard a good bundle.
+    lacks_access = any(is_outage(request.cause.code, request.cause.status) for request in failures.outages)
+    if losses and not lacks_access:
         _report_losses(output, losses)
         return int(ExitCode.INCOMPLETE)
     if failures.outages and _has_content(Path(output)):
@@ -128,9 +133,10 @@ def _find_unmatched_hashes(result: RunResult) -> set[Hash]:
 
 
 def _report_losses(output: str, losses: Iterable[Loss]) -> None:
-    releases = ", ".join(
-        f"{loss.address.namespace}/{loss.address.type} {loss.version} on {loss.source}" for loss in losses
-    )
+    by_source: defaultdict[str, list[str]] = defaultdict(list)
+    for loss in losses:
+        by_source[loss.source].append(f"{loss.address.namespace}/{loss.address.type} {loss.version}")
+    releases = "; ".join(f"{', '.join(names)} on {source}" for source, names in by_source.items())
     print_diagnostic(
         f"{output} was not replaced, because several providers that worked in it have lost packages: {releases}",
         hint=f"{_RETRY_HINT}. To accept the loss, move {output} away first",

@@ -163,6 +163,14 @@ class TestLostProviders:
             path.unlink()
         self.assert_kept_until_moved(project, bundle, f"--source={mirror}")
 
+    @pytest.mark.parametrize("status", [401, 403])
+    def test_expired_password_is_not_called_a_loss(self, project, bundle, world, status) -> None:
+        record(project, bundle, *self.ROOTS, MIRROR)
+        before = read_files(bundle.parent)
+        fail_urls(project, world, "zip$", status)
+        assert "accept the loss" not in record(project, bundle, *self.ROOTS, MIRROR, expected=3).err
+        assert read_files(bundle.parent) == before
+
     def test_mirror_may_lag_behind_an_upgrade(self, project, bundle, world) -> None:
         job = (*self.ROOTS, MIRROR, "--with-origin")
         record(project, bundle, *job)

@@ -5,9 +5,9 @@ from builders.audits import DARWIN, LINUX, MIRROR, ORIGIN, audit, h1, make_sourc
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.causes import Cause
-from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.review.lost_providers import find_simultaneous_losses, may_show_loss
-from lockwarden.core.values import ProblemCode, ProviderAddress, Version
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.token_aliases import alias_location
 
 ADDRESSES = ("registry.terraform.io/acme/widget", "registry.corp.test/acme/widget")
@@ -67,6 +67,12 @@ def test_package_that_was_not_requested_is_lost_only_if_it_is_unlisted_and_locke
 def test_upgraded_providers(results: list[SourceResult], expected: int) -> None:
     upgraded = [replace(item, version=Version.parse("99.0.0")) for item in audit_both(*results)]
     assert count_losses(upgraded, audit_both(PUBLISHED, MIRRORED)) == expected
+
+
+def test_release_with_unreadable_checksums_had_nothing_to_lose() -> None:
+    codes = (ProblemCode.SUMS_BAD_LINE, ProblemCode.SIGNATURE_UNDECODABLE)
+    problems = tuple(Problem(code=code, severity=Severity.ERROR, message="") for code in codes)
+    assert count_losses(audit_both(UNKNOWN), audit_both(replace(PUBLISHED, problems=problems))) == 0
 
 
 def test_provider_on_both_public_registries_is_one_provider() -> None:
