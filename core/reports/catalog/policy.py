@@ -44,7 +44,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Find out why the package has changed before you merge. If the origin registry has replaced it, add a `deny` "
         "block for that version, and lock another one.",
         severity_note="This warning becomes an error if another root's current zh hashes contradict the origin "
-        "registry's checksums, or if the package replaces an approved build that the publisher lacks. It stays a "
+        "registry's checksums, or if the package replaces an approved build. It stays a "
         "warning if the base's policy ignores this code.",
     ),
     ProblemCode.REPLACEMENT_UNKNOWN: ProblemDescription(

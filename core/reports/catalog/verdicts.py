@@ -271,7 +271,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "version not in the origin registry",
         "The origin registry does not have this provider version, so it cannot confirm the locked hashes.",
         "Check the provider's address and version for typos. If they are correct, find out who published the release. "
-        "If it is your own, approve its packages in the TUI's mirror review.",
+        "If it is your own, approve its packages in the TUI's mirror review. If no registry has the provider, also "
+        "declare it with `in_house = true` in a `sources` block.",
     ),
     ProblemCode.PLATFORM_MISSING: ProblemDescription(
         "platform not in the release",
@@ -363,7 +364,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "no matching installation method",
         "No installation method in the CLI configuration matches the provider, so it was not checked.",
         "Pass `--source direct` to verify the provider against its origin registry, or run `lockwarden "
-        "config` to list the configured installation methods.",
+        "config` to list the configured installation methods. For a provider that is declared as in-house, name its "
+        "mirror instead.",
     ),
     ProblemCode.DEV_OVERRIDE: ProblemDescription(
         "development override",

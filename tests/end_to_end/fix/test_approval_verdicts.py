@@ -27,7 +27,7 @@ def withdraw(company, name):
 def test_other_spelling_keeps_a_stranger_out(company, key_maker):
     company.adopt(IN_HOUSE, verdict="Mirror_Only")
     company.let_stranger_publish(key_maker, OLD)
-    assert "approval-verdict-unknown" not in company.run_text("lock", "dev").out
+    assert "approval-verdict-unknown" not in company.run_text("lock", "dev", expected=1).out
     assert not company.git("status", "--short")
 
 

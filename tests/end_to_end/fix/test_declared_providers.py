@@ -13,7 +13,6 @@ from end_to_end.company import (
     POLICY,
     UNPACKED,
     find_codes,
-    list_problems,
     render_declaration,
 )
 from end_to_end.company_review import choose_latest, open_review, read_records
@@ -109,8 +108,7 @@ def test_no_write_adds_an_unapproved_package(declared):
 
     declared.approve(NEW)
     declared.run("upgrade", IN_HOUSE)
-    [problem] = {item["hint"] for item in list_problems(declared.run_ci(expected=1))}
-    assert "merge" in problem
+    assert "merge the approval first" in declared.run_ci(expected=1).out
 
 
 def test_expired_approval_fails_and_fix_keeps_its_hashes(declared):
