@@ -6,17 +6,19 @@ from collections.abc import AsyncIterator, Callable, Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial
 from http.cookiejar import CookieJar, DefaultCookiePolicy
-from typing import Final
+from typing import Any, Final
 
 import httpcore
 import httpx
 
 from lockwarden.core.http.transport.client_certificates import load_client_certificate
-from lockwarden.core.http.transport.proxies import bypasses_proxy, select_proxy
+from lockwarden.core.http.transport.proxies import SOCKS_SCHEMES, bypasses_proxy, select_proxy
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.http.transport.streams import BufferedTlsBackend
 from lockwarden.core.http.transport.tls import create_tls_context
 
+SETUP_TIMEOUT: Final = "setup_timeout"
+"""A request extension: the seconds allowed before the request is sent, including a proxy's tunnel and TLS."""
 _IDLE_SECONDS: Final = 5.0
 
 
@@ -35,13 +37,21 @@ class PooledTransport(httpx.AsyncBaseTransport):
         self, context: ssl.SSLContext, *, connections: int, idle: int, proxy: httpx.Proxy | None = None
     ) -> None:
         """Allow `connections` in use at once. Up to `idle` others may stay open for reuse."""
+        backend = BufferedTlsBackend()
+        http_proxy = None
+        if proxy is not None and proxy.url.scheme in SOCKS_SCHEMES:
+            from lockwarden.core.http.transport.socks import SocksBackend
+
+            backend = SocksBackend(proxy)
+        elif proxy is not None:
+            http_proxy = _convert_proxy(proxy, context)
         self._create_pool = partial(
             httpcore.AsyncConnectionPool,
             ssl_context=context,
-            proxy=None if proxy is None else _convert_proxy(proxy, context),
+            proxy=http_proxy,
             max_connections=1,
             keepalive_expiry=_IDLE_SECONDS,
-            network_backend=BufferedTlsBackend(),
+            network_backend=backend,
         )
         self._slots = asyncio.Semaphore(connections)
         self._max_idle = idle
@@ -62,7 +72,7 @@ class PooledTransport(httpx.AsyncBaseTransport):
         pool = await self._borrow((url.raw_scheme, url.raw_host, url.port))
         try:
             with _map_exceptions():
-                response = await pool.handle_async_request(core_request)
+                response = await _send(pool, core_request)
         except BaseException:
             self._release(pool)
             raise
@@ -111,6 +121,21 @@ class ProxyRouter(httpx.AsyncBaseTransport):
     async def aclose(self) -> None:
         for transport in (self._direct, *self._proxied.values()):
             await transport.aclose()
+
+
+async def _send(pool: httpcore.AsyncConnectionPool, request: httpcore.Request) -> httpcore.Response:
+    """Send a request. Raises TimeoutError if it exceeds its `SETUP_TIMEOUT`."""
+    if SETUP_TIMEOUT not in request.extensions:
+        return await pool.handle_async_request(request)
+    async with asyncio.timeout(request.extensions[SETUP_TIMEOUT]) as timeout:
+
+        async def end_setup(event: str, details: Mapping[str, Any]) -> None:
+            is_sent = event == "http11.send_request_headers.started" and details["request"].method != b"CONNECT"
+            if is_sent and not timeout.expired():
+                timeout.reschedule(None)
+
+        request.extensions = {**request.extensions, "trace": end_setup}
+        return await pool.handle_async_request(request)
 
 
 def _convert_proxy(proxy: httpx.Proxy, context: ssl.SSLContext) -> httpcore.Proxy:

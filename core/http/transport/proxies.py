@@ -10,6 +10,8 @@ import httpx
 from lockwarden.core.values.errors import InputError
 
 _DEFAULT_PORTS: Final = {"http": 80, "https": 443}
+_HTTP_SCHEMES: Final = frozenset(_DEFAULT_PORTS)
+SOCKS_SCHEMES: Final = frozenset({"socks5", "socks5h"})
 
 
 def select_proxy(proxies: Mapping[str, str], scheme: str) -> httpx.Proxy | None:
@@ -20,12 +22,12 @@ def select_proxy(proxies: Mapping[str, str], scheme: str) -> httpx.Proxy | None:
     if "*" in _split_no_proxy(proxies):
         return None
     if not proxies.get(scheme):
-        return _parse_proxy(proxies.get("all", ""))
-    proxy = _parse_proxy(proxies[scheme])
+        return _parse_proxy(proxies.get("all", ""), _HTTP_SCHEMES)
+    proxy = _parse_proxy(proxies[scheme], _HTTP_SCHEMES | SOCKS_SCHEMES)
     if proxy is None:
         raise InputError(
             f"invalid proxy URL in `{scheme.upper()}_PROXY`",
-            hint="use a URL such as http://proxy.example.test:3128. SOCKS is not supported",
+            hint="use a URL such as http://proxy.example.test:3128 or socks5://localhost:1080",
         )
     return proxy
 
@@ -50,13 +52,13 @@ def uses_proxy(proxies: Mapping[str, str], url: httpx.URL) -> bool:
     return not bypasses_proxy(proxies, url) and select_proxy(proxies, url.scheme) is not None
 
 
-def _parse_proxy(value: str) -> httpx.Proxy | None:
+def _parse_proxy(value: str, schemes: frozenset[str]) -> httpx.Proxy | None:
     try:
         proxy = httpx.Proxy(value if "://" in value else f"http://{value}")
     except (ValueError, httpx.InvalidURL):
         return None
     url = proxy.url
-    return proxy if url.scheme in _DEFAULT_PORTS and url.raw_host and (url.port or 0) in range(2**16) else None
+    return proxy if url.scheme in schemes and url.raw_host and (url.port or 0) in range(2**16) else None
 
 
 def _split_no_proxy(proxies: Mapping[str, str]) -> list[str]:

@@ -54,6 +54,8 @@ def create_tls_context(*, ca_file: str = "", ca_directories: str = "") -> ssl.SS
     else:
         context = _create_system_context()
     context.minimum_version = ssl.TLSVersion.TLSv1_2
+    # Like Go and curl, trust a configured certificate even if it is not a root, such as a proxy's intermediate CA.
+    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     return context
 
 

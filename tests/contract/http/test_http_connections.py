@@ -55,7 +55,7 @@ def test_loopback_bypasses_proxy(run: Run, monkeypatch: pytest.MonkeyPatch) -> N
     run(scenario)
 
 
-@pytest.mark.parametrize("value", ["socks5://127.0.0.1:1080", "gopher://proxy.example.test"])
+@pytest.mark.parametrize("value", ["socks4://127.0.0.1:1080", "gopher://proxy.example.test"])
 def test_unsupported_proxy_scheme_is_input_error(value: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HTTPS_PROXY", value)
     with pytest.raises(InputError, match="HTTPS_PROXY"):

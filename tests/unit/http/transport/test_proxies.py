@@ -70,16 +70,18 @@ def test_https_proxy_selection(proxies: Mapping[str, str], expected: str | None)
     assert (proxy and str(proxy.url)) == expected
 
 
-@pytest.mark.parametrize("proxy", ["gopher://proxy.example.test", "http://[::1", "http://", "a.test:99999", SOCKS])
+@pytest.mark.parametrize(
+    "proxy", ["gopher://proxy.example.test", "http://[::1", "http://", "a.test:99999", "socks4://a.test"]
+)
 def test_invalid_https_proxy_is_an_input_error(proxy: str) -> None:
     with pytest.raises(InputError, match="HTTPS_PROXY"):
         select_proxy({"https": proxy}, "https")
 
 
 def test_invalid_http_proxy_is_an_error_only_if_plain_http_is_allowed() -> None:
-    asyncio.run(open_client(HttpSettings(proxies={"http": SOCKS}), None).aclose())
+    asyncio.run(open_client(HttpSettings(proxies={"http": "ftp://a.test"}), None).aclose())
     with pytest.raises(InputError, match="HTTP_PROXY"):
-        open_client(HttpSettings(proxies={"http": SOCKS}, insecure_http_hosts=frozenset({"a.test"})), None)
+        open_client(HttpSettings(proxies={"http": "ftp://a.test"}, insecure_http_hosts=frozenset({"a.test"})), None)
 
 
 @pytest.mark.parametrize(("upper_case", "expected"), [(PROXY, PROXY), ("", SOCKS)])
