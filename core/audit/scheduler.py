@@ -189,10 +189,8 @@ class _ReleaseAudit:
 
     async def _run_with_timeout(self, steps: Callable[[], Awaitable[None]]) -> None:
         """Run one half of the audit. The halves share the release's time limit, and the wait between them is free."""
-        loop = asyncio.get_running_loop()
-        started_at = loop.time()
         try:
-            async with self._queue.timeouts.limit(self._seconds_left, self._plan.limits.package_seconds):
+            async with self._queue.timeouts.limit(self._seconds_left, self._plan.limits.package_seconds) as clock:
                 await steps()
         except TimeoutError:
             # This is the release timeout. A source's own TimeoutError would arrive in an ExceptionGroup.
@@ -200,7 +198,7 @@ class _ReleaseAudit:
         except asyncio.CancelledError:
             self._report(ProviderAudited(audit=self.build_audit(), is_cancelled=True))
             raise
-        self._seconds_left -= loop.time() - started_at
+        self._seconds_left -= clock.used
 
     def _report_partial_audit(self) -> None:
         self._report(ProviderPartlyAudited(audit=self.build_audit()))

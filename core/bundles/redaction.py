@@ -9,19 +9,17 @@ import re
 from collections import defaultdict
 from collections.abc import Collection, Hashable, Iterable, Mapping
 from typing import Final
-from urllib.parse import parse_qsl, unquote
+from urllib.parse import unquote
 
 import httpx
 
-from lockwarden.core.http.server_messages import quote_server_message
+from lockwarden.core.http.server_messages import MIN_SECRET_LENGTH, extract_query_secrets, quote_server_message
 from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.path_secrets import PLACEHOLDER, find_object_secrets, hide_path_secrets
 from lockwarden.core.values.token_aliases import is_alias
 from lockwarden.core.values.url_tokens import list_url_tokens
 from lockwarden.core.values.urls import RELEASE_DATES_QUERY, resolve_url
 
-_MIN_SECRET_LENGTH: Final = 8
-"""Shorter strings would match by accident."""
 _MAX_LINEAR_SEARCHES: Final = 32
 """With more secrets than this, search with a prefix index."""
 # These patterns scan megabytes of untrusted input, so they must run in linear time.
@@ -31,8 +29,6 @@ _REFERENCE: Final = re.compile(r"(?=[^\s?#]*[./@])[^\s?#]*+(?:[?#]\S*)?\Z")
 _LINK_KEY: Final = re.compile(r'"(?:\w{0,30}url|[\w-]{1,30}\.v\d[\d.]{0,9})"\s*:\s*', re.IGNORECASE)
 """Matches keys such as `download_url` and `providers.v1`."""
 _USER: Final = re.compile(r"(?<=://)[^/?#@\s]*@")
-_SECRET_NAME: Final = re.compile(r"sig|token|secret|pass|key|cred|auth|policy|session|code|jwt", re.IGNORECASE)
-_RANDOM: Final = re.compile(r"[A-Za-z0-9+/=_-]{20,}")
 _PATH: Final = re.compile(r"(?<![\w.:/~-])(?:[A-Za-z]:\\|~?/)[\w.~-][^\s“”\"',;()]*")
 LOCAL_PATH_PLACEHOLDER: Final = "(a local path)"
 
@@ -178,39 +174,30 @@ def redact_local_paths(text: str, roots: Iterable[str], server_message: str = ""
 
 
 def extract_url_secrets(url: str) -> Collection[str]:
-    """Return the URL's query, its credentials, a secret path and any query values that look secret.
-
-    Other query values are excluded because they also occur in public text such as file names.
-    """
-    head, _, rest = url.partition("?")
-    query = rest.partition("#")[0]
+    """Return the URL's query, its credentials, a secret path and any query values that look secret."""
+    head = url.partition("?")[0]
     user = _USER.search(head)
     user_info = "" if user is None else user[0].rstrip("@")
-    values = (value for name, value in parse_qsl(query) if _SECRET_NAME.search(name) or _looks_random(value))
-    candidates = {query, *values, user_info, user_info.partition(":")[2], *find_object_secrets(head)}
-    return {candidate for candidate in candidates if len(candidate) >= _MIN_SECRET_LENGTH}
-
-
-def _looks_random(value: str) -> bool:
-    return _RANDOM.fullmatch(value) is not None and all(re.search(kind, value) for kind in ("[0-9]", "[a-z]", "[A-Z]"))
+    candidates = {*extract_query_secrets(url), user_info, user_info.partition(":")[2], *find_object_secrets(head)}
+    return {candidate for candidate in candidates if len(candidate) >= MIN_SECRET_LENGTH}
 
 
 class SecretMatcher:
     def __init__(self, texts: Iterable[str]) -> None:
-        encoded = {text.encode("utf-8", "surrogateescape") for text in texts if len(text) >= _MIN_SECRET_LENGTH}
+        encoded = {text.encode("utf-8", "surrogateescape") for text in texts if len(text) >= MIN_SECRET_LENGTH}
         self._secrets = sorted(encoded)
         self._by_prefix: defaultdict[bytes, list[bytes]] = defaultdict(list)
         for secret in self._secrets:
-            self._by_prefix[secret[:_MIN_SECRET_LENGTH]].append(secret)
+            self._by_prefix[secret[:MIN_SECRET_LENGTH]].append(secret)
 
     def matches(self, content: bytes) -> bool:
         """Return whether `content` contains a secret. Runs in linear time regardless of the number of secrets."""
         if len(self._secrets) <= _MAX_LINEAR_SEARCHES:
             return any(secret in content for secret in self._secrets)
         prefixes = self._by_prefix
-        windows = range(len(content) - _MIN_SECRET_LENGTH + 1)
+        windows = range(len(content) - MIN_SECRET_LENGTH + 1)
         return any(
-            content.startswith(tuple(prefixes[content[offset : offset + _MIN_SECRET_LENGTH]]), offset)
+            content.startswith(tuple(prefixes[content[offset : offset + MIN_SECRET_LENGTH]]), offset)
             for offset in windows
-            if content[offset : offset + _MIN_SECRET_LENGTH] in prefixes
+            if content[offset : offset + MIN_SECRET_LENGTH] in prefixes
         )

@@ -49,7 +49,8 @@ _NO_ACCESS_CODES: Final = frozenset(
         ProblemCode.TLS_CLIENT_CERTIFICATE,
     }
 )
-_BUSY_STATUSES: Final = frozenset({408, 429, *range(500, 600)})
+_BUSY_STATUSES: Final = frozenset({408, 429, *range(500, 600), 618})
+"""GitHub sends 618 for an expired download link."""
 _OUTAGE_STATUSES: Final = _BUSY_STATUSES | {401, 403, 407}
 
 

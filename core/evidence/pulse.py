@@ -28,6 +28,7 @@ from lockwarden.core.values.errors import Stage
 
 STALL_SECONDS: Final = 1.0
 """Time without data after which a host is reported as stalled."""
+_MIN_ACTIVITY_BYTES: Final = 1000
 _RATE_WINDOW_SECONDS: Final = 5.0
 _LOG_INTERVAL_SECONDS: Final = 30.0
 _LARGE_DOWNLOAD_BYTES: Final = 1000**3
@@ -108,6 +109,7 @@ class _Request(Struct):
     received: int = 0
     total: int | None = None
     is_package: bool = False
+    received_at_activity: int = 0
 
 
 class ProgressTracker(Struct):
@@ -161,7 +163,10 @@ class ProgressTracker(Struct):
             case BytesArrived() if (request := self._requests.get(event.number)) is not None:
                 self._sample(event.received - request.received, now)
                 request.received, request.total = event.received, event.total
-                request.last_activity, request.is_package = now, True
+                request.is_package = True
+                # A scanner sends a few bytes to keep the connection open. We are still waiting for that host.
+                if event.received - request.received_at_activity >= _MIN_ACTIVITY_BYTES:
+                    request.last_activity, request.received_at_activity = now, event.received
             case RequestEnded() if (request := self._requests.pop(event.number, None)) is not None:
                 self._completed_bytes += request.received
                 self._completed_downloads += request.is_package

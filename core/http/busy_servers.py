@@ -29,7 +29,7 @@ async def build_server_retry(
     with contextlib.suppress(TimeoutError):
         async with stopwatch.run():
             server_message = extract_server_message(
-                await read_partial_body(reply, stage), secrets=secrets, status=status
+                await read_partial_body(reply, stage), secrets=secrets, status=status, url=str(reply.url)
             )
     delay = get_requested_delay(reply.response.headers, now)
     delay_note = f" (retry after {format_seconds(round(delay))})" if delay else ""

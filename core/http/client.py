@@ -10,6 +10,7 @@ import random
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import AsyncExitStack, aclosing
 from copy import copy
+from http import HTTPStatus
 from typing import TYPE_CHECKING, Final, Self, TypeVar
 
 import httpx
@@ -18,8 +19,6 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.events import EventCallback, RetryScheduled, ignore_event
 from lockwarden.core.http.documents import HttpDocument, read_document
 from lockwarden.core.http.exchanges import (
-    ConcurrencyLimiter,
-    HostSlots,
     HttpRequest,
     HttpResponse,
     SendError,
@@ -28,15 +27,19 @@ from lockwarden.core.http.exchanges import (
 )
 from lockwarden.core.http.host_tokens import CredentialsLookup, HostTokens, find_no_credentials
 from lockwarden.core.http.interceptor import LIVE, DocumentRequest, RequestInterceptor
+from lockwarden.core.http.package_waits import PackageHosts, StartWait
 from lockwarden.core.http.redirect_policy import MAX_REDIRECTS
 from lockwarden.core.http.request_reporting import RequestReporter
+from lockwarden.core.http.request_slots import HostLoads, RequestSlot
 from lockwarden.core.http.retries import Retry, RetryBudget, is_rate_limited, is_retryable_status
 from lockwarden.core.http.server_messages import extract_secrets, select_distinctive_secrets
+from lockwarden.core.http.signed_links import ListedLink, Relist
 from lockwarden.core.http.transport.connections import open_client
 from lockwarden.core.http.transport.proxies import bypasses_proxy, select_proxy, uses_proxy
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.http.transport.tls import fetch_certificate_issuer
 from lockwarden.core.system.log import LOG, ONCE, describe_error
+from lockwarden.core.system.release_timeouts import track_queueing
 from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.path_secrets import list_path_secrets
@@ -45,6 +48,7 @@ from lockwarden.core.values.urls import get_url_host, parse_http_url, redact_url
 
 if TYPE_CHECKING:
     from lockwarden.core.http.package_streams import PackageStream, ResponseSummary
+    from lockwarden.core.http.rate_limits import RateLimiter
     from lockwarden.core.http.remote_workers import RemotePackageFetcher
     from lockwarden.core.http.transport.errors import TransportFailure
     from lockwarden.core.values.secret import Secret
@@ -66,7 +70,7 @@ class HttpClient:
         credentials: CredentialsLookup = find_no_credentials,
         transport: httpx.AsyncBaseTransport | None = None,
         sleep: Callable[[float], Awaitable[object]] = asyncio.sleep,
-        package_slots: HostSlots | None = None,
+        package_slots: RateLimiter | None = None,
         interceptor: RequestInterceptor = LIVE,
         remote_fetcher: RemotePackageFetcher | None = None,
     ) -> None:
@@ -87,8 +91,9 @@ class HttpClient:
         self._tokens = HostTokens(credentials)
         self._find_login: Callable[[str], Secret | None] = lambda _: None
         self._secrets = set(list_path_secrets())
-        self._document_slots = ConcurrencyLimiter(settings.documents_per_host)
-        self._package_slots = package_slots or ConcurrencyLimiter(settings.packages_per_host)
+        self._host_loads = HostLoads(settings)
+        self._package_slots = package_slots
+        self._package_hosts = PackageHosts()
 
     async def __aenter__(self) -> Self:
         """Load the trusted certificates. Raises InputError if they or a proxy variable are invalid."""
@@ -160,21 +165,23 @@ class HttpClient:
         method: str = "GET",
         plain_secrets: bool = False,
         intercept: bool = True,
+        relist: Relist | None = None,
     ) -> HttpDocument:
         """GET or HEAD a document of at most `limit` bytes. Final error statuses are returned, not raised.
 
         The token of `credentials_for` is sent over HTTPS to that host and to `extra_credential_hosts`, which only that
         host or the user may choose. Otherwise an Authorization header goes only to the URL's host over HTTPS, or over
         loopback HTTP with `plain_secrets`. A 200 response must have one of `content_types`. Turn `intercept` off for
-        requests that are secret or part of another request.
+        requests that are secret or part of another request. `relist` renews a listed link that is refused.
 
         Raises NoAnswerError if there is no response or a 429 or 5xx persists, and BadAnswerError for an invalid
         response.
         """
 
-        async def send() -> HttpDocument:
+        async def send_to(current_url: str, slot: RequestSlot) -> HttpDocument:
             return await self._get_document(
-                url,
+                current_url,
+                slot,
                 stage=stage,
                 limit=limit,
                 credentials_for=credentials_for,
@@ -187,6 +194,17 @@ class HttpClient:
                 plain_secrets=plain_secrets,
             )
 
+        async def send() -> HttpDocument:
+            link = ListedLink(url, relist)
+            with RequestSlot(self._host_loads, is_download=False) as slot:
+                first = latest = await send_to(url, slot)
+                while await link.renew(latest.status, slot):
+                    latest = await send_to(link.url, slot)
+            # An error page may quote the new signature, which a recording would not know to hide.
+            if latest.status != HTTPStatus.OK:
+                return first
+            return latest
+
         if not intercept:
             return await send()
         request = DocumentRequest.from_headers(
@@ -197,6 +215,7 @@ class HttpClient:
     async def _get_document(
         self,
         url: str,
+        slot: RequestSlot,
         *,
         stage: Stage,
         limit: int,
@@ -227,7 +246,7 @@ class HttpClient:
         async def attempt() -> HttpDocument | Retry:
             stopwatch = Stopwatch(self.settings.metadata_timeout)
             try:
-                async with exchange(self._active_client, request, stopwatch, self._document_slots) as reply:
+                async with exchange(self._active_client, request, stopwatch, slot) as reply:
                     if is_retryable_status(reply.response.status_code):
                         from lockwarden.core.http.busy_servers import build_server_retry
 
@@ -238,23 +257,37 @@ class HttpClient:
             except SendError as error:
                 return await self._retry_or_raise(error.cause, error.url, stage)
 
-        return await self.run_with_retries(url, stage, RetryBudget(self._resolve_retries(retries)), attempt)
+        return await self.run_with_retries(url, stage, RetryBudget(self._resolve_retries(retries)), slot, attempt)
+
+    def create_download_slot(self) -> RequestSlot:
+        """Return the slot for all attempts of one download. Use it in a `with` block."""
+        return RequestSlot(self._host_loads, is_download=True, rate_limiter=self._package_slots)
 
     async def start_download(
         self,
         url: str,
         stack: AsyncExitStack,
+        slot: RequestSlot,
         *,
+        waits_for_start: bool = False,
         stage: Stage = Stage.PACKAGE,
         headers: Mapping[str, str] | None = None,
         plain_secrets: bool = False,
         on_response: Callable[[ResponseSummary], None] = lambda _: None,
     ) -> PackageStream | Retry:
-        """Make one download attempt. `stack` closes the connection. Credentials are handled as in `get_document`."""
+        """Make one download attempt. `stack` closes the connection. Credentials are handled as in `get_document`.
+
+        With `waits_for_start`, the host has `package_start` seconds to prepare the package.
+        """
         from lockwarden.core.http.busy_servers import build_server_retry
         from lockwarden.core.http.package_streams import ResponseSummary, open_package_stream
 
-        timeout = httpx.Timeout(self.settings.package_stall, connect=self.settings.metadata_timeout, pool=None)
+        # The limit for reading changes during a download, so `exchange` and the stream enforce it.
+        timeout = httpx.Timeout(None, connect=self.settings.metadata_timeout)
+        start_seconds = 0.0
+        if waits_for_start:
+            start_seconds = self.settings.package_start
+        start_wait = StartWait(self._package_hosts, start_seconds)
         request_headers = {"Accept-Encoding": "identity", **(headers or {})}
         request = self._build_request(
             url, stage, request_headers, None, MAX_REDIRECTS, timeout, plain_secrets=plain_secrets
@@ -263,7 +296,7 @@ class HttpClient:
         attempt = AsyncExitStack()
         try:
             reply = await attempt.enter_async_context(
-                exchange(self._active_client, request, stopwatch, self._package_slots)
+                exchange(self._active_client, request, stopwatch, slot, start_wait)
             )
             on_response(ResponseSummary.from_response(reply))
             response = reply.response
@@ -271,22 +304,33 @@ class HttpClient:
                 return await build_server_retry(
                     reply, stopwatch, stage, self.secrets_sent | extract_secrets(request_headers), now=self._now()
                 )
-            stream = open_package_stream(reply, stage=stage, settings=self.settings, reporting=self._reporting)
+            stream = open_package_stream(
+                reply, stage=stage, settings=self.settings, start_wait=start_wait, reporting=self._reporting
+            )
             await attempt.enter_async_context(aclosing(stream.chunks))
             stack.push_async_exit(attempt.pop_all())
             return stream
         except SendError as error:
-            return await self._retry_or_raise(error.cause, error.url, stage)
+            return await self._retry_or_raise(error.cause, error.url, stage, is_download=True)
         finally:
             await attempt.aclose()
 
     async def run_with_retries(
-        self, url: str, stage: Stage, budget: RetryBudget, attempt: Callable[[], Awaitable[_T | Retry]]
+        self,
+        url: str,
+        stage: Stage,
+        budget: RetryBudget,
+        slot: RequestSlot,
+        attempt: Callable[[], Awaitable[_T | Retry]],
     ) -> _T:
         """Repeat `attempt` while it returns Retry. Raise its last error once the budget is exhausted."""
         while isinstance(outcome := await attempt(), Retry):
             _log_attempt(url, budget.attempts, outcome.error)
-            delay = budget.take_delay(outcome.after)
+            is_own_load = await slot.prepare_retry(outcome.error.status)
+            take_delay = budget.take_delay
+            if is_own_load:
+                take_delay = budget.take_free_delay
+            delay = take_delay(outcome.after)
             if delay is None:
                 raise budget.make_final_error(outcome.error)
             self._report(
@@ -299,7 +343,12 @@ class HttpClient:
                     host=get_url_host(parse_http_url(url)),
                 )
             )
-            await self._sleep(delay * (1 + self.settings.jitter * random.random()))  # noqa: S311
+            delay *= 1 + self.settings.jitter * random.random()  # noqa: S311
+            if is_own_load:
+                with track_queueing():
+                    await self._sleep(delay)
+            else:
+                await self._sleep(delay)
         return outcome
 
     @property
@@ -386,11 +435,15 @@ class HttpClient:
                 error=explain_transport_error(error, host=get_url_host(reply.url), in_body=True).to_error(stage, error)
             )
 
-    async def _retry_or_raise(self, cause: Exception, url: httpx.URL, stage: Stage) -> Retry:
+    async def _retry_or_raise(
+        self, cause: Exception, url: httpx.URL, stage: Stage, *, is_download: bool = False
+    ) -> Retry:
         """Return a Retry for a transient transport error, and raise any other."""
-        from lockwarden.core.http.transport.errors import blame_proxy, explain_transport_error
+        from lockwarden.core.http.transport.errors import blame_proxy, explain_download_timeout, explain_transport_error
 
         failure = explain_transport_error(cause, host=get_url_host(url), in_body=False)
+        if is_download:
+            failure = explain_download_timeout(failure, cause)
         if not bypasses_proxy(self.settings.proxies, url) and (
             proxy := select_proxy(self.settings.proxies, url.scheme)
         ):

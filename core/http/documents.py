@@ -80,7 +80,9 @@ async def read_document(
         body = b"" if reply.response.request.method == "HEAD" else await _read_body(reply, stage, limit)
     else:
         body = await read_partial_body(reply, stage, min(limit, _MAX_ERROR_BODY_SIZE))
-        server_message = extract_server_message(body, secrets=secrets, status=reply.response.status_code)
+        server_message = extract_server_message(
+            body, secrets=secrets, status=reply.response.status_code, url=str(reply.url)
+        )
     return HttpDocument(
         url=str(reply.url),
         status=reply.response.status_code,

@@ -18,17 +18,28 @@ from lockwarden.core.cache.local_packages import StoredPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
-from lockwarden.core.http.package_streams import RETRYABLE_CODES, PackageStream, ResponseSummary
+from lockwarden.core.http.package_streams import PackageStream, ResponseSummary, is_interruption
+from lockwarden.core.http.request_slots import RequestSlot
 from lockwarden.core.http.retries import Retry, RetryBudget
 from lockwarden.core.http.server_messages import extract_secrets, extract_server_message, quote_server_message
+from lockwarden.core.http.signed_links import ListedLink, Relist
 from lockwarden.core.values import Hash, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 from lockwarden.core.values.urls import get_url_host, parse_http_url
 
 _OK: Final = 200
 _NO_ACCESS: Final = frozenset({401, 403})
+_BAD_SIGNATURE: Final = frozenset({400, 403})
 _PROXY: Final = 407
 _MAX_ERROR_BODY_SIZE: Final = 64 * 1024
+_LOGIN_HINT: Final = (
+    "if the download needs a password, check the host's entry in `~/.netrc` (or `$NETRC`). OpenTofu "
+    "ignores `.netrc` for providers and needs a URL that works without a login"
+)
+_SIGNED_LINK_HINT: Final = (
+    "if the link is signed, ask the server's administrator to check its lifetime and permissions. Otherwise, check "
+    "your access to the host, and whether a proxy is blocking it"
+)
 
 StatusErrorFactory = Callable[[PackageStream, Stage], SourceError]
 """Builds the error for a status other than 200."""
@@ -45,14 +56,15 @@ def make_download_error(stream: PackageStream, stage: Stage) -> SourceError:
         f"{stream.url} returned {stream.status} {get_status_phrase(stream.status)}".rstrip()
         + quote_server_message(stream.server_message)
     )
+    # A server that wants a password responds with 401. Storage services refuse a signature with 400 or 403.
+    is_refused_link = stream.status in _BAD_SIGNATURE and "?" in stream.full_url
     if stream.status in _NO_ACCESS:
-        return NoAnswerError(
-            message,
-            stage=stage,
-            code=ProblemCode.HTTP_STATUS,
-            hint="if the download needs a password, check the host's entry in `~/.netrc` (or `$NETRC`). OpenTofu "
-            "ignores `.netrc` for providers and needs a URL that works without a login",
-        )
+        hint = _LOGIN_HINT
+        if is_refused_link:
+            hint = _SIGNED_LINK_HINT
+        return NoAnswerError(message, stage=stage, code=ProblemCode.HTTP_STATUS, hint=hint)
+    if is_refused_link:
+        return BadAnswerError(message, stage=stage, code=ProblemCode.HTTP_STATUS, hint=_SIGNED_LINK_HINT)
     if stream.status == _PROXY:
         hint = "add the proxy's username and password to `HTTPS_PROXY` or `HTTP_PROXY`"
         return NoAnswerError(message, stage=stage, code=ProblemCode.HTTP_STATUS, hint=hint)
@@ -86,6 +98,7 @@ async def download(
     expected: Hash | None = None,
     promised: Callable[[Hash], bool] | None = None,
     promised_size: int | None = None,
+    relist: Relist | None = None,
 ) -> StoredPackage:
     """Download and hash the package at `url`. This does not authenticate it.
 
@@ -95,14 +108,14 @@ async def download(
 
     `declared_size` overrides the server's Content-Length, and `promised_size` limits an unexpectedly compressed
     response. `on_bytes` receives the running byte count. Credentials go only to the URL's host over HTTPS, or over
-    loopback HTTP with `plain_secrets`.
+    loopback HTTP with `plain_secrets`. `relist` renews a listed link that is refused.
 
     Raises NoAnswerError if the download fails, BadAnswerError for an invalid response or a missing package, and the
     result of `make_error` for a status other than 200.
     """
     transfer = _Transfer(
         client=client,
-        url=url,
+        link=ListedLink(url, relist),
         stage=stage,
         headers=headers or {},
         plain_secrets=plain_secrets,
@@ -120,7 +133,7 @@ async def download(
         return stored
     # The resumed download has an unexpected hash. The server may have reused an ETag.
     with store.receive(promised=is_expected) as incoming:
-        await replace(transfer, may_resume=False, _point=None).run(incoming)
+        await replace(transfer, link=ListedLink(transfer.link.url, relist), may_resume=False, _point=None).run(incoming)
         return await incoming.finish()
 
 
@@ -136,7 +149,7 @@ class _Transfer:
     """State shared by the attempts to download one package."""
 
     client: HttpClient
-    url: str
+    link: ListedLink
     stage: Stage
     headers: Mapping[str, str]
     plain_secrets: bool
@@ -152,16 +165,43 @@ class _Transfer:
 
     async def run(self, incoming: IncomingPackage[StoredPackage]) -> None:
         budget = RetryBudget(self.client.settings.package_retries)
-        await self.client.run_with_retries(self.url, self.stage, budget, lambda: self._attempt(incoming))
+        with self.client.create_download_slot() as slot:
+            await self.client.run_with_retries(
+                self.link.url,
+                self.stage,
+                budget,
+                slot,
+                lambda: self._attempt(incoming, slot, is_first=budget.attempts == 1),
+            )
 
-    async def _attempt(self, incoming: IncomingPackage[StoredPackage]) -> Retry | None:
+    async def _attempt(
+        self, incoming: IncomingPackage[StoredPackage], slot: RequestSlot, *, is_first: bool
+    ) -> Retry | None:
+        """Request the package. Renewing an expired link costs no retry."""
+        while True:
+            try:
+                retry = await self._request(incoming, slot, is_first=is_first)
+            except SourceError as error:
+                if await self.link.renew(error.status, slot):
+                    continue
+                raise
+            if retry is None or retry.error.is_rate_limit:
+                return retry
+            if not await self.link.renew(retry.error.status, slot):
+                return retry
+
+    async def _request(
+        self, incoming: IncomingPackage[StoredPackage], slot: RequestSlot, *, is_first: bool
+    ) -> Retry | None:
         point = self._point
         headers = self.headers if point is None else {**self.headers, **point.build_headers(incoming.size)}
         # Release the connection before the package is inspected.
         async with AsyncExitStack() as stack:
             stream = await self.client.start_download(
-                self.url,
+                self.link.url,
                 stack,
+                slot,
+                waits_for_start=is_first,
                 stage=self.stage,
                 headers=headers,
                 plain_secrets=self.plain_secrets,
@@ -184,14 +224,14 @@ class _Transfer:
                 stream = msgspec.structs.replace(stream, server_message=await self._read_error_message(stream))
                 raise self.make_error(stream, self.stage).with_response(
                     status=stream.status,
-                    host=get_url_host(parse_http_url(self.url)),
+                    host=get_url_host(parse_http_url(self.link.url)),
                     server_message=stream.server_message,
                 )
             try:
                 declared = size if self.declared_size is None else self.declared_size
                 await incoming.add(stream.chunks, declared_size=declared, on_bytes=self.on_bytes)
             except SourceError as error:
-                if error.code not in RETRYABLE_CODES:
+                if not is_interruption(error):
                     raise
                 return Retry(error=error)
         return None
@@ -206,7 +246,9 @@ class _Transfer:
                     if len(body) >= _MAX_ERROR_BODY_SIZE:
                         break
         secrets = self.client.secrets_sent | extract_secrets(self.headers)
-        return extract_server_message(bytes(body[:_MAX_ERROR_BODY_SIZE]), secrets=secrets, status=stream.status)
+        return extract_server_message(
+            bytes(body[:_MAX_ERROR_BODY_SIZE]), secrets=secrets, status=stream.status, url=stream.full_url
+        )
 
 
 def _make_resume_error(stream: PackageStream, stage: Stage) -> SourceError:

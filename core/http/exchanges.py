@@ -4,13 +4,14 @@ import asyncio
 import contextlib
 import time
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Mapping
-from contextlib import AbstractAsyncContextManager, asynccontextmanager
-from typing import Final, Protocol
+from contextlib import aclosing, asynccontextmanager
+from functools import partial
+from typing import Final
 
 import httpx
-import msgspec
 from msgspec import Struct
 
+from lockwarden.core.http.package_waits import StartWait
 from lockwarden.core.http.redirect_policy import (
     REDIRECT_STATUSES,
     can_send_secrets,
@@ -21,12 +22,15 @@ from lockwarden.core.http.redirect_policy import (
     make_invalid_redirect_error,
 )
 from lockwarden.core.http.request_reporting import NULL_REQUEST_REPORTER, RequestReporter
+from lockwarden.core.http.request_slots import RequestSlot
+from lockwarden.core.http.transport.connections import SETUP_TIMEOUT
 from lockwarden.core.http.transport.content_encoding import decode_content
 from lockwarden.core.system.log import LOG, describe_error, is_logging
-from lockwarden.core.system.release_timeouts import queue_for
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.urls import get_url_host, redact_url
 
+_MAX_RESTARTS: Final = 5
+"""Each new redirect could lead to another host, and to another wait."""
 _MAX_CONTENT_LENGTH_DIGITS: Final = 18
 _CHUNKS_PER_YIELD: Final = 64
 """Chunks to read before yielding to the event loop."""
@@ -84,7 +88,10 @@ class Stopwatch:
     """A time limit for one exchange, consumed only inside `run` blocks."""
 
     def __init__(self, seconds: float) -> None:
-        self._remaining = seconds
+        self.remaining = self._seconds = seconds
+
+    def reset(self) -> None:
+        self.remaining = self._seconds
 
     @asynccontextmanager
     async def run(self) -> AsyncIterator[None]:
@@ -92,38 +99,19 @@ class Stopwatch:
         loop = asyncio.get_running_loop()
         start = loop.time()
         try:
-            async with asyncio.timeout(self._remaining):
+            async with asyncio.timeout(self.remaining):
                 yield
         finally:
-            self._remaining -= loop.time() - start
-
-
-class HostSlots(Protocol):
-    """Schedules requests per host."""
-
-    def acquire(self, url: httpx.URL) -> AbstractAsyncContextManager[object]:
-        """Return a context manager that waits for a slot on the URL's host. May raise NoAnswerError."""
-
-    def record_response(self, url: httpx.URL, response: httpx.Response) -> None:
-        """Update the host's state from a response's status and headers."""
-
-
-class ConcurrencyLimiter(Struct, frozen=True):
-    """Limits concurrent requests per host and port."""
-
-    per_host: int
-    _semaphores: dict[str, asyncio.Semaphore] = msgspec.field(default_factory=dict)
-
-    def acquire(self, url: httpx.URL) -> asyncio.Semaphore:
-        return self._semaphores.setdefault(get_url_host(url), asyncio.Semaphore(self.per_host))
-
-    def record_response(self, url: httpx.URL, response: httpx.Response) -> None:
-        """Do nothing, because the limit is fixed."""
+            self.remaining -= loop.time() - start
 
 
 @asynccontextmanager
 async def exchange(
-    client: httpx.AsyncClient, spec: HttpRequest, stopwatch: Stopwatch, slots: HostSlots
+    client: httpx.AsyncClient,
+    spec: HttpRequest,
+    stopwatch: Stopwatch,
+    slot: RequestSlot,
+    start_wait: StartWait | None = None,
 ) -> AsyncIterator[HttpResponse]:
     """Send a request, follow redirects and yield the final response with its connection open.
 
@@ -133,45 +121,90 @@ async def exchange(
     url = spec.url
     redirects: tuple[str, ...] = ()
     send_secrets = True
+    restarts = 0
     while True:
         send_secrets = can_send_secrets(
             url, hosts=spec.secret_hosts, allow_loopback_http=spec.plain_secrets, chain_trusted=send_secrets
         )
-        if send_secrets and spec.sent_to is not None:
-            spec.sent_to.add(get_url_host(url))
-        async with queue_for(slots.acquire(url)):
-            with spec.reporting.track_request(get_url_host(url), spec.stage) as number:
-                headers = filter_headers(spec.headers, secrets=send_secrets)
-                request = client.build_request(spec.method, url, headers=headers, timeout=spec.timeout)
-                response = await _send(client, request, spec.stage, stopwatch)
-                slots.record_response(url, response)
-                try:
-                    if response.status_code not in REDIRECT_STATUSES:
-                        yield HttpResponse(
-                            response=response, url=url, redirects=redirects, secrets_sent=send_secrets, number=number
-                        )
-                        return
-                    target = get_redirect_target(
-                        url, response, stage=spec.stage, insecure_hosts=spec.insecure_hosts, secrets=spec.secrets
-                    )
-                    check_redirect_host(url, target, spec.allows_redirect, stage=spec.stage)
-                    await drain(response, stopwatch)
-                finally:
-                    await response.aclose()
-        redirects = (*redirects, redact_url(url))
+        async with slot.connect(url, len(redirects)) as has_waited:
+            needs_new_link = has_waited and bool(redirects) and restarts < _MAX_RESTARTS
+            if not needs_new_link:
+                with spec.reporting.track_request(get_url_host(url), spec.stage) as number:
+                    request = _build_request(client, spec, url, send_secrets=send_secrets)
+                    response = await _send(client, request, spec.stage, stopwatch, start_wait)
+                    async with aclosing(response):
+                        slot.record_response(url, response)
+                        if response.status_code not in REDIRECT_STATUSES:
+                            yield HttpResponse(
+                                response=response,
+                                url=url,
+                                redirects=redirects,
+                                secrets_sent=send_secrets,
+                                number=number,
+                            )
+                            return
+                        redirects = (*redirects, redact_url(url))
+                        url = await _read_redirect(spec, url, response, stopwatch)
         check_redirect_count(redirects, spec.max_redirects, stage=spec.stage)
-        url = target
+        # A redirect often leads to a signed link, which may have expired during the wait.
+        if needs_new_link:
+            await slot.reserve()
+            restarts += 1
+            url, redirects, send_secrets = spec.url, (), True
+            stopwatch.reset()
+
+
+def _build_request(
+    client: httpx.AsyncClient, spec: HttpRequest, url: httpx.URL, *, send_secrets: bool
+) -> httpx.Request:
+    if send_secrets and spec.sent_to is not None:
+        spec.sent_to.add(get_url_host(url))
+    headers = filter_headers(spec.headers, secrets=send_secrets)
+    return client.build_request(spec.method, url, headers=headers, timeout=spec.timeout)
+
+
+async def _read_redirect(
+    spec: HttpRequest, url: httpx.URL, response: httpx.Response, stopwatch: Stopwatch
+) -> httpx.URL:
+    target = get_redirect_target(
+        url, response, stage=spec.stage, insecure_hosts=spec.insecure_hosts, secrets=spec.secrets
+    )
+    check_redirect_host(url, target, spec.allows_redirect, stage=spec.stage)
+    await drain(response, stopwatch)
+    return target
+
+
+async def _wait_for_response(
+    client: httpx.AsyncClient, request: httpx.Request, stopwatch: Stopwatch, start_wait: StartWait | None
+) -> httpx.Response:
+    send = partial(client.send, request, stream=True, auth=None, follow_redirects=False)
+    if start_wait is not None:
+        start_wait.begin(get_url_host(request.url))
+    if start_wait is None or start_wait.deadline is None:
+        async with stopwatch.run():
+            return await send()
+    # Only a host that has received the request can be preparing the package. Connecting keeps the usual limit.
+    request.extensions[SETUP_TIMEOUT] = stopwatch.remaining
+    try:
+        async with asyncio.timeout_at(start_wait.deadline) as timeout:
+            response = await send()
+    except TimeoutError:
+        if timeout.expired():
+            start_wait.record_timeout()
+        raise
+    if not response.is_success:
+        start_wait.stop()
+    return response
 
 
 async def _send(
-    client: httpx.AsyncClient, request: httpx.Request, stage: Stage, stopwatch: Stopwatch
+    client: httpx.AsyncClient, request: httpx.Request, stage: Stage, stopwatch: Stopwatch, start_wait: StartWait | None
 ) -> httpx.Response:
     start = time.monotonic()
     outcome = "failed"
     details = "cancelled or invalid"
     try:
-        async with stopwatch.run():
-            response = await client.send(request, stream=True, auth=None, follow_redirects=False)
+        response = await _wait_for_response(client, request, stopwatch, start_wait)
         outcome, details = str(response.status_code), _describe_body(response)
     except (httpx.TransportError, OSError) as error:
         details = describe_error(error)

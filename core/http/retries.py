@@ -1,4 +1,4 @@
-"""Retry rules and backoff, with the same values as Terraform and OpenTofu."""
+"""Retry rules, with the same backoff as Terraform and OpenTofu."""
 
 from collections.abc import Mapping
 from email.utils import parsedate_to_datetime
@@ -11,6 +11,12 @@ from lockwarden.core.values.errors import SourceError
 MAX_RETRY_DELAY: Final = 30.0
 """In seconds. Also caps `Retry-After`."""
 TOO_MANY_REQUESTS: Final = 429
+BUSY_STATUSES: Final = frozenset({TOO_MANY_REQUESTS, 503})
+"""The responses to too many connections or requests. nginx sends 503 by default."""
+GITHUB_LINK_EXPIRED: Final = 618
+"""GitHub's status for an expired link to a release asset. A retry is redirected to a new link."""
+MAX_FREE_RETRIES: Final = 50
+_FREE_RETRY_DELAY: Final = 1.0
 _NOT_IMPLEMENTED: Final = 501
 """The only 5xx status that Terraform and OpenTofu do not retry."""
 _FORBIDDEN: Final = 403
@@ -31,7 +37,16 @@ class RetryBudget:
     def __init__(self, retries: int) -> None:
         self._remaining = retries
         self.attempts = 1
-        """Includes the current attempt."""
+        """Includes the current attempt, but no free retries."""
+        self._free_retries = MAX_FREE_RETRIES
+
+    def take_free_delay(self, after: float | None) -> float | None:
+        """Like `take_delay`, for a refusal that our own requests caused. Such retries have a separate limit."""
+        if self._free_retries <= 0:
+            return self.take_delay(after)
+        self._free_retries -= 1
+        # `Retry-After: 0` would use up these retries before another request has finished.
+        return min(max(after or 0.0, _FREE_RETRY_DELAY), MAX_RETRY_DELAY)
 
     def take_delay(self, after: float | None) -> float | None:
         """Consume a retry and return its delay in seconds, or None if none remain."""
@@ -56,7 +71,7 @@ class RetryBudget:
 
 
 def is_retryable_status(status: int) -> bool:
-    return status == TOO_MANY_REQUESTS or (500 <= status < 600 and status != _NOT_IMPLEMENTED)
+    return status in {TOO_MANY_REQUESTS, GITHUB_LINK_EXPIRED} or (500 <= status < 600 and status != _NOT_IMPLEMENTED)
 
 
 def is_rate_limited(status: int, headers: Mapping[str, str]) -> bool:

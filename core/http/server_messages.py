@@ -2,9 +2,11 @@
 
 import base64
 import binascii
+import re
 from collections.abc import Collection, Iterator, Mapping
 from http import HTTPStatus
 from typing import Any, Final
+from urllib.parse import parse_qsl
 
 import msgspec
 
@@ -22,6 +24,10 @@ _ERROR_FIELDS: Final = ("code", "title", "detail", "message")
 WITHHELD: Final = "(redacted because it contained the request's credentials)"
 _USER: Final = LazyPattern(r"(?<=://)[^\s/?#@]*@")
 _QUERY: Final = LazyPattern(r"[?#]\S*=\S*")
+_SECRET_NAME: Final = LazyPattern(r"(?i)sig|token|secret|pass|key|cred|auth|policy|session|code|jwt")
+_RANDOM: Final = LazyPattern(r"[A-Za-z0-9+/=_-]{20,}\Z")
+MIN_SECRET_LENGTH: Final = 8
+"""Shorter strings would match by accident."""
 
 
 class _ErrorBody(msgspec.Struct):
@@ -30,10 +36,11 @@ class _ErrorBody(msgspec.Struct):
     message: Any = None
 
 
-def extract_server_message(body: bytes, *, secrets: Collection[str] = (), status: int = 0) -> str:
+def extract_server_message(body: bytes, *, secrets: Collection[str] = (), status: int = 0, url: str = "") -> str:
     """Return the `errors`, `error` or `message` of a JSON body. Empty if missing or only the status phrase.
 
     A message containing any of `secrets` is withheld. Userinfo, queries and path secrets are stripped from URLs.
+    A message that still contains the signature of the requested `url` is also withheld.
     """
     try:
         parsed = read_json(body, _ErrorBody)
@@ -47,6 +54,8 @@ def extract_server_message(body: bytes, *, secrets: Collection[str] = (), status
     if contains_secret(message, secrets):
         return WITHHELD
     message = hide_quoted_tokens(_QUERY.sub("", _USER.sub("", message)))
+    if contains_secret(message, extract_query_secrets(url)):
+        return WITHHELD
     return message if len(message) <= MAX_SERVER_MESSAGE_LENGTH else f"{message[:MAX_SERVER_MESSAGE_LENGTH]}…"
 
 
@@ -99,3 +108,17 @@ def _iter_secrets(authorization: str) -> Iterator[str]:
         except (binascii.Error, UnicodeDecodeError):
             return
         yield password or user  # Some servers take a token as the username.
+
+
+def extract_query_secrets(url: str) -> frozenset[str]:
+    """Return the URL's query, and its values that look secret, such as a link's signature.
+
+    Other values are excluded because they also occur in public text such as file names.
+    """
+    query = url.partition("?")[2].partition("#")[0]
+    values = (value for name, value in parse_qsl(query) if _SECRET_NAME.search(name) or _looks_random(value))
+    return frozenset(secret for secret in (query, *values) if len(secret) >= MIN_SECRET_LENGTH)
+
+
+def _looks_random(value: str) -> bool:
+    return _RANDOM.match(value) is not None and all(re.search(kind, value) for kind in ("[0-9]", "[a-z]", "[A-Z]"))

@@ -10,13 +10,15 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
+from lockwarden.core.http.signed_links import Relist, fetch_fresh_url, may_have_expired
 from lockwarden.core.system.log import LOG
 from lockwarden.core.values import Hash
-from lockwarden.core.values.errors import Stage
+from lockwarden.core.values.errors import SourceError, Stage
 from lockwarden.core.values.urls import redact_url
 
 if TYPE_CHECKING:
@@ -51,12 +53,15 @@ async def fetch_package_evidence(
     keep: bool = True,
     on_bytes: Callable[[int], None] = lambda _: None,
     on_response: Callable[[ResponseSummary], None] = lambda _: None,
+    relist: Relist | None = None,
 ) -> PackageEvidence:
     """Download and hash a package, or with `use_cache` reuse the cached result for its `zh`.
 
     With `keep`, a package that has an expected hash is cached. `on_bytes` receives the running byte count and
     `on_response` each final response. With remote workers, only the final byte count is reported. Raises like
     `download`. The caller must check for a hash mismatch.
+
+    `relist` renews a link that is refused. The package is still reported and recorded under its first URL.
     """
     expected_hashes = work.promised if work.zh is None else work.promised | {work.zh}
 
@@ -78,7 +83,7 @@ async def fetch_package_evidence(
             request = RemotePackageRequest(
                 url=work.url, zh=work.zh, size=work.size, retries=http.settings.package_retries
             )
-            return await _fetch_remotely(http.remote_fetcher, request, store, expected_hashes, on_bytes)
+            return await _fetch_remotely(http.remote_fetcher, request, store, expected_hashes, on_bytes, relist)
         from lockwarden.core.http.downloads import download  # not needed on a cache hit
 
         return await download(
@@ -91,6 +96,7 @@ async def fetch_package_evidence(
             expected=work.zh,
             promised=expected_hashes.__contains__ if keep else _reject_all,
             promised_size=work.size,
+            relist=relist,
         )
 
     package = await http.interceptor.get_package(work.url, Stage.PACKAGE, fetch)
@@ -103,9 +109,19 @@ async def _fetch_remotely(
     store: PackageStore,
     expected_hashes: frozenset[Hash],
     on_bytes: Callable[[int], None],
+    relist: Relist | None,
 ) -> InspectedPackage:
     """Have a worker hash the package, and record its result in the store."""
-    package = await fetcher.fetch_package(request)
+    try:
+        package = await fetcher.fetch_package(request)
+    except SourceError as error:
+        # A worker has no credentials, so it cannot read the listing itself.
+        if relist is None or not may_have_expired(request.url, error.status):
+            raise
+        fresh_url = await fetch_fresh_url(request.url, relist)
+        if fresh_url is None:
+            raise
+        package = await fetcher.fetch_package(replace(request, url=fresh_url))
     on_bytes(package.size)
     await store.add_remote_result(package, promised=package.zh in expected_hashes, persist=fetcher.lasting)
     return package

@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Generic, TypeVar
 
+from lockwarden.core.system.release_timeouts import ReleaseClock, follow_clock, get_current_clock
 from lockwarden.core.values.errors import SourceError
 
 _K = TypeVar("_K")
@@ -19,11 +20,14 @@ class SingleFlight(Generic[_K, _V]):
 
     def __init__(self) -> None:
         self._values: dict[_K, asyncio.Future[_V]] = {}
+        self._clocks: dict[_K, ReleaseClock | None] = {}
+        """The release that computes each pending value."""
 
     async def get(self, key: _K, make: Callable[[], Awaitable[_V]]) -> _V:
         """Return the value for `key`, calling `make` unless it is cached or pending. Errors propagate."""
         while (attempt := self._values.get(key)) is not None:
-            await asyncio.wait([attempt])
+            with follow_clock(self._clocks.get(key)):
+                await asyncio.wait([attempt])
             if not attempt.cancelled():
                 return attempt.result()
         return await self._make(key, make)
@@ -31,6 +35,7 @@ class SingleFlight(Generic[_K, _V]):
     async def _make(self, key: _K, make: Callable[[], Awaitable[_V]]) -> _V:
         attempt: asyncio.Future[_V] = asyncio.get_running_loop().create_future()
         self._values[key] = attempt
+        self._clocks[key] = get_current_clock()
         try:
             value = await make()
         except SourceError as error:
@@ -42,5 +47,7 @@ class SingleFlight(Generic[_K, _V]):
             del self._values[key]
             attempt.cancel()
             raise
+        finally:
+            del self._clocks[key]
         attempt.set_result(value)
         return value

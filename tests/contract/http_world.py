@@ -56,7 +56,8 @@ class World:
         async with AsyncExitStack() as stack:
             budget = RetryBudget(self.client.settings.package_retries)
             begin = self.client.start_download
-            yield await self.client.run_with_retries(url, Stage.PACKAGE, budget, lambda: begin(url, stack))
+            slot = stack.enter_context(self.client.create_download_slot())
+            yield await self.client.run_with_retries(url, Stage.PACKAGE, budget, slot, lambda: begin(url, stack, slot))
 
     async def expect_error(self, url: str, **options: Any) -> SourceError:
         with pytest.raises((NoAnswerError, BadAnswerError)) as caught:

@@ -173,6 +173,14 @@ def explain_transport_error(error: Exception, *, host: str, in_body: bool) -> Tr
     return replace(_classify(error, host, in_body=in_body), host=host)
 
 
+def explain_download_timeout(failure: TransportFailure, error: Exception) -> TransportFailure:
+    """Correct a download's hint. `TF_REGISTRY_CLIENT_TIMEOUT` limits only the time that it takes to connect."""
+    if failure.code != ProblemCode.TIMEOUT or isinstance(error, httpx.ConnectTimeout):
+        return failure
+    hint = "try again. If the download still does not start, check whether a proxy or virus scanner is holding it"
+    return replace(failure, hint=hint)
+
+
 def blame_proxy(failure: TransportFailure, error: Exception, proxy: httpx.URL) -> TransportFailure:
     """Name the proxy if the connection to it failed. The request then never reached its host."""
     if not isinstance(error, httpx.ConnectError) or failure.code not in _CONNECTION_CODES:

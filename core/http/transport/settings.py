@@ -19,17 +19,19 @@ class HttpSettings(Struct, frozen=True, kw_only=True):
     """Covers one request with its redirects and body, but not the wait for a free slot."""
     metadata_retries: int = 1
     package_retries: int = 2
+    package_start: float = 300.0
+    """How long a first attempt may wait for its first MiB, whatever `package_stall` and `package_least` say."""
     package_stall: float = 30.0
     """Maximum wait for a download to start or continue."""
     package_timeout: float = 3600.0
     """Maximum duration of a download. Exceeding it fails without a retry."""
     package_least: int = 60 * 1024
-    """Minimum bytes per `package_window`. A slower download fails without a retry."""
+    """Minimum bytes per `package_window`. A slower download is retried."""
     package_window: float = 60.0
     documents_per_host: int = 8
     """Maximum concurrent requests."""
-    packages_per_host: int = 6
-    """Maximum concurrent downloads."""
+    packages_per_host: int = 8
+    """Maximum concurrent downloads. Below `--jobs`, downloads would wait after redirects and repeat requests."""
     insecure_http_hosts: frozenset[str] = frozenset()
     """Normalised `host` or `host:port` values for which the user allows plain HTTP."""
     allows_redirect: Callable[[str], bool] | None = None

@@ -107,9 +107,11 @@ class MirrorDocuments:
         except BodyError as error:
             raise _make_body_error(document, Stage.INDEX, error) from error
 
-    async def fetch_archives(self, address: ProviderAddress, version: Version) -> ArchiveList:
+    async def fetch_archives(
+        self, address: ProviderAddress, version: Version, *, intercept: bool = True
+    ) -> ArchiveList:
         """Return a version's archives. Raises NoAnswerError or BadAnswerError."""
-        document = await self._get(address, f"{version}.json", Stage.ARCHIVES)
+        document = await self._get(address, f"{version}.json", Stage.ARCHIVES, intercept=intercept)
         if document.status == 404:
             raise BadAnswerError(
                 f"{self.host} lists {address} {version} in index.json, but {version}.json is missing",
@@ -127,7 +129,7 @@ class MirrorDocuments:
         )
         return ArchiveList(document=document, archives=archives)
 
-    async def _get(self, address: ProviderAddress, name: str, stage: Stage) -> HttpDocument:
+    async def _get(self, address: ProviderAddress, name: str, stage: Stage, *, intercept: bool = True) -> HttpDocument:
         return await self._http.get_document(
             build_mirror_document_url(self._base, address, name),
             stage=stage,
@@ -135,7 +137,7 @@ class MirrorDocuments:
             credentials_for=self.host,
             headers=self._http.build_login_headers(self._base),
             max_redirects=MAX_MIRROR_REDIRECTS,
-            retries=0,
+            intercept=intercept,
         )
 
     def _get_json_body(self, document: HttpDocument, stage: Stage) -> bytes:

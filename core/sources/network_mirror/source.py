@@ -130,7 +130,13 @@ class NetworkMirrorSource:
         if self._login is not None and self._inherits_login(archive.url, url):
             http = http.with_logins(lambda _: self._login)
         store = self._store.scope_to_package(f"mirror {self._documents.host}", address, version, platform)
-        evidence = await fetch_package_evidence(http, store, work, on_bytes=on_bytes)
+
+        async def relist() -> str:
+            listing = await self._documents.fetch_archives(address, version, intercept=False)
+            references = {fresh.platform: fresh.url for fresh in listing.archives}
+            return resolve_archive_url(listing.document.url, references.get(platform, archive.url))
+
+        evidence = await fetch_package_evidence(http, store, work, on_bytes=on_bytes, relist=relist)
         return MirrorDownload(location=evidence.location, stored=evidence.package)
 
     def _inherits_login(self, reference: str, url: str) -> bool:

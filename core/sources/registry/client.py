@@ -6,7 +6,7 @@ when discovery or a `host` block puts the registry on another host.
 
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import AsyncExitStack
-from functools import cached_property
+from functools import cached_property, partial
 from http import HTTPStatus
 from types import MappingProxyType
 from typing import Any, Final
@@ -21,8 +21,9 @@ from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.http.access_hints import find_responding_proxy, get_access_denied_hint, get_not_found_hint
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.documents import HttpDocument
-from lockwarden.core.http.retries import Retry
+from lockwarden.core.http.retries import RetryBudget
 from lockwarden.core.http.server_messages import drop_generic_not_found, quote_server_message
+from lockwarden.core.http.signed_links import Relist
 from lockwarden.core.sources.package_task import PackageEvidence, PackageTask, fetch_package_evidence
 from lockwarden.core.sources.protocols.discovery import (
     add_mirror_hint,
@@ -187,11 +188,13 @@ class RegistryClient:
         except BodyError as error:
             raise _make_body_error(f"the list of release dates for {address}", error, Stage.VERSIONS) from error
 
-    async def fetch_metadata(self, address: ProviderAddress, version: Version, platform: Platform) -> PackageResponse:
+    async def fetch_metadata(
+        self, address: ProviderAddress, version: Version, platform: Platform, *, intercept: bool = True
+    ) -> PackageResponse:
         """Fetch a package's metadata. Raises NotThereError if the platform has no package."""
         address = self._resolve_generic_host(address)
         path = (address.namespace, address.type, str(version), "download", platform.os, platform.arch)
-        document = await self._request(address, path, Stage.METADATA)
+        document = await self._request(address, path, Stage.METADATA, intercept=intercept)
         if document.status == _NOT_FOUND:
             raise NotThereError(
                 f"{address} {version} is not available for "
@@ -217,9 +220,19 @@ class RegistryClient:
             metadata=metadata,
         )
 
-    async def fetch_document(self, url: str, *, stage: Stage, limit: int) -> bytes:
+    async def relist(self, address: ProviderAddress, response: PackageResponse, stage: Stage) -> str:
+        """Read a package's metadata again, and return only its link for `stage`."""
+        fresh = await self.fetch_metadata(address, response.version, response.platform, intercept=False)
+        links = {
+            Stage.PACKAGE: fresh.metadata.download_url,
+            Stage.SUMS: fresh.metadata.shasums_url,
+            Stage.SIGNATURE: fresh.metadata.shasums_signature_url,
+        }
+        return fresh.resolve_url(links[stage], stage=stage)
+
+    async def fetch_document(self, url: str, *, stage: Stage, limit: int, relist: Relist) -> bytes:
         """Fetch a checksums or signature file, without credentials."""
-        document = await self._http.get_document(url, stage=stage, limit=limit)
+        document = await self._http.get_document(url, stage=stage, limit=limit, relist=relist)
         if document.status != _OK:
             raise _make_status_error(document, stage)
         return document.body
@@ -238,15 +251,25 @@ class RegistryClient:
         claim = response.metadata.packages.get_claim(response.platform)
         size = claim.size if claim is not None and claim.size > 0 else None
         work = PackageTask(url=url, zh=zh_of_digest(bytes.fromhex(response.digest)), size=size)
-        return await fetch_package_evidence(self._http, store, work, use_cache=promised, on_bytes=on_bytes)
+        relist = partial(self.relist, address, response, Stage.PACKAGE)
+        return await fetch_package_evidence(
+            self._http, store, work, use_cache=promised, on_bytes=on_bytes, relist=relist
+        )
 
     async def probe_package(self, response: PackageResponse) -> Outcome:
         """Read only the first bytes of a package. Return NOT_THERE if it is gone or not a zip. Raises SourceError."""
         url = response.resolve_url(response.metadata.download_url, stage=Stage.PACKAGE)
         async with AsyncExitStack() as stack:
-            stream = await self._http.start_download(url, stack, headers={"Range": f"bytes=0-{len(_ZIP_START) - 1}"})
-            if isinstance(stream, Retry):
-                return Outcome.NO_ANSWER
+            slot = stack.enter_context(self._http.create_download_slot())
+            headers = {"Range": f"bytes=0-{len(_ZIP_START) - 1}"}
+            # A probe is repeated only if our other requests have crowded it out.
+            stream = await self._http.run_with_retries(
+                url,
+                Stage.PACKAGE,
+                RetryBudget(0),
+                slot,
+                lambda: self._http.start_download(url, stack, slot, headers=headers),
+            )
             if stream.status in GONE_STATUSES:
                 return Outcome.NOT_THERE
             if stream.status not in {HTTPStatus.OK, HTTPStatus.PARTIAL_CONTENT}:
@@ -280,7 +303,9 @@ class RegistryClient:
         path = (address.namespace, address.type, "versions")
         return await self._listings.get_versions(address, lambda: self._request(address, path, Stage.VERSIONS))
 
-    async def _request(self, address: ProviderAddress, path: tuple[str, ...], stage: Stage) -> HttpDocument:
+    async def _request(
+        self, address: ProviderAddress, path: tuple[str, ...], stage: Stage, *, intercept: bool = True
+    ) -> HttpDocument:
         base = await self._get_base(address)
         return await self._http.get_document(
             base.url_prefix + "/".join(quote(part, safe=_UNESCAPED) for part in path),
@@ -289,6 +314,7 @@ class RegistryClient:
             credentials_for=address.hostname.ascii,
             extra_credential_hosts=base.hosts,
             headers=self._headers,
+            intercept=intercept,
         )
 
     async def _get_base(self, address: ProviderAddress) -> _Base:

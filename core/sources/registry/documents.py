@@ -6,6 +6,7 @@ URLs differ, as presigned URLs do.
 
 import asyncio
 import hashlib
+from functools import partial
 from typing import Final
 
 from lockwarden.core.evidence.observations import Document
@@ -54,13 +55,15 @@ class ChecksumsReader:
         except SourceError as error:
             return error
         key = (sums, signature, response.metadata.keys)
-        return await self._lists.get(key, lambda: self._read(*key))
+        return await self._lists.get(key, lambda: self._read(response, *key))
 
-    async def _read(self, sums_url: str, signature_url: str, keys: tuple[str, ...]) -> SignedSums | SourceError:
+    async def _read(
+        self, response: PackageResponse, sums_url: str, signature_url: str, keys: tuple[str, ...]
+    ) -> SignedSums | SourceError:
         # Let gpg load the keys while the files download.
         sums, signature, _ = await asyncio.gather(
-            self._fetch_body(sums_url, Stage.SUMS, MAX_BYTES),
-            self._fetch_body(signature_url, Stage.SIGNATURE, MAX_SIGNATURE_SIZE),
+            self._fetch_body(response, sums_url, Stage.SUMS, MAX_BYTES),
+            self._fetch_body(response, signature_url, Stage.SIGNATURE, MAX_SIGNATURE_SIZE),
             self._verifier.prepare(offered=keys),
         )
         if isinstance(sums, SourceError):
@@ -84,10 +87,12 @@ class ChecksumsReader:
             settings=self._settings,
         )
 
-    async def _fetch_body(self, url: str, stage: Stage, limit: int) -> bytes | SourceError:
+    async def _fetch_body(self, response: PackageResponse, url: str, stage: Stage, limit: int) -> bytes | SourceError:
+        relist = partial(self._client.relist, self._address, response, stage)
+
         async def fetch() -> bytes | SourceError:
             try:
-                return await self._client.fetch_document(url, stage=stage, limit=limit)
+                return await self._client.fetch_document(url, stage=stage, limit=limit, relist=relist)
             except SourceError as error:
                 return error
 

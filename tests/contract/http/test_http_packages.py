@@ -214,7 +214,7 @@ def test_stalled_download_times_out(reply: Reply, run: Run, tmp_path: Path) -> N
         error = await expect_fetch_error(world, tmp_path, world.server.on("/a.zip", reply))
         assert (type(error), error.code, world.waits) == (NoAnswerError, "timeout", [1.0])
 
-    run(scenario, package_stall=0.4, package_retries=1)
+    run(scenario, package_start=0.4, package_stall=0.4, package_retries=1)
 
 
 def test_total_timeout_is_not_retried(run: Run, tmp_path: Path) -> None:
@@ -233,13 +233,13 @@ def test_total_timeout_is_not_retried(run: Run, tmp_path: Path) -> None:
         Reply(headers={"Content-Encoding": "gzip"}, body=gzip.compress(PACKAGE)[:4], length=10**6, end=End.STALL),
     ],
 )
-def test_download_below_minimum_rate_is_not_retried(reply: Reply, run: Run, tmp_path: Path) -> None:
+def test_download_below_minimum_rate_fails_after_its_retries(reply: Reply, run: Run, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
         error = await expect_fetch_error(world, tmp_path, world.server.on("/a.zip", reply))
-        assert (type(error), error.code, world.waits) == (NoAnswerError, "too-slow", [])
+        assert (type(error), error.code, world.waits) == (NoAnswerError, "too-slow", [1.0, 2.0])
         assert "100000 bytes in 0.3 seconds" in error.message
 
-    run(scenario, package_window=0.3, package_least=100_000)
+    run(scenario, package_start=0.3, package_window=0.3, package_least=100_000)
 
 
 def test_package_with_unexpected_hash_is_not_cached(run: Run, tmp_path: Path) -> None:
@@ -275,7 +275,7 @@ def test_trickling_headers_time_out(run: Run, tmp_path: Path) -> None:
         error = await expect_fetch_error(world, tmp_path, world.server.on("/a.zip", Reply(raw=b"HTTP", end=End.DRIP)))
         assert (type(error), error.code) == (NoAnswerError, "timeout")
 
-    run(scenario, package_stall=0.5, package_retries=0)
+    run(scenario, package_start=0.5, package_retries=0)
 
 
 def test_cancellation_cleans_up_and_frees_slot(run: Run, tmp_path: Path) -> None:

@@ -55,7 +55,7 @@ def test_interrupted_download_resumes(end: End, run: Run, tmp_path: Path) -> Non
         assert second[1] == TAG
         assert second[0] == f"bytes={HALF}-"
 
-    run(scenario, package_stall=2.0)
+    run(scenario, package_start=2.0, package_stall=2.0)
 
 
 def test_download_resumes_repeatedly(run: Run, tmp_path: Path) -> None:

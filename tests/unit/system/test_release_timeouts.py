@@ -3,41 +3,26 @@
 from __future__ import annotations
 
 import asyncio
-import selectors
 from collections.abc import Sequence
+from itertools import count
 
 import pytest
+from fakes.simulated_loop import SimulatedLoop
 
-from lockwarden.core.system.release_timeouts import ReleaseTimeouts, queue_for, track_download
+from lockwarden.core.http.host_load import HostLoad
+from lockwarden.core.system.release_timeouts import ReleaseTimeouts, track_download
 
 TIMEOUT = 60
-
-
-class SkippingSelector(selectors.SelectSelector):
-    now = 0.0
-
-    def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        assert timeout is not None, "deadlock: no timer is pending"
-        self.now += timeout
-        return []
-
-
-class SimulatedLoop(asyncio.SelectorEventLoop):
-    def __init__(self) -> None:
-        self.clock = SkippingSelector()
-        super().__init__(self.clock)
-
-    def time(self) -> float:
-        return self.clock.now
 
 
 def simulate(releases: Sequence[Sequence[int]], jobs: int, per_host: int, package_seconds: int = 0) -> list[bool]:
     """Return which releases finish. Each package is given as the seconds it needs with the link to itself."""
     timeouts, link = ReleaseTimeouts(), asyncio.Lock()
-    job_slots, host_slots = asyncio.Semaphore(jobs), asyncio.Semaphore(per_host)
+    job_slots = asyncio.Semaphore(jobs)
+    host = HostLoad(documents=0, downloads=per_host, tick=count().__next__)
 
     async def download(seconds: int) -> None:
-        async with track_download(job_slots), queue_for(host_slots):
+        async with track_download(job_slots), host.connect():
             for _ in range(seconds):
                 async with link:
                     await asyncio.sleep(1)
