@@ -359,11 +359,20 @@ DIFFERENCES: Final[tuple[Difference, ...]] = (
     ),
     Difference(
         area=Area.FAULTS,
-        cases=("archives",),
+        cases=("index", "archives"),
+        clients=_TOFU,
+        names=("s429", "s500", "s502", "s503", "s429once", "s503once", "truncated"),
+        aspect=Aspect.REQUESTS,
+        expected="2",
+        reason="a mirror's listings are retried, as in Terraform",
+    ),
+    Difference(
+        area=Area.FAULTS,
+        cases=("index",),
         clients=_TOFU,
         names=("reset",),
         aspect=Aspect.REQUESTS,
-        expected="1",
-        reason="the client's library asks once more by itself where a connection that was kept open breaks",
+        expected="2",
+        reason="a mirror's listings are retried, as in Terraform",
     ),
 )

@@ -69,6 +69,11 @@ class Fault:
         return self.stage in MIRROR_STAGES
 
     @property
+    def is_survived(self) -> bool:
+        """Whether Lockwarden must succeed. Unlike OpenTofu, it also retries a mirror's listings."""
+        return self.succeeded or self.fault in {"s429once", "s503once"}
+
+    @property
     def run(self) -> Run:
         """The fault as a `Run`, for lookups in the table of differences."""
         result = Result(

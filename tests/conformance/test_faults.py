@@ -29,6 +29,7 @@ from servers.faults import STAGES
 from servers.journal import Request
 
 from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.http.retries import MAX_FREE_RETRIES
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -150,12 +151,17 @@ def test_outcome_and_requests_match_client(fault_results: dict[Fault, FaultResul
     review, requests = fault_results[fault].review, fault_results[fault].requests
     actual: dict[Aspect, str] = {}
     provider = review.providers[0]
-    if installable(provider) != fault.succeeded:
+    if installable(provider) != fault.is_survived:
         actual[Aspect.REFUSAL] = "installed" if installable(provider) else "refused"
     written = get_locked_hashes(accept_suggestions(review), fault.address)
-    if written != (recorded_without_fault(fault) if fault.succeeded else ()):
+    if written != (recorded_without_fault(fault) if fault.is_survived else ()):
         actual[Aspect.HASHES] = ", ".join(written) or "nothing"
-    if (count := count_stage_requests(fault, requests)) != fault.requests:
+    count = count_stage_requests(fault, requests)
+    # These two files are requested together. A refusal of one costs no retry while the host serves the other.
+    has_free_retries = fault.stage in {"sums", "signature"} and fault.fault in {"s429", "s503"}
+    if has_free_retries:
+        assert fault.requests <= count <= fault.requests + MAX_FREE_RETRIES
+    elif count != fault.requests:
         actual[Aspect.REQUESTS] = str(count)
     if (recipients := find_token_recipients(fault, requests)) != fault.token_sent_to:
         actual[Aspect.TOKENS] = ", ".join(sorted(recipients))
@@ -171,7 +177,7 @@ def test_token_is_sent_only_to_own_host_for_metadata(fault_results: dict[Fault, 
             assert not re.search(r"\.zip$|SHA256SUMS(\.sig)?$", request.path)
 
 
-@table("fault", [fault for fault in FAULTS if not fault.succeeded or fault.fault == "redirecthttp"], ids=str)
+@table("fault", [fault for fault in FAULTS if not fault.is_survived or fault.fault == "redirecthttp"], ids=str)
 def test_failure_is_attributed_to_its_stage(fault_results: dict[Fault, FaultResult], fault: Fault) -> None:
     provider = fault_results[fault].review.providers[0]
     assert provider.audit is not None
@@ -195,7 +201,7 @@ def test_failure_is_attributed_to_its_stage(fault_results: dict[Fault, FaultResu
         assert fault.stage in {"sums", "signature"} or fault.fault == "s404"
 
 
-@table("fault", [fault for fault in FAULTS if not fault.succeeded], ids=str)
+@table("fault", [fault for fault in FAULTS if not fault.is_survived], ids=str)
 def test_not_found_is_distinct_from_no_response(fault_results: dict[Fault, FaultResult], fault: Fault) -> None:
     provider = fault_results[fault].review.providers[0]
     assert provider.audit is not None
@@ -222,7 +228,7 @@ def test_correct_hashes_are_confirmed_only_with_evidence(fault_results: dict[Fau
     review = reevaluate(fault_results[fault].review, {fault.address: locked})
     confirmed = {row.hash.text for row in review.providers[0].rows if row.verdict is Verdict.CONFIRMED}
     altered = fault.stage == "mirrorpackage" and fault.fault in ALTERED
-    if fault.succeeded and fault.fault != "redirecthttp":
+    if fault.is_survived and fault.fault != "redirecthttp":
         assert confirmed == set(locked)
         assert review.exit_code is (ExitCode.FINDINGS if altered else ExitCode.OK)
         return

@@ -37,7 +37,7 @@ class _Handler(socketserver.BaseRequestHandler):
             return
         with socket.create_connection(self.server.destination) as upstream:
             self.request.sendall(b"HTTP/1.1 200 Connection established\r\n\r\n")
-            _pump(self.request, upstream)
+            relay(self.request, upstream)
 
     def _read_head(self) -> str:
         head = b""
@@ -54,7 +54,7 @@ def matches_host(host: str, patterns: tuple[str, ...]) -> bool:
     return any(fnmatch.fnmatchcase(host.lower(), pattern) for pattern in patterns)
 
 
-def _pump(client: socket.socket, upstream: socket.socket) -> None:
+def relay(client: socket.socket, upstream: socket.socket) -> None:
     """Relay bytes in both directions until either side closes."""
     peers = {client: upstream, upstream: client}
     while True:

@@ -46,7 +46,8 @@ NETWORK: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.TIMEOUT: ProblemDescription(
         "request timed out",
         "The host did not respond in time.",
-        "Run the command again. For a slow registry, increase `TF_REGISTRY_CLIENT_TIMEOUT` (in seconds).",
+        "Run the command again. For a slow registry, increase `TF_REGISTRY_CLIENT_TIMEOUT` (in seconds). "
+        "If a package download does not start, check whether a proxy or virus scanner is holding it.",
     ),
     ProblemCode.TOO_SLOW: ProblemDescription(
         "download too slow",

@@ -236,7 +236,8 @@ def test_total_timeout_is_not_retried(run: Run, tmp_path: Path) -> None:
 def test_download_below_minimum_rate_fails_after_its_retries(reply: Reply, run: Run, tmp_path: Path) -> None:
     async def scenario(world: World) -> None:
         error = await expect_fetch_error(world, tmp_path, world.server.on("/a.zip", reply))
-        assert (type(error), error.code, world.waits) == (NoAnswerError, "too-slow", [1.0, 2.0])
+        assert isinstance(error, NoAnswerError)
+        assert (error.code, world.waits) == ("too-slow", [1.0, 2.0])
         assert "100000 bytes in 0.3 seconds" in error.message
 
     run(scenario, package_start=0.3, package_window=0.3, package_least=100_000)

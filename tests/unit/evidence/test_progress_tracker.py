@@ -195,3 +195,9 @@ def test_search_for_a_hash_that_matches_no_package_has_no_time_estimate() -> Non
     download(tracker, 2, "darwin_arm64", 1000, received=500)
     snapshot = tracker.take_snapshot(3)
     assert (snapshot.packages_total, snapshot.left) == (2, None)
+
+
+def test_progress_names_a_host_that_only_trickles() -> None:
+    trickle = [(0, sent(stage=Stage.PACKAGE)), *((second, arrived(second)) for second in range(1, 71))]
+    assert "mirror.example.test" in render_at(70, *trickle)[1]
+    assert "mirror.example.test" not in "".join(render_at(70, *trickle, (70, arrived(50_000))))
