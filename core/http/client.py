@@ -439,11 +439,9 @@ class HttpClient:
         self, cause: Exception, url: httpx.URL, stage: Stage, *, is_download: bool = False
     ) -> Retry:
         """Return a Retry for a transient transport error, and raise any other."""
-        from lockwarden.core.http.transport.errors import blame_proxy, explain_download_timeout, explain_transport_error
+        from lockwarden.core.http.transport.errors import blame_proxy, explain_transport_error
 
-        failure = explain_transport_error(cause, host=get_url_host(url), in_body=False)
-        if is_download:
-            failure = explain_download_timeout(failure, cause)
+        failure = explain_transport_error(cause, host=get_url_host(url), in_body=False, is_download=is_download)
         if not bypasses_proxy(self.settings.proxies, url) and (
             proxy := select_proxy(self.settings.proxies, url.scheme)
         ):

@@ -146,6 +146,7 @@ _MAX_CAUSE_DEPTH: Final = 20
 """Guards against cyclic exception chains."""
 _STALLED_HINT: Final = "check your network connection, or try again when the server is less busy"
 _TIMEOUT_HINT: Final = "try again, or increase `TF_REGISTRY_CLIENT_TIMEOUT` (in seconds)"
+_HELD_HINT: Final = "try again. If the download still does not start, check whether a proxy or virus scanner holds it"
 _RESET_HINT: Final = f"try again. If the server requires a client certificate, set `{CLIENT_CERT_VARIABLE}`"
 
 
@@ -168,17 +169,14 @@ class TransportFailure(Struct, frozen=True, kw_only=True):
         return error
 
 
-def explain_transport_error(error: Exception, *, host: str, in_body: bool) -> TransportFailure:
+def explain_transport_error(
+    error: Exception, *, host: str, in_body: bool, is_download: bool = False
+) -> TransportFailure:
     """Classify a transport exception. `in_body` is whether the response had already started."""
+    # For a download, `TF_REGISTRY_CLIENT_TIMEOUT` limits only connecting, which raises httpx's own exception.
+    if is_download and isinstance(error, TimeoutError):
+        return TransportFailure(code=ProblemCode.TIMEOUT, message=f"{host} timed out", hint=_HELD_HINT, host=host)
     return replace(_classify(error, host, in_body=in_body), host=host)
-
-
-def explain_download_timeout(failure: TransportFailure, error: Exception) -> TransportFailure:
-    """Correct a download's hint. `TF_REGISTRY_CLIENT_TIMEOUT` limits only the time that it takes to connect."""
-    if failure.code != ProblemCode.TIMEOUT or isinstance(error, httpx.ConnectTimeout):
-        return failure
-    hint = "try again. If the download still does not start, check whether a proxy or virus scanner is holding it"
-    return replace(failure, hint=hint)
 
 
 def blame_proxy(failure: TransportFailure, error: Exception, proxy: httpx.URL) -> TransportFailure:

@@ -295,6 +295,8 @@ STRICTER = {
 """Faults that Terraform and OpenTofu tolerate but Lockwarden rejects, with the reason."""
 
 
+SINGLE_REFUSALS = {"s429once", "s503once"}
+RETRIED = {"s429", "s500", "s502", "s503", "truncated", "reset", *SINGLE_REFUSALS}
 DEFAULT_FAULTS = {"truncated", "reset", "redirecthttp", "redirectother", "s404", "s401"}
 """Faults tested in the default run. `conformance/test_faults.py` covers all of them."""
 
@@ -311,7 +313,8 @@ def test_fault_handling_matches_opentofu(mirrors: Mirrors, stage: str, fault: st
     expected = FAULTS[stage][fault]
     mirrors.server.serve(with_fault(GoldenWorld().respond, stage=stage, fault=fault))
     result = mirrors.query(credentials=lambda host: "secret")
-    assert installable(result) is (expected["exit"] == 0 and fault not in STRICTER)
+    is_survived = expected["exit"] == 0 or fault in SINGLE_REFUSALS
+    assert installable(result) is (is_survived and fault not in STRICTER)
     if stage == "mirrorpackage":
         assert result.outcome is Outcome.ANSWERED
     else:
@@ -331,8 +334,8 @@ def test_fault_handling_matches_opentofu(mirrors: Mirrors, stage: str, fault: st
 
 def _count_expected_requests(stage: str, fault: str, opentofu_count: int) -> int:
     """Return OpenTofu's request count, adjusted for differences in transport-level retries."""
-    if (stage, fault) == ("archives", "reset"):
-        return 1  # Go retries when a reused connection is reset
+    if stage in {"index", "archives"} and fault in RETRIED:
+        return 2  # Lockwarden retries a listing, like Terraform
     if (stage, fault) == ("mirrorpackage", "truncated"):
         return 3  # Lockwarden restarts an interrupted download
     return opentofu_count
