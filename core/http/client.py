@@ -161,6 +161,7 @@ class HttpClient:
         max_redirects: int = MAX_REDIRECTS,
         content_types: frozenset[str] | None = None,
         retries: int | None = None,
+        is_final: Callable[[SourceError], bool] = lambda _: False,
         headers: Mapping[str, str] | None = None,
         method: str = "GET",
         plain_secrets: bool = False,
@@ -173,6 +174,7 @@ class HttpClient:
         host or the user may choose. Otherwise an Authorization header goes only to the URL's host over HTTPS, or over
         loopback HTTP with `plain_secrets`. A 200 response must have one of `content_types`. Turn `intercept` off for
         requests that are secret or part of another request. `relist` renews a listed link that is refused.
+        `is_final` selects transient errors that are not worth a retry.
 
         Raises NoAnswerError if there is no response or a 429 or 5xx persists, and BadAnswerError for an invalid
         response.
@@ -189,6 +191,7 @@ class HttpClient:
                 max_redirects=max_redirects,
                 content_types=content_types,
                 retries=retries,
+                is_final=is_final,
                 headers=headers or {},
                 method=method,
                 plain_secrets=plain_secrets,
@@ -224,6 +227,7 @@ class HttpClient:
         max_redirects: int,
         content_types: frozenset[str] | None,
         retries: int | None,
+        is_final: Callable[[SourceError], bool],
         headers: Mapping[str, str],
         method: str,
         plain_secrets: bool,
@@ -257,7 +261,9 @@ class HttpClient:
             except SendError as error:
                 return await self._retry_or_raise(error.cause, error.url, stage)
 
-        return await self.run_with_retries(url, stage, RetryBudget(self._resolve_retries(retries)), slot, attempt)
+        return await self.run_with_retries(
+            url, stage, RetryBudget(self._resolve_retries(retries)), slot, attempt, is_final=is_final
+        )
 
     def create_download_slot(self) -> RequestSlot:
         """Return the slot for all attempts of one download. Use it in a `with` block."""
@@ -322,10 +328,14 @@ class HttpClient:
         budget: RetryBudget,
         slot: RequestSlot,
         attempt: Callable[[], Awaitable[_T | Retry]],
+        *,
+        is_final: Callable[[SourceError], bool] = lambda _: False,
     ) -> _T:
         """Repeat `attempt` while it returns Retry. Raise its last error once the budget is exhausted."""
         while isinstance(outcome := await attempt(), Retry):
             _log_attempt(url, budget.attempts, outcome.error)
+            if is_final(outcome.error):
+                raise budget.make_final_error(outcome.error)
             is_own_load = await slot.prepare_retry(outcome.error.status)
             take_delay = budget.take_delay
             if is_own_load:

@@ -20,7 +20,7 @@ from lockwarden.core.http.busy_servers import get_status_phrase
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.package_streams import PackageStream, ResponseSummary, is_interruption
 from lockwarden.core.http.request_slots import RequestSlot
-from lockwarden.core.http.retries import Retry, RetryBudget
+from lockwarden.core.http.retries import GITHUB_LINK_EXPIRED, TOO_MANY_REQUESTS, Retry, RetryBudget
 from lockwarden.core.http.server_messages import extract_secrets, extract_server_message, quote_server_message
 from lockwarden.core.http.signed_links import ListedLink, Relist
 from lockwarden.core.values import Hash, ProblemCode
@@ -165,22 +165,29 @@ class _Transfer:
 
     async def run(self, incoming: IncomingPackage[StoredPackage]) -> None:
         budget = RetryBudget(self.client.settings.package_retries)
+        last_patient_attempt = 1
+
+        async def attempt() -> Retry | None:
+            nonlocal last_patient_attempt
+            waits_for_start = budget.attempts <= last_patient_attempt
+            retry = await self._attempt(incoming, slot, waits_for_start=waits_for_start)
+            # The host has not begun to prepare the package, so the long wait is still to come.
+            if waits_for_start and retry is not None and retry.error.status in {TOO_MANY_REQUESTS, GITHUB_LINK_EXPIRED}:
+                last_patient_attempt = budget.attempts + 1
+            else:
+                last_patient_attempt = min(last_patient_attempt, budget.attempts)
+            return retry
+
         with self.client.create_download_slot() as slot:
-            await self.client.run_with_retries(
-                self.link.url,
-                self.stage,
-                budget,
-                slot,
-                lambda: self._attempt(incoming, slot, is_first=budget.attempts == 1),
-            )
+            await self.client.run_with_retries(self.link.url, self.stage, budget, slot, attempt)
 
     async def _attempt(
-        self, incoming: IncomingPackage[StoredPackage], slot: RequestSlot, *, is_first: bool
+        self, incoming: IncomingPackage[StoredPackage], slot: RequestSlot, *, waits_for_start: bool
     ) -> Retry | None:
         """Request the package. Renewing an expired link costs no retry."""
         while True:
             try:
-                retry = await self._request(incoming, slot, is_first=is_first)
+                retry = await self._request(incoming, slot, waits_for_start=waits_for_start)
             except SourceError as error:
                 if await self.link.renew(error.status, slot):
                     continue
@@ -191,7 +198,7 @@ class _Transfer:
                 return retry
 
     async def _request(
-        self, incoming: IncomingPackage[StoredPackage], slot: RequestSlot, *, is_first: bool
+        self, incoming: IncomingPackage[StoredPackage], slot: RequestSlot, *, waits_for_start: bool
     ) -> Retry | None:
         point = self._point
         headers = self.headers if point is None else {**self.headers, **point.build_headers(incoming.size)}
@@ -201,7 +208,7 @@ class _Transfer:
                 self.link.url,
                 stack,
                 slot,
-                waits_for_start=is_first,
+                waits_for_start=waits_for_start,
                 stage=self.stage,
                 headers=headers,
                 plain_secrets=self.plain_secrets,

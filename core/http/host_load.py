@@ -52,6 +52,7 @@ class SlotQueue:
 class OpenRequest:
     """A request that occupies a connection."""
 
+    started_at: int
     is_served: bool = False
 
 
@@ -75,6 +76,11 @@ class HostLoad:
         self._served_at = 0
         self._failing_at = 0
         self._successes = 0
+        self._newest_success = 0
+        self._newest_download = 0
+        self._has_shown_limit = False
+        self.has_broken_urls = False
+        """Whether the host's 503 responses seem to depend on the URL, and not on our load."""
 
     @property
     def is_throttled(self) -> bool:
@@ -84,7 +90,7 @@ class HostLoad:
     async def connect(self) -> AsyncIterator[OpenRequest]:
         """Hold one of the host's connections."""
         await self._connections.acquire()
-        request = OpenRequest()
+        request = OpenRequest(started_at=self._tick())
         self._open.add(request)
         try:
             with track_sending():
@@ -96,13 +102,34 @@ class HostLoad:
             self._changed.set()
             self._connections.release()
 
-    def record_served(self, request: OpenRequest, *, is_success: bool) -> None:
+    def record_served(self, request: OpenRequest) -> None:
         request.is_served = True
         self._changed.set()
-        if is_success and self.is_throttled:
+
+    def record_success(self, request: OpenRequest, *, is_download: bool, was_refused: bool) -> None:
+        self._newest_success = max(self._newest_success, request.started_at)
+        if is_download:
+            self._newest_download = max(self._newest_download, request.started_at)
+        # Behind a limit, refused requests succeed later. A broken URL never does.
+        if was_refused:
+            self._has_shown_limit = True
+            self.has_broken_urls = False
+        if self.is_throttled:
             self._successes += 1
             if self._successes >= _SUCCESSES_PER_INCREASE:
                 self._set_limit(self._limit + 1)
+
+    def has_accepted_newer_request(self, since: int, *, is_download: bool) -> bool:
+        # A host may limit only its downloads, so a document does not show that it has room for one.
+        if is_download:
+            return self._newest_download > since
+        return self._newest_success > since
+
+    def suspect_broken_url(self) -> None:
+        """Stop slowing down for a URL that always fails, as when one upstream of a caching mirror is down."""
+        if not self._has_shown_limit:
+            self.has_broken_urls = True
+            self._set_limit(self._max_limit)
 
     async def yield_to_other_requests(self, since: int) -> bool:
         """After a 429 or 503, return whether the host has served us since a tick. If so, lower its limit."""

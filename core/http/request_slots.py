@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from http import HTTPStatus
 from itertools import count
 from typing import TYPE_CHECKING, Final, Self
 
@@ -20,6 +21,8 @@ if TYPE_CHECKING:
 
 _HARMLESS_WAIT: Final = 0.25
 """Seconds within which no signed link expires."""
+_MAX_OVERTAKES: Final = 2
+"""A URL may be broken if it gets 503 again this often, each time after a newer request has succeeded."""
 
 
 class HostLoads:
@@ -57,7 +60,9 @@ class RequestSlot:
         """The number of redirects that led to the slot's host."""
         self._latest: tuple[HostLoad, OpenRequest] | None = None
         self._since = hosts.tick()
-        self._was_refused = False
+        self._refused_by: HostLoad | None = None
+        """The host that responded to the previous attempt with 429 or 503."""
+        self._overtakes = 0
 
     def __enter__(self) -> Self:
         return self
@@ -124,23 +129,39 @@ class RequestSlot:
         redirects_to_itself = target is not None and target.url.netloc == url.netloc
         if not has_failed and not redirects_to_itself:
             host, request = self._latest
-            host.record_served(request, is_success=not response.is_error)
+            host.record_served(request)
+            if not response.is_error:
+                host.record_success(request, is_download=self._is_download, was_refused=host is self._refused_by)
 
     async def prepare_retry(self, status: int | None) -> bool:
         """End a failed attempt. Return whether the host refused it while serving our other requests."""
-        is_refused = status in BUSY_STATUSES
         is_own_load = False
-        if is_refused and self._latest is not None:
-            host, _ = self._latest
-            is_own_load = await host.yield_to_other_requests(self._since)
-            # The host has served nothing during a whole retry delay.
-            if self._was_refused and not is_own_load:
-                host.record_outage()
-        self._was_refused = is_refused
+        refused_by = None
+        if status in BUSY_STATUSES and self._latest is not None:
+            refused_by, _ = self._latest
+            is_own_load = await self._judge_refusal(refused_by, status)
+        self._refused_by = refused_by
         self._since = self._hosts.tick()
         self.waits += 1
         # If a refused document gave up its slot, the whole queue would run into the same rate limit.
         keeps_slot = is_own_load and not self._is_download
         if not keeps_slot:
             self.release()
+        return is_own_load
+
+    async def _judge_refusal(self, host: HostLoad, status: int | None) -> bool:
+        """Adjust the host's limit, and return whether our own load explains the refusal."""
+        is_repeated = host is self._refused_by
+        # Unlike 429, a 503 does not say that there is a limit.
+        if status == HTTPStatus.SERVICE_UNAVAILABLE:
+            if is_repeated and host.has_accepted_newer_request(self._since, is_download=self._is_download):
+                self._overtakes += 1
+            if self._overtakes >= _MAX_OVERTAKES:
+                host.suspect_broken_url()
+            if host.has_broken_urls:
+                return False
+        is_own_load = await host.yield_to_other_requests(self._since)
+        # The host has served nothing during a whole retry delay.
+        if is_repeated and not is_own_load:
+            host.record_outage()
         return is_own_load

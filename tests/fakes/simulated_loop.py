@@ -2,6 +2,8 @@
 
 import asyncio
 import selectors
+from collections.abc import Callable
+from typing import Any
 
 
 class SkippingSelector(selectors.SelectSelector):
@@ -20,3 +22,11 @@ class SimulatedLoop(asyncio.SelectorEventLoop):
 
     def time(self) -> float:
         return self.clock.now
+
+    def run_in_executor(self, executor: object, func: Callable[..., Any], *args: Any) -> asyncio.Future[Any]:
+        """Run `func` in the loop, because the clock would not wait for a thread."""
+
+        async def call() -> Any:
+            return func(*args)
+
+        return self.create_task(call())

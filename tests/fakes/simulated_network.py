@@ -39,7 +39,7 @@ def send_slowly(*parts: tuple[float, int], status: int = 200, headers: dict[str,
 
 
 class _CountingStore:
-    """Counts a package's bytes. The real store writes in threads, for which the simulated clock would not wait."""
+    """Counts a package's bytes. It skips the writing and hashing that these tests do not need."""
 
     size = 0
     zh = "zh"
@@ -66,6 +66,7 @@ class SimulatedNetwork:
         self._serve = serve
         self._jobs = asyncio.Semaphore(8)
         self.client = HttpClient(HttpSettings(), now=now, transport=httpx.MockTransport(self._respond))
+        asyncio.run(self.client.__aenter__())
 
     async def _respond(self, request: httpx.Request) -> httpx.Response:
         self.requests.append(request)
@@ -97,7 +98,6 @@ class SimulatedNetwork:
             await self.client.__aexit__()
             return results
 
-        asyncio.run(self.client.__aenter__())  # uses a thread
         with asyncio.Runner(loop_factory=SimulatedLoop) as runner:
             return runner.run(run_all())
 

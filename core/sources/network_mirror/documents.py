@@ -59,6 +59,8 @@ class MirrorDocuments:
         self._probes = probes
         self._indexes: SingleFlight[ProviderAddress, MirrorIndex] = SingleFlight()
         self._is_mirror = False
+        self._has_responded = False
+        self._has_failed = False
 
     async def fetch_index(self, address: ProviderAddress) -> MirrorIndex:
         """Return a provider's versions, querying the mirror at most once.
@@ -130,15 +132,28 @@ class MirrorDocuments:
         return ArchiveList(document=document, archives=archives)
 
     async def _get(self, address: ProviderAddress, name: str, stage: Stage, *, intercept: bool = True) -> HttpDocument:
-        return await self._http.get_document(
-            build_mirror_document_url(self._base, address, name),
-            stage=stage,
-            limit=MAX_DOCUMENT_SIZE,
-            credentials_for=self.host,
-            headers=self._http.build_login_headers(self._base),
-            max_redirects=MAX_MIRROR_REDIRECTS,
-            intercept=intercept,
-        )
+        try:
+            document = await self._http.get_document(
+                build_mirror_document_url(self._base, address, name),
+                stage=stage,
+                limit=MAX_DOCUMENT_SIZE,
+                credentials_for=self.host,
+                headers=self._http.build_login_headers(self._base),
+                max_redirects=MAX_MIRROR_REDIRECTS,
+                is_final=self._seems_down,
+                intercept=intercept,
+            )
+        except NoAnswerError:
+            self._has_failed = True
+            raise
+        self._has_responded = True
+        return document
+
+    def _seems_down(self, error: SourceError) -> bool:
+        """A mirror that has served nothing must not cost a retry delay, or a second timeout, for every provider."""
+        if self._has_responded:
+            return False
+        return self._has_failed or error.code == ProblemCode.TIMEOUT
 
     def _get_json_body(self, document: HttpDocument, stage: Stage) -> bytes:
         """Return the body, or raise if Terraform would reject the status or content type."""

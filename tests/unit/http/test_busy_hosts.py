@@ -9,8 +9,11 @@ import httpx
 import pytest
 from fakes.simulated_network import ConnectionLimit, SimulatedNetwork, now, send_slowly
 
+from lockwarden.core.sources.network_mirror.documents import MirrorDocuments
+from lockwarden.core.sources.protocols.probing import ProtocolProber
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.release_timeouts import ReleaseTimeouts, track_download
+from lockwarden.core.values import ProviderAddress
 
 PACKAGES = [f"https://a.test/{number}.zip" for number in range(40)]
 DOCUMENTS = [f"https://a.test/{number}.json" for number in range(200)]
@@ -75,7 +78,7 @@ def test_host_that_refuses_everything_fails_at_full_concurrency(successes: int, 
     assert network.seconds < 1.25 * two_attempts_in_eight_slots
 
 
-@pytest.mark.parametrize(("status", "attempts"), [(503, 52), (429, 52), (500, 2), (618, 2)])
+@pytest.mark.parametrize(("status", "attempts"), [(503, 4), (429, 52), (500, 2), (618, 2)])
 def test_retries_are_bounded_while_the_host_serves_others(status: int, attempts: int) -> None:
     async def serve(request: httpx.Request) -> httpx.Response:
         if request.url.path == "/broken":
@@ -124,3 +127,40 @@ def test_timeout_runs_while_some_documents_hang_and_frees_their_slots() -> None:
 
     assert network.run([audit()]) == [[200] * 8]
     assert network.seconds == pytest.approx(2 + 5, abs=0.5)
+
+
+def test_broken_urls_do_not_keep_the_limit_low() -> None:
+    host = ConnectionLimit(100)
+
+    async def serve(request: httpx.Request) -> httpx.Response:
+        if str(request.url) in PACKAGES[::4]:
+            return httpx.Response(503)
+        return await host(request)
+
+    network = SimulatedNetwork(serve)
+    assert network.run(map(network.download, PACKAGES)).count(7) == 30
+    # Telling broken URLs from a limit takes a few rounds. One download at a time would take 30.
+    assert network.seconds < 10 * 100
+
+
+@pytest.mark.parametrize(
+    ("first", "delay", "attempts"),
+    [("down", 0, [2, 1, 1]), ("down", 60, [1, 1, 1]), ("up", 0, [1, 2, 2]), ("up", 60, [1, 2, 2])],
+)
+def test_mirror_that_is_down_is_not_retried_for_every_provider(first: str, delay: int, attempts: list[int]) -> None:
+    async def serve(request: httpx.Request) -> httpx.Response:
+        if "/up/" in request.url.path:
+            return httpx.Response(200, json={"versions": {}})
+        await asyncio.sleep(delay)
+        return httpx.Response(503, headers={"retry-after": "120"})
+
+    network = SimulatedNetwork(serve)
+    mirror = MirrorDocuments(network.client, "https://a.test/", ProtocolProber(network.client))
+    turn = asyncio.Lock()
+
+    async def read_index(name: str) -> None:
+        async with turn:
+            await mirror.fetch_index(ProviderAddress.parse(f"example.test/acme/{name}"))
+
+    network.run(map(read_index, [first, "second", "third"]))
+    assert list(Counter(request.url for request in network.requests).values()) == attempts

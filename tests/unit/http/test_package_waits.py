@@ -82,3 +82,21 @@ def test_documents_keep_their_timeout() -> None:
     network = SimulatedNetwork(lambda _: hold("silent", FOREVER))
     (error,) = network.run([network.get(URL)])
     assert (error.code, round(network.seconds)) == ("timeout", 21)
+
+
+def test_host_that_hangs_after_its_first_package_costs_two_long_waits() -> None:
+    network = SimulatedNetwork(lambda request: hold("silent", int(request.url.path[1:])))
+    network.run(network.download(f"https://a.test/{seconds}") for seconds in [0, *[1000] * 24])
+    assert network.seconds == pytest.approx(2 * (300 + 63) + 93, abs=1)
+
+
+@pytest.mark.parametrize(("status", "wait"), [(429, 300), (618, 300), (502, 30)])
+def test_long_wait_is_kept_only_after_a_refusal(status: int, wait: int) -> None:
+    async def serve(_: httpx.Request) -> httpx.Response:
+        if len(network.requests) == 1:
+            return httpx.Response(status)
+        return await hold("silent", FOREVER)
+
+    network = SimulatedNetwork(serve)
+    network.run([network.download(URL)])
+    assert network.seconds == pytest.approx(1 + wait + 2 + 30, abs=1)

@@ -2,12 +2,13 @@
 
 import asyncio
 from functools import partial
-from itertools import count
+from itertools import count, cycle
 
 import httpx
 import pytest
 from fakes.simulated_network import ConnectionLimit, SimulatedNetwork, now, send_slowly
 
+from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import NotThereError, Stage
 
 OLD = "https://store.test/a.zip?sig=old-signature"
@@ -118,3 +119,15 @@ def test_other_failures_are_not_taken_for_an_expired_link(url: str, status: int)
     (error,) = network.run([network.download(url, partial(asyncio.sleep, 0, NEW))])
     assert error.status == status
     assert {str(request.url) for request in network.requests} == {url}
+
+
+def test_renewals_are_bounded() -> None:
+    statuses, listings = cycle([403, 500]), count()
+
+    async def relist() -> str:
+        return f"{NEW}{next(listings)}"
+
+    network = SimulatedNetwork(lambda _: asyncio.sleep(0, httpx.Response(next(statuses))))
+    network.client.settings = HttpSettings(package_retries=100)
+    (error,) = network.run([network.download(OLD, relist)])
+    assert (error.status, next(listings)) == (403, 10)

@@ -69,3 +69,17 @@ def test_packages_that_are_requested_one_after_another_each_get_their_time() -> 
     with asyncio.Runner(loop_factory=SimulatedLoop) as runner, pytest.raises(TimeoutError):
         runner.run(audit())
     assert finished[-3:] == [59, 58, 1]
+
+
+def test_download_that_is_processing_its_package_keeps_the_clock_running() -> None:
+    async def download(slot: asyncio.Lock, seconds: int) -> None:
+        async with track_download(slot):
+            await asyncio.sleep(seconds)
+
+    async def audit() -> None:
+        slot = asyncio.Lock()
+        async with ReleaseTimeouts().limit(TIMEOUT):
+            await asyncio.gather(download(slot, TIMEOUT + 1), download(slot, 0))
+
+    with asyncio.Runner(loop_factory=SimulatedLoop) as runner, pytest.raises(TimeoutError):
+        runner.run(audit())
