@@ -3,41 +3,26 @@
 from __future__ import annotations
 
 import asyncio
-import selectors
 from collections.abc import Sequence
+from itertools import count
 
 import pytest
+from fakes.simulated_loop import SimulatedLoop
 
-from lockwarden.core.system.release_timeouts import ReleaseTimeouts, queue_for, track_download
+from lockwarden.core.http.host_load import HostLoad
+from lockwarden.core.system.release_timeouts import ReleaseTimeouts, track_download
 
 TIMEOUT = 60
-
-
-class SkippingSelector(selectors.SelectSelector):
-    now = 0.0
-
-    def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        assert timeout is not None, "deadlock: no timer is pending"
-        self.now += timeout
-        return []
-
-
-class SimulatedLoop(asyncio.SelectorEventLoop):
-    def __init__(self) -> None:
-        self.clock = SkippingSelector()
-        super().__init__(self.clock)
-
-    def time(self) -> float:
-        return self.clock.now
 
 
 def simulate(releases: Sequence[Sequence[int]], jobs: int, per_host: int, package_seconds: int = 0) -> list[bool]:
     """Return which releases finish. Each package is given as the seconds it needs with the link to itself."""
     timeouts, link = ReleaseTimeouts(), asyncio.Lock()
-    job_slots, host_slots = asyncio.Semaphore(jobs), asyncio.Semaphore(per_host)
+    job_slots = asyncio.Semaphore(jobs)
+    host = HostLoad(documents=0, downloads=per_host, tick=count().__next__)
 
     async def download(seconds: int) -> None:
-        async with track_download(job_slots), queue_for(host_slots):
+        async with track_download(job_slots), host.connect():
             for _ in range(seconds):
                 async with link:
                     await asyncio.sleep(1)
@@ -84,3 +69,17 @@ def test_packages_that_are_requested_one_after_another_each_get_their_time() -> 
     with asyncio.Runner(loop_factory=SimulatedLoop) as runner, pytest.raises(TimeoutError):
         runner.run(audit())
     assert finished[-3:] == [59, 58, 1]
+
+
+def test_download_that_is_processing_its_package_keeps_the_clock_running() -> None:
+    async def download(slot: asyncio.Lock, seconds: int) -> None:
+        async with track_download(slot):
+            await asyncio.sleep(seconds)
+
+    async def audit() -> None:
+        slot = asyncio.Lock()
+        async with ReleaseTimeouts().limit(TIMEOUT):
+            await asyncio.gather(download(slot, TIMEOUT + 1), download(slot, 0))
+
+    with asyncio.Runner(loop_factory=SimulatedLoop) as runner, pytest.raises(TimeoutError):
+        runner.run(audit())
