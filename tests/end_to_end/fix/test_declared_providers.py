@@ -139,6 +139,16 @@ def test_trusted_mirror_needs_no_approvals(declared):
     declared.run("check", "--source=direct", expected=3)
 
 
+def test_trusted_mirror_cannot_swap_a_build_between_its_approval_and_the_upgrade(declared):
+    add_rules(declared, TRUST)
+    declared.publish(NEW)
+    declared.approve(NEW, verdict="Built by us")
+    declared.merge()
+    declared.swap(IN_HOUSE, NEW, LINUX)
+    declared.run("upgrade", IN_HOUSE, expected=1)
+    assert not declared.git("status", "--short")
+
+
 def test_approved_hash_passes_without_its_package_unless_the_platform_is_required(declared):
     del declared.mirrored[IN_HOUSE, OLD][DARWIN]
     declared.serve()

@@ -6,6 +6,7 @@ import pytest
 from builders.audits import (
     ADDRESS,
     COSIGN_KEY,
+    DARWIN,
     LINUX,
     MIRROR,
     ORIGIN,
@@ -84,3 +85,8 @@ def test_registry_admits_nothing_if_one_of_several_policies_declares_the_provide
     origin = serve(ORIGIN, (ZH, signed(LINUX)), lists=[zh_list(ZH)])
     assert check(origin, policy=NO_POLICY, is_in_house=False) is ExitCode.OK
     assert check(origin, policy=combine_policies([NO_POLICY, DECLARED]), is_in_house=False) is ExitCode.FINDINGS
+
+
+def test_unapproved_package_that_is_not_locked_is_no_error():
+    listed = (zh("darwin"), computed(DARWIN, source=MIRROR, package_zh=zh("darwin")))
+    assert check(serve(MIRROR, listed), approvals=[approval(H1, ZH)]) is ExitCode.OK
