@@ -268,10 +268,14 @@ def _add_rules(file: LoadedLockFile, policy: Policy, finder: ContextFinder, now:
 
 def _read_declarations(lock_file: LockFile, finder: ContextFinder) -> Policy:
     """A proposal ignores the current policy, but must not send the name of a declared provider to a registry."""
-    try:
-        current = finder.load_rules(lock_file).policy
-    except PolicyError:
-        return Policy()  # The proposal may be meant to replace an invalid policy.
+    top = _find_top(lock_file, finder)
+    found = find_policy(
+        Path(lock_file.path), root=top, option=finder.policy, environ=finder.environ, directory=finder.directory
+    )
+    # The proposal may be meant to replace an invalid policy, so parse only one that can have a declaration.
+    if found is None or b"in_house" not in found.data:
+        return Policy()
+    current = build_policy(found.data, path=found.name, directory=found.path.parent, files=None)
     return Policy(sources=tuple(block for block in current.sources if block.in_house))
 
 

@@ -67,6 +67,8 @@ async def _inspect_release(
         return inspected.name_release(provider)
 
     source = format_source(package.source.id, provider.address)
+    if any(row.needs_in_house_approval for row in provider.rows if row.hash in package.facts.hashes):
+        return FetchedPackage(package=inspected, provenance=f"from {source}, in-house and not approved")
     if signers := sorted(list_signers(provider, package.facts.hashes)):
         return FetchedPackage(package=inspected, provenance=f"from {source}, signed by {', '.join(signers)}")
     return FetchedPackage(package=inspected, provenance=f"from {source}, with no verified signature")

@@ -226,6 +226,19 @@ def mark_in_house(release: ReleasePlan, specs: Iterable[SourceSpec]) -> ReleaseP
     return replace(release, is_in_house=any(spec.is_in_house(release.address) for spec in specs))
 
 
+def report_unconfigured_mirror(release: ReleasePlan, sources: Mapping[str, SourceSpec]) -> ReleasePlan:
+    """Warn if only the policy names a declared provider's mirror. `init` does not read the policy."""
+    if not release.is_in_house or not release.sources or not all(sources[id_].added for id_ in release.sources):
+        return release
+    warning = Problem(
+        code=ProblemCode.NO_SOURCE,
+        severity=Severity.WARNING,
+        message="`init` cannot install this in-house provider here, because the CLI configuration has no mirror for it",
+        hint="add the provider's mirror to `provider_installation`, and exclude the provider from `direct`",
+    )
+    return replace(release, problems=(*release.problems, warning))
+
+
 def build_no_source_problem(release: ReleasePlan, reader: Client | None = None) -> Problem:
     if release.is_in_house:
         return Problem(

@@ -18,6 +18,7 @@ from lockwarden.core.audit.configured_sources import (
     mark_in_house,
     matches_client_sources,
     report_skipped_sources,
+    report_unconfigured_mirror,
     select_serving_sources,
     with_sources,
 )
@@ -240,6 +241,9 @@ class AuditRunner:
         )
         if configured is None or self._options.sources:
             return tuple(planned)
+        # A pull request's check often knows the mirror only from the policy, and never runs `init`.
+        if chained and not self._options.base:
+            planned = (report_unconfigured_mirror(release, usable) for release in planned)
         return tuple(
             replace(
                 apply_dev_override(release, configured.installation),

@@ -141,13 +141,21 @@ def explain_mismatch(case: InstallCase) -> CoverageReason:
         f"the package matches none of the {len(usable)} locked hashes that apply to its format"
         if len(usable) > 1
         else "the package does not match the locked hash",
-        (
+        _suggest_inquiry(case),
+    )
+
+
+def _suggest_inquiry(case: InstallCase) -> str:
+    if case.kind is SourceKind.DIRECT:
+        return (
             "check that the hashes belong to the locked version. If so, ask the publisher whether the release "
             "was republished"
         )
-        if case.kind is SourceKind.DIRECT
-        else "compare the package with the origin registry's. The release may have been republished, or this "
-        "mirror may serve a different package",
+    if case.evidence.audit.is_in_house:
+        return "compare the package with your build pipeline's. If it is yours, approve it in the TUI's mirror review"
+    return (
+        "compare the package with the origin registry's. The release may have been republished, or this "
+        "mirror may serve a different package"
     )
 
 

@@ -41,12 +41,15 @@ def was_approved_as_in_house(address: ProviderAddress, context: ReviewContext) -
     return any(str(record.platform) == _USUAL_PLATFORM for record in own)
 
 
-def is_approved_patch(audit: Audit, approvals: Approvals) -> bool:
+def is_approved_patch(audit: Audit, context: ReviewContext) -> bool:
     """Return whether the registry has the release, and an approver has compared a build with its publisher's.
 
     The verdict alone is not enough, because someone may have written it by hand for an in-house provider.
     """
-    records = approvals.list_for(audit.address, audit.version)
+    # If a stranger publishes an in-house provider's next version, the mirror review calls the team's build different.
+    if was_approved_as_in_house(audit.address, context):
+        return False
+    records = context.approvals.list_for(audit.address, audit.version)
     return Evidence(audit).origin_has_release and any(record.verdict.is_patched_build for record in records)
 
 
@@ -88,7 +91,7 @@ def _is_foreign_to_registry(entry: LockedProvider, audit: Audit, context: Review
         return may_be_mirrored and not _was_locked_from_registry(entry, evidence)
 
     # 2. The stranger has published the locked version too.
-    return _locks_only_trusted_builds(entry, evidence, context.approvals)
+    return _locks_only_trusted_builds(entry, evidence, context)
 
 
 def _was_locked_from_registry(entry: LockedProvider, evidence: Evidence) -> bool:
@@ -98,10 +101,10 @@ def _was_locked_from_registry(entry: LockedProvider, evidence: Evidence) -> bool
     return any(hash_.scheme == ZH and not evidence.get_observations(hash_) for hash_ in entry.hash_set)
 
 
-def _locks_only_trusted_builds(entry: LockedProvider, evidence: Evidence, approvals: Approvals) -> bool:
+def _locks_only_trusted_builds(entry: LockedProvider, evidence: Evidence, context: ReviewContext) -> bool:
     if not evidence.origin_has_release or not (evidence.trusted_mirrors or evidence.unqueried_mirrors):
         return False
-    if is_approved_patch(evidence.audit, approvals):
+    if is_approved_patch(evidence.audit, context):
         return False
     locked = select_package_hashes(entry)
     if not locked or locked & collect_origin_hashes(evidence):
@@ -122,7 +125,7 @@ def restrict_unknown_publisher(
 
     if records := _list_in_house_approvals(entry, origin, evidence, context.approvals):
         basis = f"was approved as your own build ({records[0]})"
-    elif _locks_only_trusted_builds(entry, evidence, context.approvals):
+    elif _locks_only_trusted_builds(entry, evidence, context):
         basis = "has a trusted mirror, no locked hash matches the registry's packages"
     else:
         return {}

@@ -205,6 +205,8 @@ class _EntryPlanner:
             return self._update_for_approval
         if problem.code is ProblemCode.NOT_APPROVED and (next_step := self._skip_in_house_approval()):
             return next_step
+        if problem.code is ProblemCode.NOT_AT_ORIGIN and offer and self._is_declared_by_change:
+            return "this change declares the provider as in-house, which applies once it is merged"
         # If the team builds the platform itself, it needs no other version.
         if problem.code is ProblemCode.INSTALL_FAILS and suggests(offer, Action.FIX, Action.REVIEW_MISMATCH):
             return self.plan(offer)
@@ -269,6 +271,11 @@ class _EntryPlanner:
     def _is_only_on_mirrors(self) -> bool:
         audit = self._provider.audit
         return audit is not None and Evidence(audit).is_only_on_mirrors
+
+    @property
+    def _is_declared_by_change(self) -> bool:
+        proposed = self._context.proposed_policy
+        return proposed is not None and proposed.find_in_house_rule(self._provider.address) is not None
 
     @cached_property
     def _may_be_own_version(self) -> bool:

@@ -57,7 +57,8 @@ def list_verified_packages(provider: ProviderReview, platform: Platform) -> tupl
 def _is_accepted(provider: ProviderReview, row: HashRow) -> bool:
     # A release that is not locked is verified as if it were about to be: by the hashes that `lock` would add.
     if not provider.entry.hashes:
-        return row.verdict is Verdict.NEW
+        # The contents of an in-house build help to decide on its approval.
+        return row.verdict is Verdict.NEW or (row.withheld and row.needs_in_house_approval)
     is_approved = row.approval is not None and not row.is_blocking
     return row.verdict is Verdict.CONFIRMED or is_approved
 

@@ -10,7 +10,7 @@ from lockwarden.core.values.versions import Version
 
 MAY_BE_OWN_VERSION: Final = "check whether the release was withdrawn. If it is your own build, it needs an approval: "
 NAME_MIRROR_HINT: Final = Hint(
-    "pass this provider's mirror with `--source`, or add it to `mirrors` in the policy's `sources` block",
+    "add `--source` with this provider's mirror. `check` also finds a mirror in your CLI configuration or policy",
     Action.ADD_IN_HOUSE_MIRROR,
 )
 RENEW_HASH_HINT: Final = Hint(

@@ -82,8 +82,15 @@ class ReviewMismatch(Remedy, frozen=True):
 
     source: str
     platform: Platform
+    is_in_house: bool = False
 
     def describe(self) -> str:
+        if self.is_in_house:
+            return Hint(
+                "ask the mirror's administrator why the package has changed. If your pipeline built it, approve it in "
+                "the TUI's mirror review",
+                Action.REVIEW_MISMATCH,
+            )
         return Hint(
             "before you approve this hash, find out why the package differs from the origin registry's",
             Action.REVIEW_MISMATCH,

@@ -57,6 +57,9 @@ def _mark_mirror_hashes(diff: EntryDiff, results: dict[str, HashResult]) -> Entr
         known = results.get(row.text.strip(' \t",␍'))
         if known is not None and row.result in _VAGUE_RESULTS:
             rows.append(row._replace(result=known))
+        # This write records the missing approval.
+        elif known is not None and row.result is HashResult.NOT_APPROVED:
+            rows.append(row._replace(result=HashResult.IN_HOUSE))
         # The comparison does not search the origin's other packages for a new hash. It must not read as "not checked".
         elif row.sign is Sign.ADDED and row.result is HashResult.UNCHECKED:
             rows.append(row._replace(result=HashResult.UNCONFIRMED))

@@ -362,7 +362,8 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.NO_SOURCE: ProblemDescription(
         "no matching installation method",
-        "No installation method in the CLI configuration matches the provider, so it was not checked.",
+        "No installation method in the CLI configuration matches the provider. It was not checked, unless the "
+        "policy saves its mirror.",
         "Pass `--source direct` to verify the provider against its origin registry, or run `lockwarden "
         "config` to list the configured installation methods. For a provider that is declared as in-house, name its "
         "mirror instead.",

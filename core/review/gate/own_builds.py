@@ -57,7 +57,7 @@ def check_new_publisher(repair: Repair) -> Iterator[Refusal]:
 
     # Only an approval tells a patched build from an in-house provider. An extra platform is neither.
     has_other_builds = any(not audit.is_unpublished(package.platform) for package in list_trusted_own_builds(evidence))
-    if has_other_builds and not is_approved_patch(audit, repair.rules.approvals):
+    if has_other_builds and not is_approved_patch(audit, repair.rules):
         yield Refusal(f"the trusted mirror has other packages, so {suspicion}", UNKNOWN_PUBLISHER_HINT)
 
 

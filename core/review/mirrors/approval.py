@@ -7,9 +7,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.approvals.record import append_approvals
+from lockwarden.core.approvals.verdicts import ApprovalVerdict, VerdictKind
 from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.recording import build_approval, choose_verdict
-from lockwarden.core.review.mirrors.comparison import MirrorPackage
+from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.review import Review
 
 
@@ -40,6 +41,14 @@ def build_record(
     if package.due is not None:
         rows = tuple(row for row in rows if row.hash in package.due.hashes | package.required_hashes)
     approval = build_approval(review, package.provider, rows, reason=reason, by=by, at=at, until=until)
-    verdict = choose_verdict(package.status, renewed=package.due)
     # The release's signers did not sign this package.
-    return replace(approval, verdict=verdict, signers=())
+    return replace(approval, verdict=_choose_package_verdict(package), signers=())
+
+
+def _choose_package_verdict(package: MirrorPackage) -> ApprovalVerdict:
+    verdict = choose_verdict(package.status, renewed=package.due)
+    # The approval of single hashes compared nothing. Only `mirror only` turns on the guard against a stranger.
+    has_no_publisher = package.status is MirrorStatus.MIRROR_ONLY and not package.may_be_withdrawn
+    if has_no_publisher and verdict.kind in {VerdictKind.UNCONFIRMED_HASH, VerdictKind.OTHER_HASH}:
+        return ApprovalVerdict.parse(str(package.status))
+    return verdict

@@ -95,6 +95,23 @@ def test_publisher_of_an_approved_patch_is_no_stranger(company, verdict, expecte
     company.run("fix", "prod", expected=expected)
 
 
+def test_stranger_with_the_next_version_does_not_become_its_publisher(company, key_maker):
+    company.adopt(IN_HOUSE, rules=TRUST)
+    company.publish(NEW)
+    company.let_stranger_publish(key_maker, NEW)
+    company.approve(NEW, verdict="different")
+    company.lock("dev", NEW)
+    company.merge()
+    company.run_text("lock", "dev", expected=1)
+    assert not company.git("status", "--short")
+
+
+def test_renewing_a_hash_approval_records_that_the_provider_has_no_publisher(company):
+    company.adopt(IN_HOUSE, verdict="confirmed", age_days=355)
+    open_review(company, approve_all)
+    assert read_records(company)[-1].verdict.is_mirror_only
+
+
 def test_verdict_alone_admits_no_stranger(company, key_maker):
     company.adopt(IN_HOUSE, verdict="different")
     company.let_stranger_publish(key_maker, "9.0.0")

@@ -264,3 +264,33 @@ def test_bundle_does_not_replace_the_declaration(declared, bundle):
     declared.run_text("bundle", "-r", "-o", str(bundle), "--sign-key", str(bundle.parent / "id"))
     (declared.project.directory / POLICY).unlink()
     declared.run("check", "--evidence", str(bundle), "--evidence-signers", str(bundle.parent / "signers"), expected=3)
+
+
+def test_check_warns_if_init_would_not_find_the_mirror(declared):
+    declared.cli_configuration.write_text("")
+    assert find_codes(declared.run("check"), "warning") == {"no-source"}
+    assert not find_codes(declared.run("check", "--base=origin/main"), "warning")
+
+
+def test_next_build_can_be_read_before_its_approval(declared):
+    declared.publish(NEW)
+    assert "not approved" in declared.run_text("package-diff", f"{IN_HOUSE}@{OLD}", f"{IN_HOUSE}@{NEW}", expected=1).out
+
+
+def test_hints_about_a_swap_name_no_registry(declared):
+    declared.swap(IN_HOUSE, OLD, LINUX)
+    assert "origin registry's" not in declared.run("check", expected=1).out
+
+
+def test_init_sends_no_name_if_the_declaring_policy_is_invalid(declared):
+    add_rules(declared, render_rule("require", "singed = true"))
+    declared.run_text("init", "-r", "--with-origin", expected=2)
+    assert not declared.list_leaks()
+
+
+def test_hint_does_not_ask_for_a_declaration_that_the_change_adds(company):
+    company.start(IN_HOUSE)
+    check = ("check", "--with-origin", "--base=origin/main")
+    assert "in_house = true" in company.run(*check).out
+    add_rules(company, render_declaration())
+    assert "in_house = true" not in company.run(*check).out

@@ -83,6 +83,7 @@ CLI_ONLY_TERMS: Final = {
     "core/review/checks/configuration_rules.py": "lockwarden fix, --prune",  # no key in the TUI prunes
     "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
     "core/modules/rules/findings.py": "lockwarden modules",  # a maintainer runs it in another clone
+    "core/review/verdicts/recorded_evidence.py": "lockwarden bundle",  # runs on another machine
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
     "core/fix/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
