@@ -23,7 +23,7 @@ COVERAGE_TESTS := tests/end_to_end/fix tests/end_to_end/check/test_limited_claim
 NOT_FOR_COVERAGE := $(addprefix tests/unit/,archives cache cli http oci project signatures sources tui) \
 	$(addprefix tests/unit/reports/,json markdown modules text/test_builder.py)
 
-.PHONY: help demo test test-integration recipe-tools integration-tools test-renovate test-thorough simulate bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
+.PHONY: help demo test test-integration recipe-tools integration-tools test-renovate test-thorough test-dependencies simulate bench check lint types contracts coverage screenshots schemas problem-codes reference docs requirements fuzz sbom release clean
 
 help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST)
@@ -121,6 +121,23 @@ test-renovate: $(VENV)/.installed build/renovate/.installed ## run only the bot 
 test-thorough: build/.tests-compiled build/.optional-tools ## run every test with further seeds and 100 times as many generated inputs (takes hours)
 	$(NEED_TEST_PROGRAMS)
 	HYPOTHESIS_PROFILE=thorough $(BIN)/$(PYTEST) $(WORKERS)
+
+# pipx ignores the pins, so users can have any version that pyproject.toml allows.
+RESOLUTION ?= highest
+RESOLVED := build/dependencies-$(RESOLUTION)
+RESOLVE := $(RESOLVED)/venv/bin/uv pip compile --quiet --python $(RESOLVED)/venv/bin/python --all-extras pyproject.toml
+
+# The test tools are resolved in a second step, so that they cannot change the versions under test.
+test-dependencies: ## run the tests of make test with the newest allowed dependencies; RESOLUTION=lowest-direct takes the lowest
+	$(NEED_TEST_PROGRAMS) gpg=gnupg
+	rm -rf $(RESOLVED)
+	sh scripts/venv.sh "$(PYTHON)" $(RESOLVED)/venv requirements/installer.txt requirements/run.txt
+	$(RESOLVE) --resolution $(RESOLUTION) --output-file $(RESOLVED)/run.txt
+	$(RESOLVE) --group dev --constraint $(RESOLVED)/run.txt --generate-hashes --output-file $(RESOLVED)/dev.txt
+	grep == $(RESOLVED)/run.txt
+	rm -rf $(RESOLVED)/venv
+	sh scripts/venv.sh "$(PYTHON)" $(RESOLVED)/venv $(RESOLVED)/dev.txt
+	$(RESOLVED)/venv/bin/$(PYTEST) $(WORKERS) $(SELECTION)
 
 simulate: $(VENV)/.installed ## simulate a team's pull requests; pass options as SIMULATE="--pull-requests 2000"
 	$(NEED_TEST_PROGRAMS)

@@ -19,7 +19,8 @@ jobs:
       matrix:
         include:
           # The oldest supported Python, with lint, types, coverage and the real clients.
-          - { os: ubuntu-latest, python: "3.11", command: .ci/run }
+          # .ci/run needs conda, which the Ubuntu 26.04 image lacks.
+          - { os: ubuntu-24.04, python: "3.11", command: .ci/run }
           - { os: ubuntu-latest, python: "3.15", command: make test }
           - { os: macos-latest, python: "3.13", command: make test INTEGRATION=1 }
     runs-on: ${{ matrix.os }}
@@ -41,6 +42,30 @@ jobs:
       - run: ${{ matrix.command }}
         env:
           PYTHON: python
+
+  # The other jobs install pinned dependencies, but pipx can choose any version that pyproject.toml allows.
+  dependencies:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { resolution: highest, python: "3.14" }
+          - { resolution: lowest-direct, python: "3.11" }
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
+        with:
+          python-version: ${{ matrix.python }}
+      - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends gnupg tmux
+      - run: make test-dependencies
+        env:
+          PYTHON: python
+          RESOLUTION: ${{ matrix.resolution }}
 
   # The tests use simulated registries. This job notices when a real one changes its behaviour.
   public-registry:
