@@ -71,7 +71,7 @@ def load_module_lock(
         return cache[path]
     lock_file_path = Path(root_module) / LOCK_FILE_NAME
     repository = finder.require_repository(lock_file_path)
-    baseline = finder.resolve_baselines(lock_file_path, repository, finder.base)[0]
+    baseline = _select_baseline(finder.resolve_baselines(lock_file_path, repository, finder.base))
     key = (baseline.repository.root, baseline.tip.id, baseline.merge_base.id, trust_changes)
     if key not in cache:
         cache[key] = _load_with_baseline(baseline, trust_changes=trust_changes)
@@ -84,6 +84,16 @@ def has_older_module_lock(top: Path) -> bool:
         return is_older_format(_read_from_disk(top / MODULE_LOCK) or b"")
     except ModuleLockError:
         return False  # `load_module_lock` reports this error.
+
+
+def _select_baseline(baselines: tuple[Baseline, ...]) -> Baseline:
+    """A commit in a submodule is checked against the submodule's lock, unless that would override the parent's."""
+    from lockwarden.core.workspace.baseline.baselines import get_change_baseline
+
+    outermost, changed = baselines[0], get_change_baseline(baselines)
+    if changed is not outermost and _read_at_revision(outermost, outermost.tip) is None:
+        return changed
+    return outermost
 
 
 def _load_with_baseline(baseline: Baseline, *, trust_changes: bool) -> LoadedModuleLock:

@@ -42,6 +42,8 @@ class Rules(Struct, frozen=True, kw_only=True):
     """The working tree's policy, if it is not the one in force."""
     approvals_on_disk: Approvals | None = None
     """The working tree's approvals, if they are not the ones in force."""
+    parent_approvals: Approvals = NO_APPROVALS
+    """In a submodule with its own approvals, those in force that come from the parent repository."""
 
     @property
     def editable_policy(self) -> Policy:
@@ -59,9 +61,8 @@ class Rules(Struct, frozen=True, kw_only=True):
 
     def without_revoked_approvals(self) -> Rules:
         """Drop the approvals that the working tree no longer has, as when the other side of a merge deleted them."""
-        kept = {
-            (item.address, item.version, hash_) for item in self.editable_approvals.records for hash_ in item.hashes
-        }
+        remaining = (*self.editable_approvals.records, *self.parent_approvals.records)
+        kept = {(item.address, item.version, hash_) for item in remaining for hash_ in item.hashes}
         records = []
         for record in self.approvals.records:
             is_kept = all((record.address, record.version, hash_) in kept for hash_ in record.hashes)

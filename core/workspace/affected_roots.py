@@ -15,7 +15,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import GitError
-from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
+from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline, get_change_baseline
 from lockwarden.core.workspace.change_effects import ChangeEffects
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.governing_files import GoverningFiles
@@ -175,12 +175,12 @@ class AffectedRoots:
             return ChangeEffects(self._finder, repository, [], ChangedPaths(repository, [], self._edited_files))
 
         # 2. The base does not have a new submodule, so the baselines end at a repository that contains it.
-        outermost, innermost = baselines[0], baselines[-1]
+        changed, innermost = get_change_baseline(baselines), baselines[-1]
         if innermost.repository.root != top:
             return None
 
-        # 3. A root in a submodule is also governed by files outside it, so paths are compared from the very top.
-        paths = ChangedPaths(outermost.repository, _list_commits(outermost), self._edited_files)
+        # 3. A root in a submodule is also governed by files outside it, so compare the whole change.
+        paths = ChangedPaths(changed.repository, _list_commits(changed), self._edited_files)
         return ChangeEffects(self._finder, innermost.repository, _list_commits(innermost), paths)
 
     def _resolve_baselines(self, lock_file: Path, repository: Repository) -> tuple[Baseline, ...]:

@@ -90,6 +90,23 @@ def evaluate_change_approvals(
     )
 
 
+def add_parent_approvals(own: EvaluatedApprovals, parent: EvaluatedApprovals) -> EvaluatedApprovals:
+    """Combine a submodule's approvals with those of its parent, which a commit in the submodule cannot change."""
+
+    def extend(approvals: Approvals) -> Approvals:
+        return replace(approvals, records=(*approvals.records, *parent.effective.records))
+
+    if own.proposed is not None:
+        own = replace(own, proposed=extend(own.proposed))
+    return replace(
+        own,
+        effective=extend(own.effective),
+        files=(*own.files, *parent.files),
+        problems=(*own.problems, *parent.problems),
+        unreadable=(*own.unreadable, *parent.unreadable),
+    )
+
+
 def load_newer_approvals(baseline: Baseline, policy: Policy, cache: BaseFileCache, now: datetime) -> Approvals:
     """Return the approvals that an update of the branch would bring and that `policy` accepts. Raises GitError."""
     base = load_base_approvals(baseline, None, cache)

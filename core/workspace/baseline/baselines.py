@@ -39,6 +39,8 @@ class Baseline(Struct, frozen=True, kw_only=True, dict=True):
     merged: frozenset[str] = frozenset()
     """The sides that will be further parents of the next commit, or that a push has merged."""
     push: PushSides | None = None
+    is_recorded: bool = False
+    """Whether these are the commits that a parent repository has recorded for its submodule."""
     moves: dict[str, Mapping[str, str]] = msgspec.field(default_factory=dict)
     """A cache for `moved_roots.py`, by commit."""
     locked_versions: dict[str, Mapping[str, set[Version]]] = msgspec.field(default_factory=dict)
@@ -117,7 +119,12 @@ class Baseline(Struct, frozen=True, kw_only=True, dict=True):
             return None
         tip = outer.find_submodule_commit(outer.tip, git_path, repository) or merge_base
         return cls(
-            repository=repository, base=outer.base, tip=tip, merge_base=merge_base, sides=((outer.base, merge_base),)
+            repository=repository,
+            base=outer.base,
+            tip=tip,
+            merge_base=merge_base,
+            sides=((outer.base, merge_base),),
+            is_recorded=True,
         )
 
     def find_submodule_commit(self, revision: Commit, git_path: bytes, inner: Repository) -> Commit | None:
@@ -191,7 +198,8 @@ def resolve_baselines(
 
     If an outer repository tracks an inner one's path, as a submodule or as files, a change to the outer one controls
     it. The outer baseline therefore comes first, and the inner repository applies only at the commit pinned there, if
-    any. If the current `directory` is in the inner repository, `base` need not exist in the outer one.
+    any. If the current `directory` is in the inner repository, `base` need not exist in the outer one, and `HEAD` is
+    the inner one's own.
     """
     chain = [repositories[0]]
     for repository in repositories[1:]:
@@ -209,13 +217,25 @@ def resolve_baselines(
     baselines = [_resolve_outermost(chain[-1], base, directory, cache)]
     for inner in reversed(chain[:-1]):
         outer = baselines[-1]
-        pinned = (
-            None if _enters_through_symlink(outer.repository, inner, path) else cache.resolve_submodule(inner, outer)
-        )
+        if _enters_through_symlink(outer.repository, inner, path):
+            break
+        # The next commit goes on top of this HEAD. The outer baselines stay, because their policies still apply.
+        if base == HEAD and directory.is_relative_to(inner.root):
+            baselines.append(cache.resolve(inner, base))
+            continue
+        pinned = cache.resolve_submodule(inner, outer)
         if pinned is None:
             break
         baselines.append(pinned)
     return tuple(baselines)
+
+
+def get_change_baseline(baselines: Sequence[Baseline]) -> Baseline:
+    """Return the baseline of the repository whose change is under review.
+
+    That is the outermost one, unless the command runs in a submodule and the base is `HEAD`.
+    """
+    return next(baseline for baseline in reversed(baselines) if not baseline.is_recorded)
 
 
 def _resolve_outermost(repository: Repository, base: str, directory: Path, cache: BaselineCache) -> Baseline:

@@ -4,12 +4,13 @@ import os
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from datetime import datetime
+from functools import partial
 from pathlib import Path
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import APPROVALS_FILE, Approvals
+from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approvals
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.paths import trace_path
 from lockwarden.core.lockfile.model import LockFile
@@ -18,8 +19,8 @@ from lockwarden.core.review.applied_rules import ContextFile, Rules
 from lockwarden.core.review.context import HintFacts, ReviewContext
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, InputError, PolicyError
-from lockwarden.core.workspace.baseline.approvals import evaluate_change_approvals
-from lockwarden.core.workspace.baseline.baselines import Baseline
+from lockwarden.core.workspace.baseline.approvals import add_parent_approvals, evaluate_change_approvals
+from lockwarden.core.workspace.baseline.baselines import Baseline, get_change_baseline
 from lockwarden.core.workspace.baseline.moved_roots import had_configuration
 from lockwarden.core.workspace.baseline.policies import (
     BaseFile,
@@ -62,9 +63,21 @@ def load_base_context(
     policies = _load_policies(baselines, lock_file, disk, cache, explicit_policy, directory)
     baseline = baselines[0]
     _check_allowed_signers_path(disk, baseline)
-    approvals = evaluate_change_approvals(
-        baseline, disk, policies.policy, cache, settled=not policies.unreadable, now=now
+    evaluate = partial(
+        evaluate_change_approvals, policy=policies.policy, cache=cache, settled=not policies.unreadable, now=now
     )
+    approvals = evaluate(baseline, disk)
+
+    # For a commit in a submodule, its own approvals apply as in any other clone of it.
+    changed = get_change_baseline(baselines)
+    parent_approvals = NO_APPROVALS
+    if changed is not baseline:
+        own_disk = disk.with_approvals_of(changed.repository.root, Path(lock_file.path))
+        own = evaluate(changed, own_disk)
+        if own.files or own.unreadable:
+            parent_approvals = approvals.effective
+            disk, approvals = own_disk, add_parent_approvals(own, approvals)
+
     unreadable = (*policies.unreadable, *approvals.unreadable)
     proposed = None
     if policies.differs or approvals.proposed is not None:
@@ -82,6 +95,7 @@ def load_base_context(
         approval_files=approvals.files,
         policy_on_disk=disk.policy,
         approvals_on_disk=disk.approvals,
+        parent_approvals=parent_approvals,
     )
     return ReviewContext(
         rules=rules,

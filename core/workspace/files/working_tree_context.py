@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.evidence.source_answers import Problem
@@ -39,6 +40,14 @@ class WorkingTreeContext(Struct, frozen=True, kw_only=True):
     signature: bytes | None
     """The approvals file's detached signature, or None if either is missing."""
     problems: tuple[Problem, ...]
+
+    def with_approvals_of(self, root: Path, lock_path: Path) -> "WorkingTreeContext":
+        """Keep the policy, but read the approvals of another repository. Raises ApprovalsError."""
+        approvals, path = read_approvals_file(lock_path, root=root), locate_approvals(lock_path, root=root)
+        signature = None
+        if approvals.path:
+            signature = read_signature_file(path)
+        return replace(self, approvals=approvals, approvals_path=path, signature=signature)
 
     @property
     def has_external_policy(self) -> bool:
