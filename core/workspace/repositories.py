@@ -22,6 +22,7 @@ class Repositories:
         self._environ = environ
         self._opened: dict[Path, Repository] = {}
         self._roots: dict[Path, Path | None] = {}
+        self._outer: dict[Path, Repository | None] = {}
 
     def open(self, root: Path) -> Repository:
         """Open the repository whose working tree starts at `root`."""
@@ -59,16 +60,36 @@ class Repositories:
         return repositories
 
     def _find_outer(self, repository: Repository) -> Repository | None:
-        is_filesystem_root = repository.root.parent == repository.root
-        if is_filesystem_root:
+        if repository.root not in self._outer:
+            candidates = map(self._open_outer, repository.root.parents)
+            self._outer[repository.root] = next(filter(None, candidates), None)
+        return self._outer[repository.root]
+
+    def _open_outer(self, directory: Path) -> Repository | None:
+        """Skip only what cannot have a submodule. A repository that is merely unreadable may have a policy for it."""
+        entry = directory / ".git"
+        if not os.path.lexists(entry) or _is_stray_directory(entry):
             return None
-        return self._find_enclosing(repository.root.parent)
+        try:
+            return self.open(directory)
+        except GitError as error:
+            if error.code != "bare-repository":
+                raise
+            return None
 
     def _find_enclosing(self, path: Path) -> Repository | None:
         if path not in self._roots:
             self._roots[path] = find_git_root(path)
         root = self._roots[path]
         return None if root is None else self.open(root)
+
+
+def _is_stray_directory(git_entry: Path) -> bool:
+    """Return whether `.git` is a directory that never was a repository, as after `mkdir -p ~/.git/hooks`."""
+    try:
+        return {"HEAD", "objects"}.isdisjoint(child.name for child in git_entry.iterdir())
+    except OSError:
+        return False
 
 
 def _find_apparent_root(path: Path) -> Path | None:
