@@ -87,6 +87,8 @@ class CommitJudge:
         """`files` has the finished review of each of `commit.files`. Return None if there is nothing to commit."""
         if not commit.has_changes and not commit.files_to_add:
             return None
+        if commit.git_error:
+            return CommitVerdict(Answer.REJECTED, Attention.FAILED, (commit.git_error,))
         if commit.invalid_rules:
             return CommitVerdict(Answer.REJECTED, Attention.FAILED, (f"{commit.invalid_rules} is invalid",))
 

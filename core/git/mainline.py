@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterator
 from typing import Final
 
 from lockwarden.core.git.executable import Git
+from lockwarden.core.git.listing import list_commit_files
 from lockwarden.core.git.model import ObjectKind, PastRevision, Revision
 from lockwarden.core.git.objects import classify_mode, read_object, resolve_commit_id
 from lockwarden.core.git.renames import find_rename_source
@@ -94,9 +95,14 @@ def iter_earlier_files(git: Git, start: str, name: str) -> Iterator[bytes]:
     commits = ("--no-merges", f"--max-count={MAX_CHANGES}", start, *([f"^{oldest}"] if oldest else []))
     format_options = ("--raw", "-z", "--root", "--format=", *_RAW_LOG_OPTIONS)
     arguments = ("--no-literal-pathspecs", "log", *format_options, *commits, "--", f":(glob)**/{name}")
-    changes = git.check_output(*arguments, operation=operation)
+    log = git.run(*arguments, operation=operation)
+    blob_ids = _parse_blob_ids(log.stdout)
+    # In a treeless clone, the log ends at the first commit that was never checked out. `start` is still evidence.
+    if log.exit_code != 0:
+        blob_ids = _list_blob_ids(git, start, os.fsencode(name)) | blob_ids
+
     remaining_bytes = MAX_BYTES
-    for id_ in tuple(_parse_blob_ids(changes))[:MAX_FILES]:
+    for id_ in tuple(blob_ids)[:MAX_FILES]:
         try:
             data = read_object(
                 git,
@@ -109,6 +115,11 @@ def iter_earlier_files(git: Git, start: str, name: str) -> Iterator[bytes]:
             continue
         remaining_bytes -= len(data)
         yield data
+
+
+def _list_blob_ids(git: Git, commit: str, name: bytes) -> dict[str, None]:
+    files = list_commit_files(git, commit, lambda path: path.rpartition(b"/")[2] == name)
+    return dict.fromkeys(file.id for file in files if file.kind is ObjectKind.FILE)
 
 
 def _parse_blob_ids(changes: bytes) -> dict[str, None]:

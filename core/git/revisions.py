@@ -193,8 +193,14 @@ def _build_not_commit_error(git: Git, name: str, id_: str, result: GitOutput) ->
     )
 
 
-def _build_unknown_error(git: Git, name: str) -> UnknownRevisionError:
+def _build_unknown_error(git: Git, name: str) -> GitError:
     """Build the error for an unknown revision, with a fetch command if one may help."""
+    # Callers take an unknown HEAD to mean that there is no commit yet, so a damaged one needs another error.
+    if name == "HEAD" and not is_head_unborn(git):
+        operation = "read HEAD"
+        result = git.run("log", "--max-count=1", "--format=%H", operation=operation)
+        return build_git_error(result, operation=operation, directory=git.directory)
+
     shallow = is_shallow(git)
     branch = _BRANCH_OF_ORIGIN.fullmatch(name)
     if branch is not None:

@@ -69,6 +69,8 @@ class PendingCommit(Struct, frozen=True, kw_only=True):
     """The lock files of all roots that belong to the change, whether or not they exist."""
     invalid_rules: str = ""
     """Names the edited rules that the hook could not read."""
+    git_error: str = ""
+    """Why Git cannot describe the commit. The hook would fail in the same way."""
     staged: tuple[EditedFile, ...] = ()
     """The files whose staged copy differs from both HEAD and the working tree."""
     partly_staged: Mapping[Path, tuple[str, ...]] = {}
