@@ -9,6 +9,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from lockwarden.core.fix.intact_base import advise_restoring
 from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.lockfile.model import LockedProvider
@@ -64,7 +65,10 @@ async def inspect_entry(
 
     # 3. `providers lock` adds a replacement's hashes next to the old ones, so only the history shows the gap.
     committed = finder.list_committed_entries(Path(target.lock_file.path), entry.address, suspects)
-    replaced = find_ever_replaced_platforms(provider, committed)
+    earlier = list(committed)
+    if target.committed is not None:  # The search of the history has limits, and can fail.
+        earlier += target.committed.entries
+    replaced = find_ever_replaced_platforms(provider, earlier)
     if not replaced:
         return Tampering()
 
@@ -85,6 +89,10 @@ async def inspect_entry(
     if is_mirrored and published and replaced.isdisjoint(published):
         message = f"version {entry.version} locks a mirror's own build for {names}, which has no valid approval"
         return Tampering(current=Refusal(message, REVIEW_HINT))
+
+    # 6. If the base still matches the release, then the entry has changed and not the release.
+    if is_at_origin(provider) and (refusal := advise_restoring(entry, replaced, target, releases, finder)):
+        return Tampering(current=refusal)
 
     return _report_replacement(
         f"version {entry.version} may have been republished with a different package for {names}", provider, target

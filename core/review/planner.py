@@ -57,6 +57,7 @@ from lockwarden.core.values.remedies import (
     LeaveRelease,
     LockVersion,
     PinKey,
+    RestoreEntry,
     SelectVersion,
     UpdateBranch,
     suggest_adding_directory,
@@ -203,6 +204,8 @@ class _EntryPlanner:
             return approved
         if problem.code in {ProblemCode.OTHER_BYTES, ProblemCode.INSTALL_FAILS} and self._update_for_approval:
             return self._update_for_approval
+        if problem.code is ProblemCode.INSTALL_FAILS and self._restore_entry:
+            return self._restore_entry
         # If the team builds the platform itself, it needs no other version.
         if problem.code is ProblemCode.INSTALL_FAILS and suggests(offer, Action.FIX, Action.REVIEW_MISMATCH):
             return self.plan(offer)
@@ -255,6 +258,8 @@ class _EntryPlanner:
             return self.plan(cell.hint)
         if self._hidden_directory:
             return self._hidden_directory
+        if self._restore_entry:
+            return self._restore_entry
         if approved := self._lock_approved_build(str(cell.platform)):
             return approved
         if self._update_for_approval:
@@ -320,6 +325,8 @@ class _EntryPlanner:
             return _MERGE_APPROVAL
         if is_last and row.hash in find_leftover_hashes(provider):
             return offer + ". If it is left over from an earlier build, " + DropLeftovers().offer()
+        if row.is_blocking and self._restore_entry:
+            return self._restore_entry
         # Such a hash is the only record of what was published, so `fix` refuses to remove it.
         # If the offer is `fix`, it already covers both an edited version and a rebuilt release.
         is_unserved = row.is_blocking and not row.observations and not suggests(offer, Action.FIX)
@@ -337,6 +344,14 @@ class _EntryPlanner:
         if row.is_blocking and may_be_republished(provider.entry, provider.audit) and not is_edited:
             return self._skip_tried(join_sentences(offer, self.way_out))
         return self.plan(offer)
+
+    @cached_property
+    def _restore_entry(self) -> str:
+        """The advice of `fix`, if it has found that the entry is at fault and the release is intact."""
+        for problem in self._context.problems:
+            if problem.subject == str(self._provider.address) and (restore := find_remedy(problem.hint, RestoreEntry)):
+                return restore.offer()
+        return ""
 
     @cached_property
     def _replaced_hashes(self) -> frozenset[Hash]:
@@ -450,6 +465,8 @@ class _EntryPlanner:
     @cached_property
     def way_out(self) -> str:
         """For a broken or denied release, the advice on how to leave it."""
+        if self._restore_entry:
+            return ""
         ban = ""
         if self._replaced_hashes or self._may_be_wholly_rebuilt:
             ban = suggest_ban(self._provider, self._context, find_suspect_hashes(self._provider), is_locked=True)

@@ -113,6 +113,19 @@ class LeaveRelease(Remedy, frozen=True):
         return suggest_fix("move to a version that is not denied")
 
 
+class RestoreEntry(Remedy, frozen=True):
+    """Take an entry back from a revision at which it matches the published release."""
+
+    revision: str
+    git_command: str = ""
+    """Empty if restoring the whole file would not be safe."""
+
+    def describe(self) -> str:
+        if self.git_command:
+            return f"run `{self.git_command}` to restore the entry"
+        return f"restore the entry by copying its `provider` block from the lock file at {self.revision}"
+
+
 class DenyVersion(Remedy, frozen=True):
     """Ban a release that was replaced at the origin registry."""
 
