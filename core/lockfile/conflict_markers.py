@@ -11,6 +11,7 @@ from typing import Final
 from msgspec import Struct
 
 _MARKER: Final = re.compile(r"(?P<run><{7,}|\|{7,}|={7,}|>{7,})(?:[ \t](?P<label>[^\r\n]*))?\r?\n?\Z")
+_JUJUTSU_MARKER: Final = re.compile(r"(?:%{7,}|\+{7,})\s")
 _OURS, _BASE, _THEIRS, _END = "<", "|", "=", ">"
 
 
@@ -21,6 +22,10 @@ class BrokenMarkersError(Exception):
         super().__init__(reason)
         self.line = line
         self.reason = reason
+
+
+class JujutsuMarkersError(BrokenMarkersError):
+    """The conflict is in Jujutsu's `diff` or `snapshot` style."""
 
 
 class Hunk(Struct, frozen=True, kw_only=True):
@@ -92,6 +97,11 @@ class _Splitter:
 
     def feed(self, number: int, line: str) -> None:
         """Process the next line. Raises BrokenMarkersError."""
+        starts_conflict = self._section == _OURS and number == self._first_line + 1
+        if starts_conflict and _JUJUTSU_MARKER.match(line):
+            raise JujutsuMarkersError(
+                number, "the conflict markers are in Jujutsu's style, which Lockwarden cannot read"
+            )
         match = _MARKER.match(line)
         if match is None or not self._is_marker(match["run"]):
             self._append_line(number, line)

@@ -11,7 +11,14 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError, Hunk, SideText, SplitText, split_conflict
+from lockwarden.core.lockfile.conflict_markers import (
+    BrokenMarkersError,
+    Hunk,
+    JujutsuMarkersError,
+    SideText,
+    SplitText,
+    split_conflict,
+)
 from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.grammar import is_readable, read_tree
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
@@ -28,6 +35,10 @@ from lockwarden.core.values.shell_words import quote_word
 OURS: Final = "ours"
 THEIRS: Final = "theirs"
 _BLOCK_COMMENT_START: Final = "/*"
+_JUJUTSU_HINT: Final = (
+    "run `jj config set --repo ui.conflict-marker-style git`. Then check the conflict out again with "
+    "`jj new 'root()'` and `jj undo`"
+)
 _MAX_DUPLICATE_BLOCKS: Final = 16
 """Maximum blocks per provider. A merge produces two."""
 
@@ -206,6 +217,9 @@ def build_markers_error(error: BrokenMarkersError, path: str) -> LockFileInvalid
         line=error.line,
         hint=f"if the merge is in progress, run `git checkout --merge -- {quote_word(path)}` to restore the markers",
     )
+    # Jujutsu records no conflict in Git's index, so `git checkout --merge` would keep only one side.
+    if isinstance(error, JujutsuMarkersError):
+        diagnostic = replace(diagnostic, message=error.reason, hint=_JUJUTSU_HINT)
     return LockFileInvalidError(path=path, diagnostics=(diagnostic,))
 
 
