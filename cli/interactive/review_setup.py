@@ -25,6 +25,7 @@ from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.cli_config.base_guards import drop_ignored_python_paths
 from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.conflicts.files import ConflictFilesOnDisk
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, ignore_event
@@ -207,18 +208,22 @@ class LocalPrograms:
         """Run a program in the foreground. Raises ToolError."""
         print_diagnostic("waiting for your editor to close", prefix="lockwarden: ")
         with ignore_keyboard_interrupts():
-            return run_in_foreground(command, get_environ())
+            return run_in_foreground(command, self._environ)
 
     def browse(self, address: str) -> None:
         """Open a URL in the browser. Raises ToolError."""
-        run_in_background(self._require_trusted(build_browser_command(get_environ(), address)), get_environ())
+        run_in_background(self._require_trusted(build_browser_command(get_environ(), address)), self._environ)
 
     def copy(self, text: str) -> bool:
         """Put text on the system's clipboard. Return False if no program did that."""
         command = build_clipboard_command(get_environ())
         if command is None or self._untrusted.locate(command[0], Path.cwd()) is not None:
             return False
-        return pipe_to_program(command, text, get_environ())
+        return pipe_to_program(command, text, self._environ)
+
+    @property
+    def _environ(self) -> dict[str, str]:
+        return drop_ignored_python_paths(get_environ(), str(Path.cwd()), self._untrusted)
 
     def _require_trusted(self, command: Sequence[str]) -> Sequence[str]:
         entered = self._untrusted.locate(command[0], Path.cwd())

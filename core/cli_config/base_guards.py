@@ -7,7 +7,8 @@ are skipped if that has no other effect, and rejected otherwise.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Mapping
+import sys
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -17,8 +18,9 @@ from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, ProviderInstallation
 from lockwarden.core.git.untrusted_paths import UntrustedPaths, remove_untrusted_programs
 from lockwarden.core.http.transport.client_certificates import CLIENT_CERT_VARIABLE, CLIENT_KEY_VARIABLE
+from lockwarden.core.system.processes import find_program
 from lockwarden.core.values import Action, Hint
-from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.errors import InputError, ToolError
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
@@ -26,7 +28,8 @@ if TYPE_CHECKING:
 _MOVE_OUTSIDE_HINT: Final = Hint(
     "when you pass `--base`, use a path outside the working tree", Action.MOVE_FILE_OUTSIDE
 )
-_CODE_VARIABLES: Final = ("PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE", "DASK_CONFIG", "DASK_ROOT_CONFIG")
+_PYTHON_VARIABLES: Final = ("PYTHONPATH", "PYTHONHOME", "PYTHONUSERBASE")
+_CODE_VARIABLES: Final = (*_PYTHON_VARIABLES, "DASK_CONFIG", "DASK_ROOT_CONFIG")
 """Search paths that control which code Python or Dask runs. An empty entry means the current directory."""
 _TLS_VARIABLES: Final = (
     "SSL_CERT_FILE",
@@ -42,13 +45,41 @@ _TLS_VARIABLES: Final = (
 def sanitize_environment(environ: Mapping[str, str], directory: str, untrusted: UntrustedPaths) -> dict[str, str]:
     """Return the environment without untrusted PATH entries and Git configuration.
 
-    Raises InputError if a variable that loads code or configures TLS points to an untrusted path.
+    Raises InputError if a variable that loads code or configures TLS points to an untrusted path, and ToolError if
+    the only Git is there.
     """
+    environ = drop_ignored_python_paths(environ, directory, untrusted)
     for name in (*_CODE_VARIABLES, *_TLS_VARIABLES):
         for text in _split_paths(environ.get(name, ""), name):
             if untrusted.locate(text or ".", directory) is not None:
                 raise _build_variable_error(name, text)
-    return remove_untrusted_programs(environ, directory, untrusted)
+    sanitized = remove_untrusted_programs(environ, directory, untrusted)
+    if untrusted.roots and find_program("git", sanitized) is None:
+        reject_untrusted_program(("git",), environ, untrusted)
+    return sanitized
+
+
+def drop_ignored_python_paths(environ: Mapping[str, str], directory: str, untrusted: UntrustedPaths) -> dict[str, str]:
+    """Under `python -I`, drop the Python variables with an untrusted path. Only a child process would use them."""
+    kept = dict(environ)
+    if not sys.flags.isolated:
+        return kept
+    for name in _PYTHON_VARIABLES:
+        entries = _split_paths(environ.get(name, ""), name)
+        if any(untrusted.locate(entry or ".", directory) is not None for entry in entries):
+            del kept[name]
+    return kept
+
+
+def reject_untrusted_program(names: Iterable[str], environ: Mapping[str, str], untrusted: UntrustedPaths) -> None:
+    """Raise ToolError if a program that seems to be missing is in the working tree. `environ` is not sanitized."""
+    for name in names:
+        program = find_program(name, environ)
+        if program is not None and untrusted.locate(program, program.parent) is not None:
+            raise ToolError(
+                f"refusing to run {program}: it is inside the working tree, which the change under review can modify",
+                hint=f"install {name} outside the working tree, and add its directory to PATH",
+            )
 
 
 def check_user_site(site_dir: str, directory: str, untrusted: UntrustedPaths) -> None:
