@@ -75,7 +75,7 @@ def run_check_command(
             "`--journal` requires `--verbose` or `--explain`", hint="add `--verbose`, or remove `--journal`"
         )
     journal = load_journal_files(journals)
-    runtime = build_command_runtime(options, paths, recursive=recursive)
+    runtime = build_command_runtime(options, paths, recursive=recursive, compares_commits=not is_hook)
     _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
     options = replace(options, is_hook=is_hook, push=push)
 
@@ -98,8 +98,13 @@ def run_check_command(
             )
 
     if is_hook:
+        from lockwarden.core.commands.hook_names import is_plain_hook
         from lockwarden.core.commands.hooks import run_check_hook
 
+        if is_plain_hook(paths, runtime.environ):
+            from lockwarden.cli.shared.plain_hooks import warn_about_staged_copies
+
+            warn_about_staged_copies(runtime.environ)
         result = run_check_hook(
             paths,
             options,

@@ -13,11 +13,13 @@ from lockwarden.cli.shared.hook_warnings import print_hook_warnings
 from lockwarden.cli.shared.options import EDIT_REPORTS
 from lockwarden.cli.shared.output import (
     is_stderr_captured_separately,
+    print_diagnostic,
     print_skipped_paths,
     print_styled,
     write_stderr,
     write_stdout,
 )
+from lockwarden.cli.shared.plain_hooks import warn_about_staged_copies
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.report_files import ReportFile, parse_report_option
@@ -27,6 +29,7 @@ from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.commands.fix import fix_lock_files
 from lockwarden.core.commands.fix_hook import FixHook, drop_files
 from lockwarden.core.commands.fix_saving import save_fixes
+from lockwarden.core.commands.hook_names import is_plain_hook
 from lockwarden.core.fix.model import FixResult, list_configuration_edits
 from lockwarden.core.fix.summary import describe_next_steps, summarize_edits
 from lockwarden.core.git.model import PushSides
@@ -73,8 +76,11 @@ def run_fix(
         raise InputError("`--quiet` cannot be combined with `--verbose`", hint="remove one of them")
     report_files = [parse_report_option(report, EDIT_REPORTS) for report in output.reports]
     options = load_options(raw_options, paths, recursive=recursive)
-    runtime = build_command_runtime(options, paths, recursive=recursive)
+    runtime = build_command_runtime(options, paths, recursive=recursive, compares_commits=not is_hook)
     hook, checked = None, None
+    is_plain = is_hook and is_plain_hook(paths, runtime.environ)
+    if is_plain:
+        warn_about_staged_copies(runtime.environ)
     if is_hook:
         base = options.base or find_hook_base(paths).revision or ""
         hook = FixHook(paths, options, runtime, base=base, push=push)
@@ -131,6 +137,10 @@ def run_fix(
         exit_code = combine_exit_codes((exit_code, _report_check(drop_files(checked, reported), output)))
     if hook is not None and exit_code is ExitCode.OK and not dry_run:
         exit_code = _report_missing_lock_files(hook)
+    # pre-commit stops the commit if a hook changes a file. Git would commit the staged file without the repair.
+    if is_plain and result.changed and not dry_run:
+        print_diagnostic("the repaired lock files are not staged", hint="review and stage them, then commit again")
+        exit_code = combine_exit_codes((exit_code, ExitCode.FINDINGS))
     return int(exit_code)
 
 

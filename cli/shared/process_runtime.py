@@ -12,13 +12,16 @@ from lockwarden.core.audit.process_runtime import build_guarded_runtime, prepare
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.values import Severity
 from lockwarden.core.values.diagnostics import Diagnostic
+from lockwarden.core.values.origins import BY_DEFAULT
 
 TRANSPORT_META_KEY: Final = "lockwarden.transport"
 """Where `lockwarden demo COMMAND` stores its simulated network in the Click context."""
 
 
-def build_command_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> Runtime:
-    runtime = build_guarded_runtime(options, paths, recursive=recursive)
+def build_command_runtime(
+    options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False, compares_commits: bool = True
+) -> Runtime:
+    runtime = build_guarded_runtime(options, paths, recursive=recursive, compares_commits=compares_commits)
     context = click.get_current_context(silent=True)
     if context is not None and TRANSPORT_META_KEY in context.meta:
         runtime = replace(runtime, transport=context.meta[TRANSPORT_META_KEY])
@@ -32,9 +35,10 @@ def build_command_runtime(options: AuditOptions, paths: Iterable[str] = (), *, r
 
 def print_config_diagnostics(diagnostics: Iterable[Diagnostic]) -> None:
     for diagnostic in diagnostics:
-        print_diagnostic(
-            diagnostic.message, hint=diagnostic.hint, prefix=f"{diagnostic.origin}: {diagnostic.severity}: "
-        )
+        origin = str(diagnostic.origin)
+        if diagnostic.origin is BY_DEFAULT:
+            origin = "lockwarden"
+        print_diagnostic(diagnostic.message, hint=diagnostic.hint, prefix=f"{origin}: {diagnostic.severity}: ")
 
 
 def _print_warning(warning: Diagnostic) -> None:

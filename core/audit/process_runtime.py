@@ -37,12 +37,16 @@ if TYPE_CHECKING:
     from lockwarden.core.tfconfig.downloads import DownloadedModules
 
 
-def build_guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False) -> Runtime:
+def build_guarded_runtime(
+    options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False, compares_commits: bool = True
+) -> Runtime:
     """Build the runtime with the CLI configuration for the current directory. Prints nothing.
 
     With `--base`, the working trees of `paths` are untrusted. Configuration inside them is read from the base revision,
     skipped, or rejected with InputError. Raises CliConfigError for an unreadable configuration file, because the
     intended sources are then unknown.
+
+    `compares_commits` is false if the base is expected to contain the checked-out commits, as in a hook.
     """
     paths = tuple(paths) or (".",)
     untrusted = UntrustedPaths.from_paths(paths, recursive=recursive) if options.base else NO_UNTRUSTED_PATHS
@@ -83,6 +87,11 @@ def build_guarded_runtime(options: AuditOptions, paths: Iterable[str] = (), *, r
     )
     if options.base:
         runtime = replace(runtime, login_hosts=LoginHosts(untrusted, options.base, environ))
+    if options.base and compares_commits:
+        from lockwarden.core.audit.base_warnings import check_base_branch
+
+        warnings = dict.fromkeys(check_base_branch(options.base, untrusted, environ))
+        runtime = replace(runtime, diagnostics=(*runtime.diagnostics, *warnings))
     return _disable_untrusted_cache(runtime, directory)
 
 

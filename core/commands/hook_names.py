@@ -1,7 +1,7 @@
-"""Correct the files that pre-commit names, where it compares with another commit than the hook does."""
+"""Complete a hook's file names. Git passes none, and pre-commit may compare with another commit than the hook does."""
 
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from lockwarden.core.commands.hook_paths import filter_in_scope
@@ -10,9 +10,11 @@ from lockwarden.core.git.listing import list_commit_files, list_tracked_files
 from lockwarden.core.git.merge_sides import read_announced_heads
 from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.revisions import find_merge_base
+from lockwarden.core.git.staging import list_staged_paths
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
 
 
@@ -22,8 +24,18 @@ def resolve_hook_baseline(finder: ContextFinder) -> Baseline:
     return finder.resolve_baselines(lock_file, finder.require_repository(lock_file), finder.base)[-1]
 
 
+def is_plain_hook(names: Sequence[str], environ: Mapping[str, str]) -> bool:
+    """Return whether the hook must find the staged files itself, as under Git alone, husky or lefthook."""
+    # pre-commit and prek both set this variable. If they name no file, the user may have excluded them all.
+    if "PRE_COMMIT" in environ or read_hook_range(environ) is not None:
+        return False
+    return all(map(is_directory, names))  # A directory only limits the hook's scope.
+
+
 def select_changed_names(names: Sequence[str], finder: ContextFinder) -> Sequence[str]:
     """Raises GitError."""
+    if is_plain_hook(names, finder.environ):
+        names = _add_files(names, list_staged_paths(finder.require_repository(Path(LOCK_FILE_NAME))).changed)
     if not finder.base:
         return names
     baseline = resolve_hook_baseline(finder)

@@ -5,10 +5,27 @@ from typing import Final
 
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.model import Commit
+from lockwarden.core.git.objects import OBJECT_ID
 
 _LONG_LIVED_NAMES: Final = frozenset({"main", "master", "develop", "trunk"})
 _REMOTES: Final = "refs/remotes/"
 _HEADS: Final = "refs/heads/"
+
+
+def find_upstream_behind(git: Git, name: str) -> str:
+    """If `name` is the checked-out branch and is ahead of its upstream, return that upstream. Raises GitError."""
+    cannot_be_branch = name == "HEAD" or name.startswith(_REMOTES) or OBJECT_ID.fullmatch(name)
+    if cannot_be_branch or not name.isprintable():
+        return ""
+    refs = (_HEADS + name, f"refs/{name}", name)
+    fields = "--format=%(HEAD)%00%(refname)%00%(upstream)%00%(upstream:trackshort)"
+    listing = git.check_output("for-each-ref", fields, "--", *refs, operation="find the upstream branch")
+    for line in listing.splitlines():
+        marker, ref, upstream, position = os.fsdecode(line).split("\0")
+        is_checked_out, is_ahead = marker == "*", ">" in position
+        if ref in refs and is_checked_out and is_ahead:
+            return upstream
+    return ""
 
 
 def list_long_lived_branches(git: Git) -> list[Commit]:
