@@ -35,10 +35,6 @@ from lockwarden.core.values.shell_words import quote_word
 OURS: Final = "ours"
 THEIRS: Final = "theirs"
 _BLOCK_COMMENT_START: Final = "/*"
-_JUJUTSU_HINT: Final = (
-    "run `jj config set --repo ui.conflict-marker-style git`. Then check the conflict out again with "
-    "`jj new 'root()'` and `jj undo`"
-)
 _MAX_DUPLICATE_BLOCKS: Final = 16
 """Maximum blocks per provider. A merge produces two."""
 
@@ -219,7 +215,11 @@ def build_markers_error(error: BrokenMarkersError, path: str) -> LockFileInvalid
     )
     # Jujutsu records no conflict in Git's index, so `git checkout --merge` would keep only one side.
     if isinstance(error, JujutsuMarkersError):
-        diagnostic = replace(diagnostic, message=error.reason, hint=_JUJUTSU_HINT)
+        hint = (
+            "run `jj config set --repo ui.conflict-marker-style git`. Then rewrite this file's markers with "
+            f"`jj file show --ignore-working-copy -- {quote_word(path)} > {quote_word(path)}`"
+        )
+        diagnostic = replace(diagnostic, message=error.reason, hint=hint)
     return LockFileInvalidError(path=path, diagnostics=(diagnostic,))
 
 
