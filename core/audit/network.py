@@ -230,6 +230,8 @@ async def open_network(
         offline=options.offline or runtime.evidence is not None,
         proxies={} if runtime.evidence is not None else runtime.proxies(),
     )
+    # A download that waits for a slot after a redirect repeats its first request. A healthy host needs no such wait.
+    settings = replace(settings, packages_per_host=max(settings.packages_per_host, options.jobs))
     if runtime.known_hosts is not None:
         settings = replace(settings, allows_redirect=runtime.known_hosts.allows)
     tokens: CredentialsLookup = find_no_credentials
