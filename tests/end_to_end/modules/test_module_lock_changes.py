@@ -224,6 +224,21 @@ def test_submodule_cannot_override_module_lock(sources: Sources, tree: PullReque
     assert codes(check_modules(tree, "--base=HEAD", "infra", expected=1))["oci"] == ["module-moved"]
 
 
+@pytest.mark.parametrize(("has_parent_lock", "exit_code"), [(True, 1), (False, 0)])
+def test_inside_a_submodule_its_lock_applies_unless_the_parent_has_one(
+    sources: Sources, tree: PullRequest, has_parent_lock: bool, exit_code: int
+) -> None:
+    sources.push(SECOND)
+    submodule = create_locked_repo(tree.folder, tree.lockwarden, CALL)
+    if not has_parent_lock:
+        (tree.folder / LOCK).unlink()
+    tree.commit("add the submodule")
+    check_modules(submodule, "--base=HEAD", expected=exit_code)
+
+    sources.push({"main.tf": b"# three\n"})
+    assert codes(check_modules(submodule, "--base=HEAD", expected=1))["oci"] == ["module-moved"]
+
+
 @pytest.mark.parametrize(("is_on_main", "exit_code"), [(True, 0), (False, 1)])
 def test_push_hook_accepts_only_an_inherited_relock(
     sources: Sources, tree: PullRequest, is_on_main: bool, exit_code: int

@@ -1,4 +1,4 @@
-"""Text wrapping matches Textual, including the fast path for single-cell characters."""
+"""Text wrapping matches Textual, and no line exceeds the width."""
 
 from __future__ import annotations
 

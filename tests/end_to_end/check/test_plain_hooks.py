@@ -1,0 +1,114 @@
+"""The hook without pre-commit, and among a developer's own tools."""
+
+import re
+import shlex
+import shutil
+import sys
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.checkouts import run_shell
+from end_to_end.fix_project import PLANTED_ZH, list_codes
+from end_to_end.rule_changes import POLICY, ROOT, Team
+
+HOOK = ("check", "--names-follow", "--base=HEAD", "--")
+FIX_HOOK = ("fix", "--names-follow", "--")
+LOCK = f"dev/{LOCK_FILE}"
+PYTHON = shlex.quote(sys.executable)
+
+
+def install_documented_hook(team: Team) -> None:
+    script = re.search(r"#!/bin/sh\n.*--names-follow.*\n", (ROOT / "docs/ci.md").read_text())[0]
+    for name in ("pre-commit", "pre-merge-commit"):
+        team.project.write({f".git/hooks/{name}": script.replace('"$HOME/tool/bin/python"', PYTHON)})
+    run_shell(team, "chmod +x .git/hooks/*")
+
+
+@pytest.fixture
+def planted(two_roots: Team) -> Team:
+    two_roots.lock("dev", "new", PLANTED_ZH)
+    two_roots.git("add", "--all")
+    return two_roots
+
+
+@pytest.mark.parametrize("command", ["git add .; git commit", "git commit --all", f"git commit {LOCK}"])
+def test_git_blocks_a_planted_hash_and_commits_an_upgrade(two_roots: Team, command: str) -> None:
+    install_documented_hook(two_roots)
+    two_roots.lock("dev", "new", PLANTED_ZH)
+    blocked = run_shell(two_roots, f"{command} -m Plant", check=False)
+    assert (blocked.returncode, list_codes(blocked.stderr)) == (1, ["disowned"])
+
+    two_roots.lock("dev", "new")
+    assert not run_shell(two_roots, f"{command} -m Upgrade").stderr
+
+
+@pytest.mark.parametrize(("extra", "exit_code", "code"), [((), 0, "merged-rules-used"), ((PLANTED_ZH,), 1, "disowned")])
+def test_merge_that_brings_a_new_pin(two_roots: Team, extra: tuple[str, ...], exit_code: int, code: str) -> None:
+    team = two_roots
+    team.project.publish("old", "new, other key")
+    team.merge({POLICY: team.render_pins("old")})
+    team.lock("dev", "new, other key", *extra)
+    team.merge({POLICY: team.render_pins("old", "new, other key")})
+    run_shell(team, "git switch --create work HEAD~; git commit --allow-empty -m Work")
+    install_documented_hook(team)
+
+    result = run_shell(team, "git merge --no-edit origin/main", check=False)
+
+    assert result.returncode == exit_code
+    assert code in list_codes(result.stderr)
+
+
+def test_first_commit_is_checked(planted: Team) -> None:
+    planted.git("checkout", "--orphan", "fresh")
+    assert list_codes(planted.run(*HOOK, expected=1).out) == ["disowned"]
+
+
+def test_excluded_and_unstaged_files_are_skipped(planted: Team) -> None:
+    project = planted.project
+    assert project.lockwarden.run(*HOOK, folder=project.directory, PRE_COMMIT="1").code == 0
+    planted.run(*HOOK, "prod/app/main.tf")
+    planted.run(*HOOK, "prod/app")
+    planted.git("reset")
+    planted.run(*HOOK)
+
+
+def test_repair_that_is_not_staged_is_reported(planted: Team) -> None:
+    planted.run(*FIX_HOOK, expected=1)
+    assert planted.project.read_lock("dev") == planted.project.render("new")
+    for hook in (HOOK, FIX_HOOK):
+        assert f"git add -- {LOCK}" in planted.run(*hook).err
+    planted.git("add", LOCK)
+    assert not planted.run(*HOOK).err
+
+
+@pytest.mark.parametrize(("flags", "exit_code"), [("-I", 0), ("", 2)])
+def test_empty_pythonpath_entry_is_harmless_only_if_isolated(two_roots: Team, flags: str, exit_code: int) -> None:
+    script = f"PYTHONPATH=:/opt/library {PYTHON} {flags} -m lockwarden.cli {shlex.join(HOOK)}"
+    assert run_shell(two_roots, script, check=False).returncode == exit_code
+
+
+@pytest.mark.parametrize(("value", "inherited"), [(":/opt/library", ""), ("/opt/library", "/opt/library")])
+def test_credentials_helper_inherits_only_a_trusted_pythonpath(planted: Team, value: str, inherited: str) -> None:
+    script = f"""
+    helper=~/.terraform.d/plugins/terraform-credentials-record
+    mkdir -p ~/.terraform.d/plugins
+    printf '%s\\n' '#!/bin/sh' 'echo "[$PYTHONPATH]" >~/seen; echo {{}}' >"$helper"
+    chmod +x "$helper"
+    echo 'credentials_helper "record" {{}}' >~/.terraformrc
+    unset TF_CLI_CONFIG_FILE
+    PYTHONPATH={value} {PYTHON} -I -m lockwarden.cli {shlex.join(HOOK)} >&2 || cat ~/seen
+    """
+    assert run_shell(planted, script).stdout == f"[{inherited}]\n"
+
+
+@pytest.mark.parametrize(("inside", "outside"), [("gpg", "git"), ("git", "gpg")])
+def test_program_in_the_checkout_is_named_and_not_run(planted: Team, inside: str, outside: str) -> None:
+    top = planted.project.directory
+    own, system = top / ".tools", top.with_name("system")
+    for directory, name in ((own, inside), (system, outside)):
+        directory.mkdir()
+        (directory / name).symlink_to(shutil.which(name))
+
+    run = planted.project.lockwarden.run
+    assert str(own / inside) in run(*HOOK, folder=top, expected=2, PATH=f"{own}:{system}").err
+    assert f"{inside} is not installed" in run(*HOOK, folder=top, expected=2, PATH=str(system)).err
