@@ -103,7 +103,8 @@ def check_configuration(
     for entry in lock_file.providers:
         if entry.address in reported:
             continue
-        if not required.gaps and groups.keys().isdisjoint({entry.address, entry.read_as}):
+        is_required = entry.address in groups or entry.read_as in groups
+        if not required.gaps and not is_required:
             yield _report_unused_entry(entry, required, format_path, has_state=has_state)
         else:
             yield from _check_recorded_constraints(entry)
