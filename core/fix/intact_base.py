@@ -9,6 +9,9 @@ from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.gate.model import Refusal
+from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.repair_rules import find_suspect_hashes
+from lockwarden.core.review.replacements.served import select_zh
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform
 from lockwarden.core.values.remedies import RestoreEntry
@@ -17,10 +20,14 @@ from lockwarden.core.workspace.context_finder import ContextFinder
 
 
 def advise_restoring(
-    entry: LockedProvider, platforms: frozenset[Platform], target: FixTarget, releases: Releases, finder: ContextFinder
+    provider: ProviderReview,
+    platforms: frozenset[Platform],
+    target: FixTarget,
+    releases: Releases,
+    finder: ContextFinder,
 ) -> Refusal | None:
     """Return a refusal if the base shows that the packages of these platforms have not been replaced."""
-    committed = target.committed
+    entry, committed = provider.entry, target.committed
     if committed is None:
         return None
     old = committed.provider(entry.address)
@@ -33,7 +40,11 @@ def advise_restoring(
     if any(row.is_blocking for row in rows) or not platforms <= confirmed:
         return None
 
-    base = finder.base or "HEAD"
+    # The base may have accepted a replacement, and the bad hashes may be the originals. A local build has no `zh`.
+    base, path, suspects = finder.base or "HEAD", Path(target.lock_file.path), find_suspect_hashes(provider)
+    if select_zh(suspects) or finder.list_committed_entries(path, entry.address, suspects, base):
+        return None
+
     message = (
         f"version {entry.version} locks a package that is not published, such as a local build. "
         f"The entry at {base} still matches the published release"
@@ -41,7 +52,7 @@ def advise_restoring(
     # `git restore` would also discard the edits to other entries.
     command = ""
     if _list_other_entries(committed, entry) == _list_other_entries(target.lock_file, entry):
-        command = _build_restore_command(Path(target.lock_file.path), base, finder)
+        command = _build_restore_command(path, base, finder)
     return Refusal(message, RestoreEntry(base, command).offer())
 
 

@@ -91,7 +91,7 @@ async def inspect_entry(
         return Tampering(current=Refusal(message, REVIEW_HINT))
 
     # 6. If the base still matches the release, then the entry has changed and not the release.
-    if is_at_origin(provider) and (refusal := advise_restoring(entry, replaced, target, releases, finder)):
+    if is_at_origin(provider) and (refusal := advise_restoring(provider, replaced, target, releases, finder)):
         return Tampering(current=refusal)
 
     return _report_replacement(

@@ -4,21 +4,20 @@ import re
 import shlex
 
 import pytest
-from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_entry, render_header
+from builders.versioned_releases import LINUX, LOCK_FILE, render_entry, render_header
 from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, Project, drop_zh
 from end_to_end.rule_changes import MAIN, Team
 
 
-def relock(project: Project, hash_: str = PLANTED_H1, other_entries: str = "") -> None:
-    text = render_header() + other_entries + render_entry(project.releases["old"], [hash_])
+def relock(project: Project, other_entries: str = "") -> None:
+    text = render_header() + other_entries + render_entry(project.releases["old"], [PLANTED_H1])
     project.write({f"dev/{LOCK_FILE}": text})
 
 
-@pytest.mark.parametrize("hash_", [PLANTED_H1, PLANTED_ZH])
 @pytest.mark.parametrize("options", [(), ("--base", MAIN)])
-def test_advised_command_restores_the_entry(two_roots: Team, hash_: str, options: tuple[str, ...]) -> None:
+def test_advised_command_restores_the_entry(two_roots: Team, options: tuple[str, ...]) -> None:
     project = two_roots.project
-    relock(project, hash_)
+    relock(project)
     if options:
         project.commit()
 
@@ -49,16 +48,23 @@ def test_no_command_is_advised_if_it_could_lose_work_or_fail(two_roots: Team, si
     assert "git restore" not in output
 
 
-@pytest.mark.parametrize("base", ["replaced too", "lacks the platform", "other version"])
-def test_ban_is_still_advised_if_the_base_does_not_clear_the_release(two_roots: Team, base: str) -> None:
-    project = two_roots.project
-    at_base = {
-        "replaced too": project.render("old", platforms=[LINUX]),
-        "lacks the platform": drop_zh(project.render("old", platforms=[LINUX])),
-        "other version": project.render("new"),
+@pytest.mark.parametrize(
+    "doubt", ["no commit", "other version", "missing platform", "bad base", "reverted replacement", "zh"]
+)
+def test_ban_is_still_advised_if_the_base_does_not_clear_the_release(project: Project, doubt: str) -> None:
+    team = Team.create(project, dev="old")
+    original, replaced = project.render("old"), project.render("darwin replaced")
+    history = {
+        "no commit": [],
+        "other version": [project.render("new")],
+        "missing platform": [drop_zh(project.render("old", platforms=[LINUX]))],
+        "bad base": [project.render("darwin replaced", PLANTED_ZH)],
+        "reverted replacement": [original, replaced],
+        "zh": [replaced],
     }
-    two_roots.merge({f"dev/{LOCK_FILE}": at_base[base]})
-    two_roots.lock("dev", "old", platforms=[LINUX, DARWIN])
+    for text in history[doubt]:
+        team.merge({f"dev/{LOCK_FILE}": text})
+    project.write({f"dev/{LOCK_FILE}": original if doubt == "zh" else drop_zh(original)})
     project.publish("darwin replaced", "new")
 
     output = project.run("fix", "dev", expected=1).out
