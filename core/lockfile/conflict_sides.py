@@ -215,9 +215,10 @@ def build_markers_error(error: BrokenMarkersError, path: str) -> LockFileInvalid
     )
     # Jujutsu records no conflict in Git's index, so `git checkout --merge` would keep only one side.
     if isinstance(error, JujutsuMarkersError):
+        file, copy = quote_word(path), quote_word(f"{path}.new")
         hint = (
             "run `jj config set --repo ui.conflict-marker-style git`. Then rewrite this file's markers with "
-            f"`jj file show --ignore-working-copy -- {quote_word(path)} > {quote_word(path)}`"
+            f"`jj file show -- {file} > {copy} && mv -- {copy} {file}`"
         )
         diagnostic = replace(diagnostic, message=error.reason, hint=hint)
     return LockFileInvalidError(path=path, diagnostics=(diagnostic,))
