@@ -203,6 +203,13 @@ class TestSubmodule:
             output = team.project.lockwarden.run(*arguments, folder=directory, expected=0).out
             assert [commit for commit in (recorded, own) if commit in output] == [expected]
 
+    def test_fix_from_the_parent_does_not_need_the_recorded_commit(self, team: Team) -> None:
+        run_shell(team, f"cd ..; git update-index --cacheinfo 160000,{'1' * 40},work; git commit -m Move")
+        for change, exit_code in (("honest commit", 0), ("new signer", 1)):
+            stage(team, CHANGES[change])
+            (team.project.directory / LOCK).unlink()
+            team.project.lockwarden.run("fix", "work/prod", folder=team.project.directory.parent, expected=exit_code)
+
     def test_earlier_commits_are_not_part_of_the_change(self, team: Team) -> None:
         stage(team, CHANGES["planted hash"])
         run_shell(team, f"{COMMIT}; git -C .. add work; echo Text >README.md; git add README.md")
