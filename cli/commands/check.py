@@ -97,14 +97,12 @@ def run_check_command(
                 observer=early_findings,
             )
 
+    staging_code = ExitCode.OK
     if is_hook:
-        from lockwarden.core.commands.hook_names import is_plain_hook
+        from lockwarden.cli.shared.plain_hooks import report_staged_copies
         from lockwarden.core.commands.hooks import run_check_hook
 
-        if is_plain_hook(paths, runtime.environ):
-            from lockwarden.cli.shared.plain_hooks import warn_about_staged_copies
-
-            warn_about_staged_copies(runtime.environ)
+        staging_code = report_staged_copies(paths, runtime.environ)
         result = run_check_hook(
             paths,
             options,
@@ -116,7 +114,7 @@ def run_check_command(
             warn=print_hook_warnings,
         )
         if result is None:
-            return 0
+            return int(staging_code)
     else:
         result = check(paths, options)
     formats = {output_format, *(file.output_format for file in report_files)}
@@ -155,7 +153,7 @@ def run_check_command(
             hint="if you are correcting rules that only this branch has, push that commit first",
             prefix="lockwarden: note: ",
         )
-    return int(result.exit_code)
+    return int(result.exit_code or staging_code)
 
 
 def _may_need_corrected_rules(result: RunResult) -> bool:

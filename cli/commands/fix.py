@@ -19,7 +19,7 @@ from lockwarden.cli.shared.output import (
     write_stderr,
     write_stdout,
 )
-from lockwarden.cli.shared.plain_hooks import warn_about_staged_copies
+from lockwarden.cli.shared.plain_hooks import report_staged_copies
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.report_files import ReportFile, parse_report_option
@@ -79,8 +79,8 @@ def run_fix(
     runtime = build_command_runtime(options, paths, recursive=recursive, compares_commits=not is_hook)
     hook, checked = None, None
     is_plain = is_hook and is_plain_hook(paths, runtime.environ)
-    if is_plain:
-        warn_about_staged_copies(runtime.environ)
+    if is_hook and (staging_code := report_staged_copies(paths, runtime.environ)):
+        return int(staging_code)
     if is_hook:
         base = options.base or find_hook_base(paths).revision or ""
         hook = FixHook(paths, options, runtime, base=base, push=push)

@@ -1,23 +1,32 @@
 """Report what pre-commit would handle itself, if another program runs the hook."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from lockwarden.cli.shared.output import print_diagnostic
+from lockwarden.core.commands.hook_names import is_plain_hook
+from lockwarden.core.commands.hook_paths import filter_in_scope
 from lockwarden.core.git.repository import find_repository
+from lockwarden.core.lockfile.names import is_lock_file_name
+from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.shell_words import quote_word
-from lockwarden.core.workspace.staged_files import find_staged_copies
 
 
-def warn_about_staged_copies(environ: Mapping[str, str]) -> None:
-    """Only pre-commit hides the unstaged edits, so a repair that is not staged can make the hook pass."""
+def report_staged_copies(names: Sequence[str], environ: Mapping[str, str]) -> ExitCode:
+    """Only pre-commit hides the unstaged edits. Elsewhere, a repair that is not staged must not make the hook pass."""
     directory = Path.cwd()
-    repository = find_repository(directory, environ)
-    if repository is None:
-        return
-    for copy in find_staged_copies(repository, directory):
+    if not is_plain_hook(names, environ) or (repository := find_repository(directory, environ)) is None:
+        return ExitCode.OK
+    from lockwarden.core.workspace.staged_files import find_staged_copies
+
+    # The hook itself sees a staged deletion.
+    edited = (copy.path for copy in find_staged_copies(repository, directory) if copy.before is not None)
+    unchecked = [path for path in filter_in_scope(edited, names) if is_lock_file_name(Path(path).name)]
+    for path in unchecked:
         print_diagnostic(
-            f"the staged copy of {copy.path} was not checked, because it differs from the working tree",
-            hint=f"to commit the checked file, run `git add -- {quote_word(copy.path)}` and commit again",
-            prefix="lockwarden: warning: ",
+            f"the staged copy of {path} was not checked, because it differs from the working tree",
+            hint=f"run `git add -- {quote_word(path)}`, or unstage the file. Then commit again",
         )
+    if unchecked:
+        return ExitCode.FINDINGS
+    return ExitCode.OK

@@ -72,13 +72,19 @@ def test_excluded_and_unstaged_files_are_skipped(planted: Team) -> None:
     planted.run(*HOOK)
 
 
-def test_repair_that_is_not_staged_is_reported(planted: Team) -> None:
+def test_repair_that_is_not_staged_blocks_the_commit(planted: Team) -> None:
     planted.run(*FIX_HOOK, expected=1)
     assert planted.project.read_lock("dev") == planted.project.render("new")
     for hook in (HOOK, FIX_HOOK):
-        assert f"git add -- {LOCK}" in planted.run(*hook).err
+        assert f"git add -- {LOCK}" in planted.run(*hook, expected=1).err
+        planted.run(*hook, "prod/app")
     planted.git("add", LOCK)
     assert not planted.run(*HOOK).err
+
+
+def test_partly_staged_policy_does_not_block(two_roots: Team) -> None:
+    run_shell(two_roots, f"echo '# One' >{POLICY}; git add {POLICY}; echo '# Two' >>{POLICY}")
+    two_roots.run(*HOOK)
 
 
 @pytest.mark.parametrize(("flags", "exit_code"), [("-I", 0), ("", 2)])

@@ -53,7 +53,7 @@ def run_hook(project: Project, hook: str, names: list[str], expected: int, *args
     arguments = shlex.split(HOOKS[hook]["entry"].partition("lockwarden.cli ")[2])
     names = [name for name in names if (project.directory / name).is_file()]
     return project.lockwarden.run(
-        *arguments, *args, "--", *names, folder=project.directory, expected=expected, **variables
+        *arguments, *args, "--", *names, folder=project.directory, expected=expected, PRE_COMMIT="1", **variables
     )
 
 
