@@ -11,7 +11,14 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.lockfile.conflict_markers import BrokenMarkersError, Hunk, SideText, SplitText, split_conflict
+from lockwarden.core.lockfile.conflict_markers import (
+    BrokenMarkersError,
+    Hunk,
+    JujutsuMarkersError,
+    SideText,
+    SplitText,
+    split_conflict,
+)
 from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.grammar import is_readable, read_tree
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
@@ -206,6 +213,14 @@ def build_markers_error(error: BrokenMarkersError, path: str) -> LockFileInvalid
         line=error.line,
         hint=f"if the merge is in progress, run `git checkout --merge -- {quote_word(path)}` to restore the markers",
     )
+    # Jujutsu records no conflict in Git's index, so `git checkout --merge` would keep only one side.
+    if isinstance(error, JujutsuMarkersError):
+        file, copy = quote_word(path), quote_word(f"{path}.new")
+        hint = (
+            "run `jj config set --repo ui.conflict-marker-style git`. Then rewrite this file's markers with "
+            f"`jj file show -- {file} > {copy} && mv -- {copy} {file}`"
+        )
+        diagnostic = replace(diagnostic, message=error.reason, hint=hint)
     return LockFileInvalidError(path=path, diagnostics=(diagnostic,))
 
 
