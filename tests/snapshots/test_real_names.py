@@ -77,5 +77,6 @@ def test_mirror_review(snap_compare, size, key_maker, tmp_path, monkeypatch):
     raw = RawOptions(source=("direct", MIRROR_URL), platform=PLATFORMS)
     options = parse_audit_options(raw, directory=tmp_path, current=Platform.parse(LINUX))
     setup = build_app(LaunchOptions(paths=paths, options=options, runtime=runtime)).setup
-    app = LockwardenApp(replace(setup, appearance=Appearance(theme=DARK.name), reaction_seconds=0))
+    app = LockwardenApp(replace(setup, appearance=Appearance(), reaction_seconds=0))
+    app.theme = DARK.name
     assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "C"))

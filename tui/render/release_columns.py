@@ -15,6 +15,7 @@ Line = tuple[Segment, ...]
 
 _TAGS: Final = {Edit.ADDED: "new", Edit.REMOVED: "removed", Edit.HASHES: "edited"}
 GAP: Final = 2
+_WIDE_LIST: Final = 70
 _MAX_PROVIDER_WIDTH: Final = 30
 _MAX_VERSION_WIDTH: Final = 10
 _MAX_STEP_WIDTH: Final = 12
@@ -109,7 +110,9 @@ def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, 
     name: Line = ((escape_and_limit(cells.provider), style),)
     above: Line = ()
     start = max(0, columns.provider - cells.indent + GAP - _measure_overflow(cells, columns.version))
-    if not columns.provider:
+    # Above the pane, the list is wide and has few lines. There, a name with a host only shifts its own row.
+    is_wide = available >= _WIDE_LIST
+    if not columns.provider or (is_wide and measure_line(name) >= start):
         start = measure_line(name) + GAP
     elif measure_line(name) >= start:
         name, above = (), ((shorten_middle(cells.provider, available), style),)

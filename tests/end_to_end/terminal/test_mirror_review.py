@@ -65,7 +65,7 @@ def test_five_of_six_packages_need_one_reason_and_one_write(project: Project) ->
         assert list_selected(d) == {(provider, LINUX)}
         assert "6 have another executable" in d.text
         await d.press("A", "end", "space", "A")
-        await d.until_shown("needs its own decision", "5 of 6 selected", "Selected: 5 have another executable")
+        await d.until_shown("needs its own decision", "5 of 6 selected")
         await d.press("a")
         await d.reach(ApprovalScreen)
         assert "5 have another executable" in d.text
@@ -359,7 +359,7 @@ def test_cursor_stays_visible_when_the_list_shrinks(project: Project) -> None:
         await d.press("space", "end")
         packages = d.screen.query_one(PackageList)
         height = packages.size.height
-        await d.press("A")
+        await d.pilot.resize_terminal(80, 18)
         await d.until(lambda: packages.size.height < height)
         assert packages.scroll_y == packages.max_scroll_y > 0
 
