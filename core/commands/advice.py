@@ -5,6 +5,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
+from lockwarden.core.commands.unmerged_approvals import mark_unmerged_approvals
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.repair_rules import find_suspect_hashes
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -22,7 +23,7 @@ def add_advice(results: Iterable[FileResult], finder: ContextFinder) -> tuple[Fi
         from lockwarden.core.fix.edit_survey import review_edit_offers
 
         files = tuple(review_edit_offers(files, finder))
-    return files
+    return mark_unmerged_approvals(files, finder)
 
 
 def _add_committed_entries(file: FileResult, finder: ContextFinder) -> FileResult:

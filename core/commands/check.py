@@ -189,9 +189,13 @@ def _add_possible_roots(
 
 
 def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
-    """Add the advice that needs further Git commands. A check that passes runs none of them."""
+    """Add the advice that needs further Git commands. A check that passes without approvals runs none of them."""
     if result.exit_code is ExitCode.OK:
-        return result
+        if not any(review.context.approvals.records for review in result.reviews):
+            return result
+        from lockwarden.core.commands.unmerged_approvals import mark_unmerged_approvals
+
+        return replace(result, files=mark_unmerged_approvals(result.files, finder))
     from lockwarden.core.commands.advice import add_advice
 
     files = add_advice(result.files, finder)

@@ -97,9 +97,10 @@ def test_approval_applies_once_committed_to_base(tmp_path: Path) -> None:
         await d.press("right", "enter")
         await d.settle()
         text = record.read_text()
-        assert f'hashes    = ["{MADE_UP.text}"]' in text
-        assert 'by        = "Ada Example <ada@example.test>"' in text
+        assert f'hashes  = ["{MADE_UP.text}"]' in text
+        assert 'by      = "Ada Example <ada@example.test>"' in text
         assert d.review.get_provider(ANVIL.address).approved_count == 0
+        await d.select(ANVIL.address)
         await d.press("i")
         await d.until_shown("this change adds the approvals file .lockwarden/approvals.hcl")
 

@@ -22,7 +22,7 @@ from lockwarden.tui.mirrors.differences import (
     inflect,
     render_note,
 )
-from lockwarden.tui.mirrors.groups import render_groups
+from lockwarden.tui.mirrors.groups import describe_group, render_groups
 from lockwarden.tui.mirrors.state import MirrorReview
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, render_hint, render_message, wrap_hanging
@@ -31,6 +31,10 @@ from lockwarden.tui.render.styles import SEVERITIES
 from lockwarden.tui.render.text import join_spaced, measure_width, render_plain, shorten, shorten_start
 
 _SETTLED_KINDS: Final = frozenset({GroupKind.APPROVED, GroupKind.IDENTICAL, GroupKind.MISSING})
+_UNVERIFIED_KINDS: Final = frozenset(
+    {GroupKind.EXECUTABLE, GroupKind.UNKNOWN_FILES, GroupKind.NOT_AT_ORIGIN, GroupKind.PENDING}
+)
+"""The packages that are not known to have the publisher's executable."""
 _PLATFORM_WIDTH: Final = 13
 _MARKS_WIDTH: Final = 6
 """The check box and the glyph."""
@@ -236,6 +240,12 @@ def _describe_decisions(review: MirrorReview) -> str:
 def render_next_step(review: MirrorReview, save_source: bool, width: int) -> Iterator[Content]:
     step = render_plain(expand_keys(_describe_next_step(review)), "bold")
     yield from wrap_hanging(Content.styled("→ ", "$text-accent"), step, width)
+    groups = group_packages(review.selection, review.diffs)
+    unverified = [describe_group(group) for group in groups if group.difference.kind in _UNVERIFIED_KINDS]
+    # If all packages differ in the same way, the line above the list already describes the selection.
+    kinds = {find_difference(package, review.diffs).kind for package in review.packages if package.needs_decision}
+    if unverified and len(kinds) > 1:
+        yield from render_message(SEVERITIES[Severity.ERROR], f"Selected: {', '.join(unverified)}", width, ALARM)
 
     # This line comes last, because a message covers the last line.
     if review.is_saved:

@@ -316,6 +316,7 @@ class MirrorScreen(BaseScreen):
             packages = await asyncio.to_thread(compare_mirror_for_roots, reviews)
             self._show_packages(list(filter(self.compared.is_subject, packages)), is_complete=False)
             await self._compare_files(mirror, self.compared.packages)
+            self._sort_rows()
             self._comparison = ComparisonProgress(release_count)
 
         # 2. List every package.
@@ -347,7 +348,8 @@ class MirrorScreen(BaseScreen):
         options = self.query_one(PackageList)
         is_untouched = self.is_on_top and not options.highlighted and not self.compared.choices
         self._update_results(self.compared.sort_packages())
-        if is_untouched and self.compared.subject is None:
+        # The cursor starts on the most serious package, but does not leave those of the problem.
+        if is_untouched and (self.compared.subject is None or not self.compared.is_complete):
             options.action_first()
         # Show the most serious rows too, if they fit above the cursor.
         options.scroll_to(y=0, animate=False, immediate=True)

@@ -156,6 +156,11 @@ class RowLayout:
             return self._fill_line(cells, parts._replace(notes=()), problem_style, available)
         if scope and measure_width(scope) <= room:
             return (*padded, (scope, "")), parts._replace(scope="")
+        # Below a long name, its column is free.
+        (text, style), *others = cells.line
+        width = measure_width(scope)
+        if scope and cells.above and text.startswith(" " * (width + GAP)):
+            return ((scope + text[width:], style), *others), parts._replace(scope="")
         return cells.line, parts
 
     def _lay_out_name(

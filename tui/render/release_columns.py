@@ -39,7 +39,6 @@ class ReleaseColumns(NamedTuple):
     provider: int = 0
     version: int = 0
     step: int = 0
-    tag: int = 0
 
 
 class AlignedCells(NamedTuple):
@@ -49,7 +48,7 @@ class AlignedCells(NamedTuple):
     above: Line = ()
     """A provider's name that is too long for its column."""
     tag: str = ""
-    """A tag that has no column."""
+    """Marks a major step. It follows the number of roots, so that it takes no room from other rows."""
 
 
 def list_cells(provider: str, group: ReleaseGroup) -> ReleaseCells:
@@ -86,8 +85,7 @@ def choose_columns(rows: Sequence[ReleaseCells], available: int, *, wanted_after
     if names and names[len(names) // 2] <= room - wanted_after:
         room -= wanted_after
     provider = _find_widest(names, min(room, _MAX_PROVIDER_WIDTH))
-    tag = _find_widest((GAP + len(MAJOR) for cells in rows if cells.tag == MAJOR), room - provider)
-    return ReleaseColumns(provider, version, step, tag)
+    return ReleaseColumns(provider, version, step)
 
 
 def _find_widest(widths: Iterable[int], limit: int) -> int:
@@ -124,8 +122,6 @@ def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, 
         line, tag = _append_at(line, step_start, _format_step(cells), ""), cells.tag
     elif cells.tag:
         line = _append_at(line, step_start, _format_step(cells), QUIET)
-    if tag == MAJOR and columns.tag:
-        line, tag = _append_at(line, step_start + columns.step, f"  {tag}", MAJOR_STYLE), ""
 
     if measure_line(line) > available:
         return AlignedCells(_compress(cells, available, style))

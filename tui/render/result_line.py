@@ -107,11 +107,12 @@ def list_named_results(overview: Overview) -> tuple[str, ...]:
     else:
         label = _state_objection(verdict)[-1]
     descriptions = dict.fromkeys(problem.describe() for problem in warnings)
-    rest = ""
-    if len(descriptions) > 1:
-        rest = f" and {len(descriptions) - 1:,} more"
     first = warnings[0]
-    results = [f"{label}. To review: {name}{rest}" for name in (first.describe(), first.concern.phrase)]
+    names = [first.describe(), first.concern.phrase]
+    if others := len(descriptions) - 1:
+        names = [f"{name} and {others:,} more" for name in names]
+        names.append(f"{first.concern.phrase} +{others:,}")
+    results = [f"{label}. To review: {name}" for name in names]
     return _add_limits(results, summary, overview)
 
 

@@ -8,6 +8,7 @@ from textual.content import Content
 from textual.screen import Screen
 from textual.widgets import Static
 
+from lockwarden.core.reports.model.release_groups import Edit
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
 from lockwarden.core.review.provider_review import ProviderReview
@@ -36,7 +37,7 @@ from lockwarden.tui.state.early_facts import EarlyRows, add_mirror_download
 from lockwarden.tui.state.entry_diffs import list_entry_diffs
 from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.filters import explain_unmatched_value
-from lockwarden.tui.state.listing import Row
+from lockwarden.tui.state.listing import Row, RowKind
 from lockwarden.tui.state.review_state import Pane, Tab
 from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.drawing import update_if_changed
@@ -131,9 +132,14 @@ class ReviewRenderer:
         if unsaved := view.overview.unsaved:
             titles.append(Content.styled(f"{UNWRITTEN.glyph} {format_count(unsaved, 'unsaved edit')}", UNWRITTEN.style))
         notes = []
-        for count, place in zip(review_list.count_hidden_problems(), ("above", "below"), strict=True):
+        problems = review_list.count_hidden_rows(lambda row: row.attention.is_problem)
+        for count, place in zip(problems, ("above", "below"), strict=True):
             if count:
                 notes.append(Content.styled(f"{format_count(count, 'problem')} {place}", "$text-warning"))
+        # The visible upgrades would otherwise read as the whole change.
+        _, changes = review_list.count_hidden_rows(_is_edited_release)
+        if changes and not notes:
+            notes.append(Content(f"{format_count(changes, 'more change')} below"))
         # Above the pane, the list has no bottom border.
         if not self._screen.has_class("-beside"):
             titles, notes = titles + notes, []
@@ -187,6 +193,10 @@ class ReviewRenderer:
             early = self._early_rows.find(review, provider, view.session.progress)
             lines = add_early_facts(lines, early, review.platforms, is_running=not view.overview.is_stopped)
         pane.table.show(lines, state.hash, compared=review.context.change.can_compare)
+
+
+def _is_edited_release(row: Row) -> bool:
+    return row.kind is RowKind.RELEASE and row.group is not None and row.group.key.edit is not Edit.NONE
 
 
 def _describe_selection(view: View) -> str:

@@ -1,6 +1,6 @@
 """The list of what needs attention."""
 
-from collections.abc import Hashable, Mapping
+from collections.abc import Callable, Hashable, Mapping
 from functools import lru_cache
 from itertools import islice
 from typing import ClassVar, NamedTuple
@@ -11,7 +11,7 @@ from textual.message import Message
 
 from lockwarden.tui.render.listing import RowLayout
 from lockwarden.tui.render.release_columns import Line, measure_line
-from lockwarden.tui.state.listing import Listing
+from lockwarden.tui.state.listing import Listing, Row
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.sections import Section
 from lockwarden.tui.widgets.line_list import LineList
@@ -107,14 +107,14 @@ class ReviewList(LineList[LineKey]):
         super().watch_scroll_y(old_value, new_value)
         self.post_message(self.Scrolled())
 
-    def count_hidden_problems(self) -> tuple[int, int]:
-        """Return the numbers of rows with a problem that are scrolled out of view, above and below."""
+    def count_hidden_rows(self, is_counted: Callable[[Row], bool]) -> tuple[int, int]:
+        """Return the numbers of such rows that are scrolled out of view, above and below."""
         if self._inputs is None or not self.size.height:
             return 0, 0
         listing, top = self._inputs[0], self.scroll_offset.y
         visible = {key.row for key in islice(self._lines, top, top + self.scrollable_content_region.height)}
         earlier = {key.row for key in islice(self._lines, top)}
-        hidden = [row.key for row in listing.selectable if row.attention.is_problem and row.key not in visible]
+        hidden = [row.key for row in listing.selectable if is_counted(row) and row.key not in visible]
         above = sum(key in earlier for key in hidden)
         return above, len(hidden) - above
 

@@ -272,6 +272,7 @@ class OverviewBuilder:
             cached is not None
             and cached.session.review
             and cached.session.review.context.problems == review.context.problems
+            and cached.session.review.unmerged_approvals == review.unmerged_approvals
         ):
             known = cached.result.entries
         known_ids = set(map(id, known))

@@ -114,7 +114,7 @@ def summarize_entry(
     concerns = list_entry_concerns(review, provider, findings, bumps)
     counted = {key for key, finding in findings.all if _is_counted(finding, review)}
     settled: set[ProblemKey] = set()
-    if settles and concerns and has_merged_approvals(provider, context):
+    if settles and concerns and has_merged_approvals(review, provider):
         settled = counted & {key for key, finding in findings.all if is_fully_approved(finding, provider, context)}
         concerns = tuple(concern for concern in concerns if not is_fully_approved(concern, provider, context))
         counted -= settled
@@ -216,7 +216,7 @@ class EntrySummarizer:
             provider.ignores,
             context.rules.policy_files,
             context.rules.approval_files,
-            bool(provider.problems) and has_merged_approvals(provider, context),
+            bool(provider.problems) and has_merged_approvals(review, provider),
         )
         if key not in self._known:
             self._known[key] = (provider, summarize_entry(review, provider, folds=self.folds, settles=self._settles))

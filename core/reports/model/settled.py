@@ -7,11 +7,13 @@ from lockwarden.core.review.approved_packages import find_approved_packages, lis
 from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode
 
 
-def has_merged_approvals(provider: ProviderReview, context: ReviewContext) -> bool:
+def has_merged_approvals(review: Review, provider: ProviderReview) -> bool:
     """Return whether the entry passes, and neither it nor its approvals are part of the change under review."""
+    context = review.context
     if not context.approvals.records or provider.is_pending or provider.exit_code is not ExitCode.OK:
         return False
 
@@ -20,8 +22,10 @@ def has_merged_approvals(provider: ProviderReview, context: ReviewContext) -> bo
         return False
     if context.has_base and not context.change.view_only:
         return all(file.commit for file in context.rules.approval_files)
+    if provider.address in review.unmerged_approvals:
+        return False
 
-    # Without a base, only the TUI compares the working tree with HEAD.
+    # The TUI also compares the working tree with HEAD, and does so before it has read the branches.
     head = context.committed
     if head is None:
         return True

@@ -56,6 +56,18 @@ def test_upgrade_does_not_call_an_own_build_signed(company: Company, name: str, 
         assert ("publisher's release" in output) is is_own_build
 
 
+def test_approval_is_settled_only_after_its_merge(company: Company) -> None:
+    company.start(PATCHED)
+    company.approve(OLD)
+    for next_step in (company.project.commit, company.merge):
+        output = company.run_text("check", "--with-origin").out
+        assert output.startswith("▲")
+        assert "other-bytes" in list_codes(output)
+        company.project.write({"notes.txt": next_step.__name__})
+        next_step()
+    assert company.run_text("check", "--with-origin").out.startswith("✓")
+
+
 def test_write_counts_the_warnings_that_it_lists(company: Company) -> None:
     company.adopt(PATCHED)
     output = company.run_text("fix").out

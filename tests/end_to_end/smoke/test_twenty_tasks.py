@@ -61,7 +61,13 @@ TASKS: Final = (
     task("[2 Diff]", "unsaved", back=("esc",)),
     task("wrote ", w="Writing "),
     task("reverted the write", z="Reverts the last write", back=("z",)),
-    task("wrote .lockwarden/approvals.hcl", R="Record an approval", enter="Adds one approval"),
+    task(
+        "wrote .lockwarden/approvals.hcl",
+        gauge="Go to acme/gauge",
+        enter="acme/gauge 0.3.7, ",
+        R="Record an approval",
+        enter2="Adds one approval",
+    ),
     task(
         "wrote ",
         s="Sources",
@@ -167,7 +173,7 @@ def test_key_sequences_complete_all_tasks(tmux: Tmux, repository: Path, size: tu
         run_task(window, cells[1], spec)
     line, file = (tmp_path / "edited").read_text().splitlines()
     assert re.fullmatch(r"\+\d+", line)
-    assert file.endswith("infra/.terraform.lock.hcl")
+    assert file.endswith("envs/dev/.terraform.lock.hcl")
     assert "infra/.terraform.lock.hcl" in (tmp_path / "lockwarden-review.md").read_text()
 
     window.press("C-z")

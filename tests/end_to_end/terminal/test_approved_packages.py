@@ -35,6 +35,20 @@ def test_one_approval_solves_a_mismatch_on_two_platforms(company):
     assert all(package.h1 in company.project.read_lock("dev") for package in packages.values())
 
 
+def test_selected_executable_stands_out_among_harmless_packages(company):
+    company.start(REZIPPED)
+    swapped = company.swap(REZIPPED, OLD, DARWIN)
+
+    async def scenario(d):
+        await d.press("C")
+        await d.settle()
+        assert len(d.screen.compared.selection) == 2
+        assert swapped.h1 in d.text
+        assert "Selected: 1 has another executable" in d.text
+
+    open_review(company, scenario, with_origin=True)
+
+
 @pytest.mark.parametrize(("name", "scheme"), [(PATCHED, "h1"), (REZIPPED, "zh"), (IN_HOUSE, "h1")])
 def test_renewal_and_upgrade_show_the_whole_hash(company, name, scheme):
     company.adopt(name, age_days=355)
@@ -52,7 +66,7 @@ def test_renewal_and_upgrade_show_the_whole_hash(company, name, scheme):
     open_review(company, scenario)
 
 
-def test_approvals_are_settled_once_they_are_committed(company):
+def test_approvals_are_settled_once_they_are_merged(company):
     company.adopt(*PROVIDERS, age_days=355)
 
     async def scenario(d):
@@ -60,8 +74,12 @@ def test_approvals_are_settled_once_they_are_committed(company):
         company.approve(OLD)
         await follow_disk(d)
         assert {("dev", "widget"), ("dev", "tool")} <= list_open(d)
-        company.merge()
+        company.project.commit()
         await follow_disk(d)
+        assert {("dev", "widget"), ("dev", "tool")} <= list_open(d)
+        company.git("update-ref", "refs/remotes/origin/main", "HEAD")
+        await d.press("r")
+        await d.settle()
         assert d.view.overview.summary.attention is Attention.PASSED
         assert d.review_screen.explain_disabled("finding")
         assert "approval" in d.lines[0]

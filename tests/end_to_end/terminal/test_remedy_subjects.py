@@ -94,17 +94,16 @@ def test_approval_needs_a_reason_and_leaves_a_planted_hash_failing(project: Proj
     assert (project.read_lock("network"), project.read_lock("billing")) == (locked, project.render("old"))
 
 
-def test_only_the_named_one_of_several_mismatches_is_approved(project: Project) -> None:
+def test_only_the_named_ones_of_several_mismatches_are_approved(project: Project) -> None:
     repository = open_repository(project, "old", mirrored=["all replaced"])
 
     async def scenario(d: Driver) -> None:
-        named = re.search(r"build for (\w+)", d.detail)[1]
+        assert f"build for {LINUX} and {DARWIN}" in d.detail
         assert len(re.findall(r"[Pp]ress C", d.detail)) == 1
         await follow(d, "review and approve")
         await approve(d)
-        rebuilt = project.releases["all replaced"].packages[named]
-        assert read_approved(project) == {rebuilt.h1, rebuilt.zh}
-        assert d.app.files.exit_code == 1
+        rebuilt = project.releases["all replaced"].packages
+        assert read_approved(project) == {*rebuilt[LINUX].hashes, *rebuilt[DARWIN].hashes}
 
     repository.open(scenario, source=WITH_MIRROR, platform=(LINUX, DARWIN), size=(120, 50))
 

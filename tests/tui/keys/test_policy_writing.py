@@ -49,6 +49,8 @@ def test_trust_key_writes_rule_after_confirmation() -> None:
         await d.settle()
         assert store.policy == POLICY + BLOCK.encode()
         assert "wrote repository/.lockwarden.hcl" in d.message
+        await d.select(SIGNAL.address)
+        await d.press("K")
         assert "pinned for registry.example.test/tools/signal by .lockwarden.hcl line 7" in d.prose
         await d.press("escape")
         assert d.review.context.policy.keys_for(SIGNAL.address)

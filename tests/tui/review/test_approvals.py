@@ -46,13 +46,15 @@ def test_approval_is_validated_written_and_applied() -> None:
         await d.fill("2026-12-31")
         await d.press("enter")
         await d.reach(FileDiffScreen)
-        assert f'hashes    = ["{MADE_UP.text}"]' in d.text
+        assert f'hashes  = ["{MADE_UP.text}"]' in d.text
         assert not store.approvals
         await d.press("right", "enter")
         await d.settle()
-        for part in ('by        = "Ada Example <ada@example.test>"', 'verdict   = "unexplained"', "2026-12-31"):
+        for part in ('by      = "Ada Example <ada@example.test>"', 'verdict = "unexplained"', "2026-12-31"):
             assert part in store.approvals.decode()
-        assert d.row.hash == MADE_UP, "the cursor stays where it was"
+        assert "signed_by" not in store.approvals.decode()
+        assert d.provider.has_failed, "the cursor moves to an open problem"
+        await d.select_hash(ANVIL.address, MADE_UP)
         assert looks.describe_row_verdict(d.row)[1] == "approved"
         assert count_blocking(d.review) == before - 1
         assert "Ada Example <ada@example.test> on 2026-06-01" in d.detail
@@ -125,7 +127,7 @@ def test_approval_requires_single_finding_and_author() -> None:
         await d.reach(FileDiffScreen)
         await d.press("right", "enter")
         await d.settle()
-        assert 'by        = "Ada <U+202E>Example"' in store.approvals.decode()
+        assert 'by      = "Ada <U+202E>Example"' in store.approvals.decode()
 
     drive(change_app(store), scenario)
 
@@ -145,7 +147,7 @@ def test_form_receives_input_during_identity_lookup() -> None:
         assert not d.review.decisions.current
         ready.set()
         await d.reach(FileDiffScreen)
-        assert 'reason    = "Asw"' in d.text
+        assert 'reason  = "Asw"' in d.text
 
     with patch.object(store, "get_identity", slow):
         drive(change_app(store), scenario)

@@ -41,7 +41,7 @@ def test_one_long_name_does_not_cost_every_row_a_second_line() -> None:
 
 
 def test_wide_list_has_every_cell_on_one_line() -> None:
-    assert not any(row.above or row.tag for row in lay_out(74))
+    assert not any(row.above for row in lay_out(74))
 
 
 def test_narrow_list_keeps_the_new_version() -> None:
