@@ -15,6 +15,7 @@ Line = tuple[Segment, ...]
 
 _TAGS: Final = {Edit.ADDED: "new", Edit.REMOVED: "removed", Edit.HASHES: "edited"}
 GAP: Final = 2
+_WIDE_LIST: Final = 70
 _MAX_PROVIDER_WIDTH: Final = 30
 _MAX_VERSION_WIDTH: Final = 10
 _MAX_STEP_WIDTH: Final = 12
@@ -38,7 +39,6 @@ class ReleaseColumns(NamedTuple):
     provider: int = 0
     version: int = 0
     step: int = 0
-    tag: int = 0
 
 
 class AlignedCells(NamedTuple):
@@ -48,7 +48,7 @@ class AlignedCells(NamedTuple):
     above: Line = ()
     """A provider's name that is too long for its column."""
     tag: str = ""
-    """A tag that has no column."""
+    """Marks a major step. It follows the number of roots, so that it takes no room from other rows."""
 
 
 def list_cells(provider: str, group: ReleaseGroup) -> ReleaseCells:
@@ -85,8 +85,7 @@ def choose_columns(rows: Sequence[ReleaseCells], available: int, *, wanted_after
     if names and names[len(names) // 2] <= room - wanted_after:
         room -= wanted_after
     provider = _find_widest(names, min(room, _MAX_PROVIDER_WIDTH))
-    tag = _find_widest((GAP + len(MAJOR) for cells in rows if cells.tag == MAJOR), room - provider)
-    return ReleaseColumns(provider, version, step, tag)
+    return ReleaseColumns(provider, version, step)
 
 
 def _find_widest(widths: Iterable[int], limit: int) -> int:
@@ -109,7 +108,9 @@ def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, 
     name: Line = ((escape_and_limit(cells.provider), style),)
     above: Line = ()
     start = max(0, columns.provider - cells.indent + GAP - _measure_overflow(cells, columns.version))
-    if not columns.provider:
+    # Above the pane, the list is wide and has few lines. There, a name with a host only shifts its own row.
+    is_wide = available >= _WIDE_LIST
+    if not columns.provider or (is_wide and measure_line(name) >= start):
         start = measure_line(name) + GAP
     elif measure_line(name) >= start:
         name, above = (), ((shorten_middle(cells.provider, available), style),)
@@ -121,8 +122,6 @@ def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, 
         line, tag = _append_at(line, step_start, _format_step(cells), ""), cells.tag
     elif cells.tag:
         line = _append_at(line, step_start, _format_step(cells), QUIET)
-    if tag == MAJOR and columns.tag:
-        line, tag = _append_at(line, step_start + columns.step, f"  {tag}", MAJOR_STYLE), ""
 
     if measure_line(line) > available:
         return AlignedCells(_compress(cells, available, style))
