@@ -48,7 +48,7 @@ def _add_other_mismatches(subject: MirrorSubject, provider: ProviderReview) -> M
     platforms, hashes = set(subject.platforms), set(subject.hashes)
     for offer in _iter_offers(provider):
         is_other_package = offer.mirror == subject.mirror and offer.platform not in subject.platforms
-        if is_other_package and ReviewMismatch(offer.mirror.id, offer.platform) in mismatches:
+        if is_other_package and ReviewMismatch(offer.mirror.id, offer.platform, provider.is_in_house) in mismatches:
             platforms.add(offer.platform)
             hashes.add(offer.hash)
     return subject._replace(platforms=frozenset(platforms), hashes=frozenset(hashes))
@@ -78,7 +78,7 @@ def _find_renewal(concern: Concern, provider: ProviderReview) -> MirrorSubject |
             continue
         offers = (offer for offer in _iter_offers(provider) if offer.mirror.id == renewal.source)
         due = [offer for offer in offers if offer.platform in renewal.platforms]
-        mismatches = {ReviewMismatch(renewal.source, platform) for platform in renewal.platforms}
+        mismatches = {ReviewMismatch(renewal.source, platform, provider.is_in_house) for platform in renewal.platforms}
         is_about_hashes = bool(concern.hashes) and concern.hashes <= {offer.hash for offer in due}
         is_about_package = find_remedy(concern.hint, ReviewMismatch) in mismatches
         if is_about_hashes or is_about_package or find_remedy(concern.hint, RenewApproval) == renewal:
@@ -92,7 +92,7 @@ def find_hash_subject(hashes: AbstractSet[Hash], provider: ProviderReview) -> Mi
 
 def has_mismatch(provider: ProviderReview, subject: MirrorSubject) -> bool:
     """Return whether one of the subject's packages is an unapproved mismatch for this entry of its release."""
-    mismatches = {ReviewMismatch(subject.mirror.id, platform) for platform in subject.platforms}
+    mismatches = {ReviewMismatch(subject.mirror.id, platform, provider.is_in_house) for platform in subject.platforms}
     return any(find_remedy(problem.hint, ReviewMismatch) in mismatches for problem in provider.problems)
 
 
