@@ -11,10 +11,10 @@ from mypy.types import FunctionLike
 
 _REVIEW: Final = "lockwarden.core.review"
 _WRAPPERS: Final = {
-    f"{_REVIEW}.context.ReviewContext.with_root": f"{_REVIEW}.context.RootFacts",
-    f"{_REVIEW}.context.ReviewContext.with_hints": f"{_REVIEW}.context.HintFacts",
-    f"{_REVIEW}.review.Review.with_hint_facts": f"{_REVIEW}.context.HintFacts",
-    "lockwarden.core.fix.model.FixTarget.with_advice_facts": f"{_REVIEW}.constraint_conflicts.RootConstraints",
+    f"{_REVIEW}.model.context.ReviewContext.with_root": f"{_REVIEW}.model.context.RootFacts",
+    f"{_REVIEW}.model.context.ReviewContext.with_hints": f"{_REVIEW}.model.context.HintFacts",
+    f"{_REVIEW}.review.Review.with_hint_facts": f"{_REVIEW}.model.context.HintFacts",
+    "lockwarden.core.fix.model.FixTarget.with_advice_facts": f"{_REVIEW}.model.constraint_conflicts.RootConstraints",
     "lockwarden.tui.state.review_state.with_options": "lockwarden.tui.state.listing.ListOptions",
 }
 """The functions that pass their keyword arguments on to `replace`, each with the struct that it changes."""

@@ -11,7 +11,7 @@ from typing import Any, Final
 from msgspec.structs import replace
 from textual.app import App
 
-from lockwarden.core.review.rule_comparison import RuleComparison
+from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.audit_controller import AuditController

@@ -32,8 +32,8 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
-from lockwarden.core.review.failed_requests import classify_failed_requests, may_show_outage
-from lockwarden.core.review.lost_providers import Loss, find_simultaneous_losses, may_show_loss
+from lockwarden.core.review.outages.failed_requests import classify_failed_requests, may_show_outage
+from lockwarden.core.review.outages.lost_providers import Loss, find_simultaneous_losses, may_show_loss
 from lockwarden.core.signatures.ssh_signing import sign
 from lockwarden.core.system.output_files import write_output_file
 from lockwarden.core.values import Hash, ProviderAddress

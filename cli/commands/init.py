@@ -27,18 +27,18 @@ from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.reports.model.summary import summarize_run
 from lockwarden.core.reports.text.report import join_escaped
-from lockwarden.core.review.applied_rules import Rules
-from lockwarden.core.review.approved_packages import DownloadedPackage, find_approved_packages
 from lockwarden.core.review.checks.official_signers import find_unofficial_signers
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
-from lockwarden.core.review.failed_requests import FailedRequest, classify_failed_requests, has_no_registry_host
+from lockwarden.core.review.model.applied_rules import Rules
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.outages.failed_requests import FailedRequest, classify_failed_requests, has_no_registry_host
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.origin_proposal import is_in_house_on_public_host, propose_origin_patterns
 from lockwarden.core.review.signers.platform_proposal import PlatformProposal, propose_platforms
 from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entries
 from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_approval_signers
+from lockwarden.core.review.verdicts.package_approvals import DownloadedPackage, find_approved_packages
 from lockwarden.core.system.project_files import save_project_file
 from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import format_count, summarize_names

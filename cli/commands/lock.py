@@ -25,9 +25,9 @@ from lockwarden.core.reports.model.edits import Edits, EntryEdit, FileEdit
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
 from lockwarden.core.reports.text.edit_diffs import format_diffs
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
+from lockwarden.core.review.checks.recorded_sources import find_extra_hashes
 from lockwarden.core.review.editing.write_warnings import describe_signed_additions
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.recorded_sources import find_extra_hashes
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash
 from lockwarden.core.values.amounts import format_count, summarize_names

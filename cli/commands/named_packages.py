@@ -15,13 +15,13 @@ from lockwarden.core.commands.release_arguments import resolve_release
 from lockwarden.core.commands.release_packages import PackageReader, ReleaseInRoot, open_package_reader
 from lockwarden.core.compare.package_trees import InspectedPackage
 from lockwarden.core.evidence.source_answers import format_source
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.verified_packages import (
+from lockwarden.core.review.contents.verified_packages import (
     UnavailablePackage,
     explain_unverified,
     list_signers,
     list_verified_packages,
 )
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import Platform
 from lockwarden.core.workspace.lock_files import load_lock_files
 from lockwarden.core.workspace.recursion import should_recurse

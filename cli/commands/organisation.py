@@ -25,7 +25,7 @@ from lockwarden.core.organisation.repositories import find_repositories
 from lockwarden.core.organisation.run import assemble_result, list_loaded_files, prepare_states, read_repositories
 from lockwarden.core.reports.markdown.report import render_markdown
 from lockwarden.core.reports.text.report import render_text
-from lockwarden.core.review.context import RequiredPlatforms
+from lockwarden.core.review.model.context import RequiredPlatforms
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.platforms import current_platform

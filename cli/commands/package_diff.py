@@ -17,11 +17,11 @@ from lockwarden.core.compare.package_trees import InspectedPackage, inspect_pack
 from lockwarden.core.reports.build_summary import BUILD_HEADING, list_module_changes, summarize_builds
 from lockwarden.core.reports.modules.text_package_diff import render_package_diff
 from lockwarden.core.reports.text.report import join_escaped
+from lockwarden.core.review.contents.package_diff import PackageDiff
+from lockwarden.core.review.contents.package_diff import diff_packages as diff_package_trees
+from lockwarden.core.review.contents.verified_packages import UnavailablePackage
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
-from lockwarden.core.review.package_diff import PackageDiff
-from lockwarden.core.review.package_diff import diff_packages as diff_package_trees
 from lockwarden.core.review.rereleases.model import PackageRelation
-from lockwarden.core.review.verified_packages import UnavailablePackage
 from lockwarden.core.system.environment import get_cache_dir, get_state_dir, get_utc_now
 from lockwarden.core.values import Hash
 from lockwarden.core.values.errors import ArchiveError, InputError, InvalidHashError

@@ -29,7 +29,7 @@ from lockwarden.core.commands.loading import (
 from lockwarden.core.evidence.events import AuditEvent, ModuleProgress
 from lockwarden.core.git.revisions import get_current_branch
 from lockwarden.core.git.sharing import share_git_results
-from lockwarden.core.review.rule_comparison import RuleComparison
+from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.system.watching import InputWatch
 from lockwarden.core.tfconfig.downloads import DownloadedModules

@@ -33,7 +33,7 @@ from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPat
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.review import Review
 from lockwarden.core.system.environment import get_environ
@@ -54,7 +54,7 @@ from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, Mirr
 
 if TYPE_CHECKING:
     from lockwarden.core.commands.compare_builds import UpgradeBuilds
-    from lockwarden.core.review.verified_packages import UnavailablePackage
+    from lockwarden.core.review.contents.verified_packages import UnavailablePackage
 
 RuntimeFactory = Callable[[AuditOptions], Runtime]
 """Builds a runtime for new options. May block or raise LockwardenError."""

@@ -11,7 +11,7 @@ from lockwarden.core.cli_config.parser.settings import Direct
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.policy.in_house import find_common_declarations
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values.mirror_locations import comparable_location
 
 

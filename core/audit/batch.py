@@ -35,15 +35,15 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.reports.model.file_results import build_file_result, collect_evidence
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.approved_platforms import (
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.own_builds.locked_builds import (
     find_expected_builds,
     iter_replaced_versions,
 )
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.skipped_entries import find_skipped_providers
+from lockwarden.core.review.runs.misplaced_hashes import annotate_misplaced_hashes
+from lockwarden.core.review.runs.skipped_entries import find_skipped_providers
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1
 from lockwarden.core.workspace.lock_files import LoadedLockFile

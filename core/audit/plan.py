@@ -18,7 +18,7 @@ from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import Client, ClientSettings
 
 

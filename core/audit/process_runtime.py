@@ -26,7 +26,7 @@ from lockwarden.core.cli_config.parser.files import ON_DISK
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment, has_opentofu_only_files
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.second_reader import SecondReader
-from lockwarden.core.review.context import RequiredPlatforms
+from lockwarden.core.review.model.context import RequiredPlatforms
 from lockwarden.core.system.environment import get_cache_dir, get_environ, get_proxies, get_state_dir, get_utc_now
 from lockwarden.core.values import Client, ProviderAddress, Severity
 from lockwarden.core.values.diagnostics import Diagnostic

@@ -1,7 +1,7 @@
 """Decide where the `h1` hashes that an origin registry reports may replace downloads. Performs no I/O."""
 
 from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import ProviderAddress
 
 

@@ -16,7 +16,7 @@ from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
-from lockwarden.core.review.context import EMPTY_CONTEXT
+from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.review.replacements.model import (
     Answer,
     LockRecord,

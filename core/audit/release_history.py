@@ -12,7 +12,7 @@ from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.other_versions import VersionHashes, collect_origin_hashes, collect_origin_signers
-from lockwarden.core.review.context import ReleaseState
+from lockwarden.core.review.model.context import ReleaseState
 from lockwarden.core.values import ProviderAddress, Version
 
 

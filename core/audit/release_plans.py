@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.approved_platforms import (
+from lockwarden.core.review.own_builds.locked_builds import (
     ApprovedBuilds,
 )
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version

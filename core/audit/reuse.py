@@ -6,8 +6,8 @@ from lockwarden.core.audit.registry_trust import decide_registry_trust
 from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.requested_platforms import add_policy_platforms
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash
 

@@ -10,7 +10,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.gate.added_replacements import report_added_replacement
 from lockwarden.core.review.gate.new_packages import select_changed
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.replacements.rules import judge_packages
 from lockwarden.core.review.review import Review

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.commands.unmerged_approvals import mark_unmerged_approvals
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.repair_rules import find_suspect_hashes
+from lockwarden.core.review.repairs.repair_rules import find_suspect_hashes
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 

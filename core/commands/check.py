@@ -26,13 +26,13 @@ from lockwarden.core.commands.loading import (
 from lockwarden.core.commands.watched_audit import CheckObserver, WatchedAudit
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.skipped_entries import skip_inherited_entries
+from lockwarden.core.review.runs.skipped_entries import skip_inherited_entries
 from lockwarden.core.workspace.lock_files import LoadedFiles, LoadedLockFile
 
 if TYPE_CHECKING:
     from lockwarden.core.module_audit.check import LoadedModules
     from lockwarden.core.module_audit.downloads import FetchedModules
-    from lockwarden.core.review.rule_comparison import RuleComparison
+    from lockwarden.core.review.model.rule_comparison import RuleComparison
     from lockwarden.core.workspace.context_finder import ContextFinder
 
 _Result = TypeVar("_Result")

@@ -15,13 +15,13 @@ from lockwarden.core.reports.model.commit_concerns import is_rejection, may_bloc
 from lockwarden.core.reports.model.concerns import Attention, Concern, convert_problem
 from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
 from lockwarden.core.reports.model.release_groups import RootEntry, format_root
-from lockwarden.core.review.applied_rules import Rules
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.applied_rules import Rules
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.skipped_entries import explain_inherited_skip, find_skipped_providers
+from lockwarden.core.review.runs.skipped_entries import explain_inherited_skip, find_skipped_providers
 from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.workspace.lock_files import LoadedLockFile
 from lockwarden.core.workspace.uncommitted import HookInput, PendingCommit

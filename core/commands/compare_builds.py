@@ -7,9 +7,13 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.release_packages import ReleaseInRoot, open_package_reader
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.build_comparison import BuildComparison, compare_builds
+from lockwarden.core.review.contents.build_comparison import BuildComparison, compare_builds
+from lockwarden.core.review.contents.verified_packages import (
+    UnavailablePackage,
+    explain_unverified,
+    list_verified_packages,
+)
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verified_packages import UnavailablePackage, explain_unverified, list_verified_packages
 from lockwarden.core.values import Platform
 
 

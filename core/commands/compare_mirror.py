@@ -27,10 +27,10 @@ from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.module_audit.fetch.trees import read_package_tree
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
+from lockwarden.core.review.contents.package_diff import PackageDiff, PackageTree, diff_packages
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, find_mirrored_hashes, find_unsettled_platforms
-from lockwarden.core.review.package_diff import PackageDiff, PackageTree, diff_packages
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, ProviderAddress

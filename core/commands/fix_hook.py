@@ -30,8 +30,8 @@ from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.git.model import PushSides
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.reports.model.result import FileResult, RunResult
+from lockwarden.core.review.changes.scope import Reason, decide_scope
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.scope import Reason, decide_scope
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import ApprovalsError, PolicyError
 from lockwarden.core.workspace.files.lock_file_reading import is_directory

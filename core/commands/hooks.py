@@ -41,7 +41,7 @@ from lockwarden.core.workspace.governing_files import GoverningFiles
 
 if TYPE_CHECKING:
     from lockwarden.core.commands.check import StepRunner
-    from lockwarden.core.review.rule_comparison import RuleComparison
+    from lockwarden.core.review.model.rule_comparison import RuleComparison
 
 
 def run_check_hook(

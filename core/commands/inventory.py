@@ -15,16 +15,16 @@ from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.release_packages import PackageReader, ReleaseInRoot, open_package_reader
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.inventory import InventoryRelease, PackageContents, Release, build_inventory
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.review import Review
-from lockwarden.core.review.verified_packages import (
+from lockwarden.core.review.contents.verified_packages import (
     UnavailablePackage,
     VerifiedPackage,
     explain_unverified,
     list_verified_packages,
     select_inventory_platforms,
 )
+from lockwarden.core.review.listing.inventory import InventoryRelease, PackageContents, Release, build_inventory
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.go_builds import DeclaredBuild
 from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots

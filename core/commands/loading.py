@@ -21,7 +21,7 @@ from lockwarden.core.workspace.lock_files import LoadedLockFile, LoadProgress, l
 from lockwarden.core.workspace.roots import format_path_from, resolve_path
 
 if TYPE_CHECKING:
-    from lockwarden.core.review.rule_comparison import RuleComparison
+    from lockwarden.core.review.model.rule_comparison import RuleComparison
     from lockwarden.core.values import Client
     from lockwarden.core.workspace.affected_roots import AffectedRoots
     from lockwarden.core.workspace.edited_files import EditedFile

@@ -41,17 +41,17 @@ from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.lockfile.read import client_named_in, parse_lock_file
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.exit_codes import ExitCode, get_lock_exit_code
 from lockwarden.core.review.gate.additions import report_withheld_hashes
 from lockwarden.core.review.gate.content import permit_content
 from lockwarden.core.review.gate.decision import decide_write, propose_additions
 from lockwarden.core.review.gate.model import PermittedContent, Ruling
 from lockwarden.core.review.gate.new_packages import select_suggested
-from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.runs.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.hashes import ZH

@@ -19,10 +19,6 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.filled_mirror import MirroredPackage
 from lockwarden.core.reports.mirror_platforms import PlatformStatus, check_platforms
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.approved_packages import (
-    DownloadedPackage,
-    can_start,
-)
 from lockwarden.core.review.mirrors.platforms import MirrorPlatforms
 from lockwarden.core.review.mirrors.selection import (
     FillStatus,
@@ -40,8 +36,12 @@ from lockwarden.core.review.mirrors.selection import (
     select_packages,
 )
 from lockwarden.core.review.mirrors.unselected import verify_unselected_package
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.package_approvals import (
+    DownloadedPackage,
+    can_start,
+)
 from lockwarden.core.sources.local.layout import find_provider
 from lockwarden.core.sources.local.mirror import FilesystemMirrorSource
 from lockwarden.core.sources.local.writing import MirroredProvider

@@ -22,10 +22,10 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.problems import ProblemKey, group_problems
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.evaluation.final_errors import keep_final_errors
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.final_errors import keep_final_errors
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, Severity
 

@@ -26,8 +26,8 @@ from lockwarden.core.review.checks.unlocked_denials import (
     report_denied_selection,
     report_unknown_selection,
 )
-from lockwarden.core.review.constraint_conflicts import RootConstraints
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.constraint_conflicts import RootConstraints
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import GitError

@@ -19,9 +19,13 @@ from lockwarden.core.compare.package_builds import read_archive_build, read_dire
 from lockwarden.core.compare.package_trees import InspectedPackage, copy_archive, inspect_package_with_build
 from lockwarden.core.evidence.events import EventCallback, PackageChecked, ignore_event
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.verified_packages import UnavailablePackage, VerifiedPackage, select_common_platform
+from lockwarden.core.review.contents.verified_packages import (
+    UnavailablePackage,
+    VerifiedPackage,
+    select_common_platform,
+)
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.system.atomic_writing import describe_os_error
 from lockwarden.core.system.blocking import run_stoppable
 from lockwarden.core.values import Action, Hash, Hint, Platform

@@ -10,7 +10,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.changes.model import EntryChange
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import GitError

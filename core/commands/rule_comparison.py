@@ -30,7 +30,7 @@ from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.reports.model.summary import summarize_root
 from lockwarden.core.review.checks.denials import DENIAL_CODES
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.rule_comparison import RootOutcome, RuleComparison, RuleEdit
+from lockwarden.core.review.model.rule_comparison import RootOutcome, RuleComparison, RuleEdit
 from lockwarden.core.values import ProviderAddress, Severity
 from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
 from lockwarden.core.values.problem_codes import ProblemCode

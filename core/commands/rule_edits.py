@@ -20,7 +20,7 @@ from lockwarden.core.workspace.lock_files import LoadedLockFile
 from lockwarden.core.workspace.roots import resolve_path
 
 if TYPE_CHECKING:
-    from lockwarden.core.review.rule_comparison import RuleComparison
+    from lockwarden.core.review.model.rule_comparison import RuleComparison
 
 _FindFiles = Callable[[Path], GoverningFiles | None]
 _CODES_OF_THE_EDIT: Final = select_codes(Group.RULE_EDIT)

@@ -13,9 +13,9 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.loading import may_change_result
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import SkippedPaths
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.skipped_entries import find_skipped_providers
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.runs.skipped_entries import find_skipped_providers
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import GitError, PolicyError

@@ -22,8 +22,8 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.signer_rules import has_other_signer
 from lockwarden.core.review.checks.denials import check_denied_signers
 from lockwarden.core.review.checks.release_age import check_release_age
-from lockwarden.core.review.constraint_conflicts import can_edit_all
-from lockwarden.core.review.repair_rules import may_allow
+from lockwarden.core.review.model.constraint_conflicts import can_edit_all
+from lockwarden.core.review.repairs.repair_rules import may_allow
 from lockwarden.core.values import ProviderAddress, Severity, Version
 from lockwarden.core.values.candidate_versions import list_candidates
 

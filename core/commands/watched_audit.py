@@ -24,7 +24,7 @@ from lockwarden.core.commands.loading import (
 from lockwarden.core.commands.partial_check import PartialCheck, ProblemGroup
 from lockwarden.core.evidence.events import AuditEvent, RequestSent
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.constraint_conflicts import RootConstraints
+from lockwarden.core.review.model.constraint_conflicts import RootConstraints
 from lockwarden.core.system.blocking import run_in_thread, run_stoppable
 from lockwarden.core.values.errors import LockwardenError
 

@@ -20,7 +20,7 @@ from lockwarden.core.archives.opening import open_archive
 from lockwarden.core.archives.programs import HEAD, program_kind
 from lockwarden.core.cache.package_files import CopiedFile, OpenFile
 from lockwarden.core.compare.package_builds import ANY_PROVIDER, read_archive_build
-from lockwarden.core.review.package_diff import MAX_TEXT_BYTES, PackageFile, PackageTree
+from lockwarden.core.review.contents.package_diff import MAX_TEXT_BYTES, PackageFile, PackageTree
 from lockwarden.core.values import Hash
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError

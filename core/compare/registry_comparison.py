@@ -14,8 +14,8 @@ from lockwarden.core.evidence.observations import ComputedLocally, Observation, 
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.lockfile.model import LockedHash
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1, ZH

@@ -15,8 +15,8 @@ from lockwarden.core.compare.package_trees import InspectedPackage as InspectedA
 from lockwarden.core.compare.package_trees import inspect_package_tree
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
 from lockwarden.core.review.changes.other_versions import collect_origin_signers
-from lockwarden.core.review.package_diff import diff_packages
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.contents.package_diff import diff_packages
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.download_records import (
     DownloadRecord,
     find_download_records,

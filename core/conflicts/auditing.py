@@ -14,8 +14,8 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.gate.new_packages import select_changed
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_h1_platforms
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.repairs.repair_rules import find_h1_platforms
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform, ProviderAddress

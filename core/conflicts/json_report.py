@@ -18,7 +18,7 @@ from lockwarden.core.reports.model.limits import SizeBudget, truncate_text
 from lockwarden.core.reports.model.reason_lines import format_reasons
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 
 _MAX_LABEL_LENGTH: Final = 1_000

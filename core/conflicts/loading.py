@@ -30,8 +30,8 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.gate.content import permit_content
+from lockwarden.core.review.model.side_rules import RULES_DISAGREE
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.side_rules import RULES_DISAGREE
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError, LockFileError, LockFileInvalidError, ToolError

@@ -19,18 +19,18 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.review.gate.additions import report_withheld_hashes
 from lockwarden.core.review.gate.decision import decide_write
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Ruling
 from lockwarden.core.review.gate.responses import find_unchecked_hashes
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_h1_platforms
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
+from lockwarden.core.review.model.side_rules import RULES_DISAGREE
+from lockwarden.core.review.repairs.repair_rules import find_h1_platforms
 from lockwarden.core.review.replacements.model import ReleaseEvidence
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
-from lockwarden.core.review.side_rules import RULES_DISAGREE
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProviderAddress, Version

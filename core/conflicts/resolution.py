@@ -25,15 +25,15 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.lockfile.resolved_text import render_resolved_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
-from lockwarden.core.review.floating_copies import (
+from lockwarden.core.review.gate.hints import TAKE_SIDE_HINT
+from lockwarden.core.review.gate.model import PermittedContent, Refusal, Ruling
+from lockwarden.core.review.repairs.floating_copies import (
     describe_downgrade,
     find_excluding_copy,
     omit_floating_copies,
     suggest_module_update,
 )
-from lockwarden.core.review.gate.hints import TAKE_SIDE_HINT
-from lockwarden.core.review.gate.model import PermittedContent, Refusal, Ruling
-from lockwarden.core.review.repair_rules import may_allow
+from lockwarden.core.review.repairs.repair_rules import may_allow
 from lockwarden.core.review.review import Review
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
 from lockwarden.core.values import Action, Hint, ProblemCode, ProviderAddress, Severity

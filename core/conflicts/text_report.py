@@ -10,7 +10,7 @@ from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile, Conflict
 from lockwarden.core.reports.model.diffs import DiffLine, Sign, compute_diff
 from lockwarden.core.reports.model.reason_lines import GLYPHS, format_hash_row, format_reasons
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.amounts import format_count, summarize_names
 

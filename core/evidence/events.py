@@ -105,7 +105,7 @@ class RetryScheduled(Struct, frozen=True, kw_only=True):
 class ProviderPartlyAudited(Struct, frozen=True, kw_only=True):
     """The results so far for a release whose metadata has been read.
 
-    The audit lacks packages, so it cannot show that anything passes. See `core/review/final_errors.py`.
+    The audit lacks packages, so it cannot show that anything passes. See `core/review/evaluation/final_errors.py`.
     """
 
     audit: Audit

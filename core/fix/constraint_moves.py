@@ -12,7 +12,7 @@ from lockwarden.core.fix.missing_versions import build_ceiling_error
 from lockwarden.core.fix.model import FixRefusedError, Upgrade
 from lockwarden.core.fix.previous_entries import find_starting_version
 from lockwarden.core.fix.versions import Selection, collect_terms, select_version
-from lockwarden.core.review.constraint_conflicts import EditFacts
+from lockwarden.core.review.model.constraint_conflicts import EditFacts
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates

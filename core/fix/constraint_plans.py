@@ -29,7 +29,7 @@ from lockwarden.core.fix.module_locks import Follower
 from lockwarden.core.fix.versions import Selection
 from lockwarden.core.reports.model.edits import ConstraintEdit, FileEdit
 from lockwarden.core.reports.model.release_groups import summarize_roots
-from lockwarden.core.review.constraint_conflicts import EditFacts, find_edit_obstacle
+from lockwarden.core.review.model.constraint_conflicts import EditFacts, find_edit_obstacle
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.constraint_edits import edit_constraint, text_allows
 from lockwarden.core.workspace.context_finder import ContextFinder

@@ -41,19 +41,19 @@ from lockwarden.core.fix.proposals import pass_gate, refuse_early
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.versions import Selection
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
-from lockwarden.core.review.approved_builds import iter_approved_builds
-from lockwarden.core.review.approved_platforms import (
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
+from lockwarden.core.review.gate.model import Tampering
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
+from lockwarden.core.review.own_builds.builds_to_lock import iter_approved_builds
+from lockwarden.core.review.own_builds.locked_builds import (
     ApprovedBuilds,
     find_expected_builds,
     find_locked_builds,
 )
-from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
-from lockwarden.core.review.gate.model import Tampering
-from lockwarden.core.review.locked_platforms import find_locked_platforms, find_served_platforms
-from lockwarden.core.review.outgoing_entries import count_unknown_h1, find_outgoing_h1_platforms
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_h1_platforms, find_leftover_hashes
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.repairs.locked_platforms import find_locked_platforms, find_served_platforms
+from lockwarden.core.review.repairs.outgoing_entries import count_unknown_h1, find_outgoing_h1_platforms
+from lockwarden.core.review.repairs.repair_rules import find_h1_platforms, find_leftover_hashes
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform, ProviderAddress

@@ -10,7 +10,7 @@ from lockwarden.core.fix.model import FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.edits import Hold
-from lockwarden.core.review.constraint_conflicts import (
+from lockwarden.core.review.model.constraint_conflicts import (
     LocatedConstraint,
     list_other_roots,
     locate_constraints,

@@ -10,7 +10,7 @@ from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.tampering import find_swapped_package, inspect_entry
 from lockwarden.core.review.gate.model import Refusal, Tampering
-from lockwarden.core.review.repair_rules import FIXED_BY_HASHES, find_unfixable_error
+from lockwarden.core.review.repairs.repair_rules import FIXED_BY_HASHES, find_unfixable_error
 from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.workspace.context_finder import ContextFinder
 

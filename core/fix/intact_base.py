@@ -9,8 +9,8 @@ from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.edit import normalise_entry
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.gate.model import Refusal
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_suspect_hashes
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.repairs.repair_rules import find_suspect_hashes
 from lockwarden.core.review.replacements.served import select_zh
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform

@@ -18,7 +18,8 @@ from lockwarden.core.review.checks.requirement_hints import (
     suggest_correction,
     suggest_declaration,
 )
-from lockwarden.core.review.constraint_conflicts import (
+from lockwarden.core.review.hints.version_advice import suggest_lifting_pins, warn_about_downgrade
+from lockwarden.core.review.model.constraint_conflicts import (
     LocatedConstraint,
     can_edit_all,
     can_offer_edit,
@@ -29,12 +30,11 @@ from lockwarden.core.review.constraint_conflicts import (
     select_allowed,
     suggest_editing_all,
 )
-from lockwarden.core.review.in_house_releases import (
+from lockwarden.core.review.own_builds.publisher_or_stranger import (
     UNKNOWN_PUBLISHER_HINT,
     has_unknown_publisher,
     was_approved_as_in_house,
 )
-from lockwarden.core.review.version_advice import suggest_lifting_pins, warn_about_downgrade
 from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates

@@ -13,9 +13,9 @@ from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.fix.model import EntryFix, FixedFile, FixResult, FixTarget
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.review.approved_packages import DownloadedPackage
+from lockwarden.core.review.own_builds.builds_to_approve import list_unapproved_builds, list_unapproved_successors
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.unapproved_builds import list_unapproved_builds, list_unapproved_successors
+from lockwarden.core.review.verdicts.package_approvals import DownloadedPackage
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.approval_remedies import ApproveVersion, Route
 from lockwarden.core.values.hints import find_remedy

@@ -7,7 +7,7 @@ from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedE
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.classification import find_pinned_namesakes
+from lockwarden.core.review.evaluation.classification import find_pinned_namesakes
 from lockwarden.core.review.gate.decision import decide_write
 from lockwarden.core.review.gate.model import (
     PlatformNeeds,
@@ -19,7 +19,7 @@ from lockwarden.core.review.gate.model import (
 )
 from lockwarden.core.review.gate.new_packages import select_repaired
 from lockwarden.core.review.gate.old_entries import check_kept_release
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import ProviderAddress
 
 

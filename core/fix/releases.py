@@ -17,12 +17,12 @@ from lockwarden.core.audit.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.source_answers import Audit, SourceKind
 from lockwarden.core.fix.model import FixIncompleteError
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.approved_platforms import (
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.own_builds.locked_builds import (
     ApprovedBuilds,
 )
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.provider_review import ProviderReview
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import SourceError
 

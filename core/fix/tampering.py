@@ -17,8 +17,8 @@ from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.review.changes.other_versions import MAX_OTHER_VERSIONS, collect_origin_hashes, rank_other_versions
 from lockwarden.core.review.gate.model import Refusal, RefusalKind, Tampering
 from lockwarden.core.review.gate.responses import is_at_origin
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import (
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.repairs.repair_rules import (
     find_ever_replaced_platforms,
     find_missing_witness,
     find_replaced_platforms,

@@ -33,15 +33,15 @@ from lockwarden.core.fix.previous_entries import find_equivalent_entry, find_sta
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
-from lockwarden.core.review.constraint_conflicts import can_edit_all
-from lockwarden.core.review.floating_copies import (
+from lockwarden.core.review.hints.version_advice import read_recorded_bounds
+from lockwarden.core.review.model.constraint_conflicts import can_edit_all
+from lockwarden.core.review.repairs.floating_copies import (
     describe_downgrade,
     find_excluding_copy,
     omit_floating_copies,
     suggest_module_update,
 )
-from lockwarden.core.review.repair_rules import may_allow
-from lockwarden.core.review.version_advice import read_recorded_bounds
+from lockwarden.core.review.repairs.repair_rules import may_allow
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates

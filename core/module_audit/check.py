@@ -27,7 +27,7 @@ from lockwarden.core.modules.model.pinned_revisions import get_pinned_revision
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.modules.rules.review import LockReview, ModuleReview
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.lock_files import LoadedLockFile

@@ -13,8 +13,8 @@ from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
 from lockwarden.core.modules.model.module_lock import LockedModule, describe_file_differences
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.review.package_diff import PackageFile, PackageTree
-from lockwarden.core.review.package_diff import diff_packages as diff_package_trees
+from lockwarden.core.review.contents.package_diff import PackageFile, PackageTree
+from lockwarden.core.review.contents.package_diff import diff_packages as diff_package_trees
 from lockwarden.core.values.errors import ArchiveError
 
 if TYPE_CHECKING:

@@ -36,7 +36,7 @@ from lockwarden.core.modules.model.resolution import (
     is_short_commit,
 )
 from lockwarden.core.modules.model.sources import RemoteSource
-from lockwarden.core.review.package_diff import PackageTree
+from lockwarden.core.review.contents.package_diff import PackageTree
 from lockwarden.core.system.processes import get_temp_dir
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.archive_faults import ArchiveFault

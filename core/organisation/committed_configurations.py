@@ -17,7 +17,7 @@ from lockwarden.core.organisation.committed_tree import (
 )
 from lockwarden.core.organisation.reports.result import RepositoryProblem
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker

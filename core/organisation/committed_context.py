@@ -23,7 +23,7 @@ from lockwarden.core.git.model import Commit
 from lockwarden.core.git.trees import read_nearest_file, read_regular_file
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy, combine_policies
 from lockwarden.core.policy.other_signers import NamedFile
-from lockwarden.core.review.applied_rules import ContextFile
+from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
 from lockwarden.core.workspace.files.effective_approvals import enforce_signed_approvals

@@ -29,9 +29,9 @@ from lockwarden.core.organisation.committed_tree import CommittedTree
 from lockwarden.core.organisation.reports.result import RepositoryProblem
 from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.applied_rules import Rules
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
-from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
+from lockwarden.core.review.model.applied_rules import Rules
+from lockwarden.core.review.model.context import RequiredPlatforms, ReviewContext
 from lockwarden.core.tfconfig.names import may_define_root
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity

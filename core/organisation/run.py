@@ -23,9 +23,9 @@ from lockwarden.core.organisation.reports.result import (
 )
 from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.applied_rules import ContextFile
 from lockwarden.core.review.changes.comparison import EMPTY_VERSION_INDEX
 from lockwarden.core.review.changes.other_versions import index_locked_versions
+from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.workspace.lock_files import MAX_HASHES, LoadedLockFile
 

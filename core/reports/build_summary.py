@@ -4,7 +4,12 @@ from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.core.reports.model.limits import truncate_text
-from lockwarden.core.review.build_comparison import BuildComparison, ModuleChange, ModuleChanges, has_other_checksum
+from lockwarden.core.review.contents.build_comparison import (
+    BuildComparison,
+    ModuleChange,
+    ModuleChanges,
+    has_other_checksum,
+)
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.go_builds import GoBuild, GoModule, MissingBuild
 

@@ -15,7 +15,7 @@ from urllib.parse import quote
 from lockwarden.core.reports.model.json_text import Json, format_json
 from lockwarden.core.reports.model.release_groups import format_root
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.inventory import InventoryRelease, PackageContents
+from lockwarden.core.review.listing.inventory import InventoryRelease, PackageContents
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.go_builds import GoBuild, GoModule
 from lockwarden.core.values.hashes import ZH

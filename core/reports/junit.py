@@ -28,7 +28,7 @@ from lockwarden.core.reports.model.module_lines import format_call_name
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
-from lockwarden.core.review.status import ReviewStatus
+from lockwarden.core.review.model.status import ReviewStatus
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.printable import escape_ci_commands, escape_controls
 

@@ -34,8 +34,8 @@ from lockwarden.core.reports.model.policy_lines import group_paths_by_context
 from lockwarden.core.reports.model.result import FileResult, RunResult, UsedConfiguration
 from lockwarden.core.reports.text.coverage import collect_findings_with_coverage
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
-from lockwarden.core.review.incomplete_sources import OpenRequest, iter_open_requests
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.outages.incomplete_sources import OpenRequest, iter_open_requests
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.printable import escape_controls

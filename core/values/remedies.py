@@ -1,6 +1,6 @@
 """The remedies that rules offer, each with its wording for the command line.
 
-A rule does not ask whether its remedy is already done or can work. `review/planner.py` decides that.
+A rule does not ask whether its remedy is already done or can work. `review/hints/planner.py` decides that.
 """
 
 import re

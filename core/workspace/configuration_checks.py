@@ -29,9 +29,9 @@ from lockwarden.core.review.checks.unread_modules import (
     select_changed_calls,
     select_changed_parts,
 )
-from lockwarden.core.review.constraint_conflicts import RootConstraints
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.side_rules import relax_inherited
+from lockwarden.core.review.model.constraint_conflicts import RootConstraints
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.side_rules import relax_inherited
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall, merge_requirements
 from lockwarden.core.tfconfig.unread_parts import UnreadPart

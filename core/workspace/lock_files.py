@@ -18,7 +18,7 @@ from lockwarden.core.lockfile.summaries import LockFileSummary
 from lockwarden.core.reports.model.limits import shorten_source_line
 from lockwarden.core.reports.model.result import SkippedPaths
 from lockwarden.core.review.changes.other_versions import index_locked_versions
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.system.lock_file_search import find_lookalike_lock_files
 from lockwarden.core.values import Action, Client, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
@@ -364,7 +364,7 @@ def _name_obstacle(loaded: LoadedLockFile, finder: ContextFinder) -> LoadedLockF
     advises_fix = any(suggests(problem.hint, Action.FIX) for problem in loaded.problems)
     if finder.model is None or not advises_fix or os.path.lexists(loaded.path):
         return loaded
-    from lockwarden.core.review.planner import plan_first_lock_file
+    from lockwarden.core.review.hints.planner import plan_first_lock_file
     from lockwarden.core.workspace.unlocked_roots import find_root_obstacle
 
     obstacle = find_root_obstacle(Path(loaded.path).parent, finder.model)

@@ -8,7 +8,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.review.changes.model import BaseSide, SideRole
-from lockwarden.core.review.side_rules import relax_inherited
+from lockwarden.core.review.model.side_rules import relax_inherited
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.moved_roots import had_configuration, read_old_lock_file

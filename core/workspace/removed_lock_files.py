@@ -23,7 +23,7 @@ from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.removal_rules import ABSENCE_CODES
 from lockwarden.core.review.checks.configuration_rules import CONFIGURATION_CODES, LEFTOVER_DELETED
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.history import parse_base_lock_file

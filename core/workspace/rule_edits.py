@@ -7,7 +7,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.policy.comparison.policies import compare_policies
-from lockwarden.core.review.rule_comparison import RuleComparison, RuleEdit, compare_approvals
+from lockwarden.core.review.model.rule_comparison import RuleComparison, RuleEdit, compare_approvals
 from lockwarden.core.values.errors import ApprovalsError, GitError, PolicyError
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.workspace.context_finder import ContextFinder

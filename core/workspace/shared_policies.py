@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import combine_policies
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.roots import format_path_from
 

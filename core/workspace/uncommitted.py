@@ -14,7 +14,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import ClientSettings
 from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
 from lockwarden.core.workspace.context_finder import ContextFinder

@@ -16,14 +16,14 @@ from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.result import NO_LOCK_FILE, FileResult
-from lockwarden.core.review.applied_rules import Rules
+from lockwarden.core.review.changes.scope import Reason, Scope, Treatment, decide_scope, weigh_sides
 from lockwarden.core.review.checks.requirement_hints import find_obstacle
 from lockwarden.core.review.checks.unlocked_denials import check_unlocked_providers, restricts_providers
-from lockwarden.core.review.constraint_conflicts import RootConstraints
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.ignores import NO_IGNORES, Ignores
-from lockwarden.core.review.scope import Reason, Scope, Treatment, decide_scope, weigh_sides
-from lockwarden.core.review.side_rules import RULES_DISAGREE
+from lockwarden.core.review.model.applied_rules import Rules
+from lockwarden.core.review.model.constraint_conflicts import RootConstraints
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.ignores import NO_IGNORES, Ignores
+from lockwarden.core.review.model.side_rules import RULES_DISAGREE
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError

@@ -32,7 +32,7 @@ from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.platforms import Platform

@@ -27,7 +27,7 @@ from lockwarden.core.organisation.reports.result import (
     RepositoryResult,
 )
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import Stage

@@ -1,7 +1,7 @@
 """Find the error that a review ranks first."""
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.severity import Severity
 

@@ -11,7 +11,7 @@ from builders.review_contexts import approval, make_review_context, side
 from builders.run_results import KEY, SIGNATURE, locked, make_run_result, review_entries
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.clients import ClientSettings

@@ -34,8 +34,8 @@ from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.host_tokens import CredentialsLookup, find_no_credentials
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.decisions import Decisions, HashKey
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decisions, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg
 from lockwarden.core.sources.interface import SignatureVerifierPort, Source

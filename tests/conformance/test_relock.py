@@ -27,8 +27,8 @@ from conformance.site import (
 )
 
 from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey, cycle_decision, list_allowed_decisions
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey, cycle_decision, list_allowed_decisions
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.sources.registry.source import RegistrySource

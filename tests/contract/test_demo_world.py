@@ -29,7 +29,7 @@ from lockwarden.core.reports.json.explanation import render_explanation_json
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.text.explain import explain_provider
-from lockwarden.core.review.build_comparison import compare_builds
+from lockwarden.core.review.contents.build_comparison import compare_builds
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ToolError

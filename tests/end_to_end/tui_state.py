@@ -10,9 +10,9 @@ from unittest.mock import patch
 from msgspec.structs import replace
 
 from lockwarden.cli.interactive.launch import build_app
-from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested
 from lockwarden.core.review.gate.new_packages import select_suggested
+from lockwarden.core.review.model.decisions import HashKey
 from lockwarden.tui.render.run_result import state_commit_verdict
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.advice import adopt_advice

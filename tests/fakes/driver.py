@@ -22,10 +22,10 @@ from textual.widgets import Input
 
 from fakes.audit_runner import PreparedAudit, app_of
 from fakes.lazy_rendering import render_on_demand, set_rendering, share_styles
-from lockwarden.core.review.decisions import Decision, HashKey
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decision, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.app import LockwardenApp

@@ -18,8 +18,8 @@ from fakes.releases import audit, origin, release
 from fakes.store import MemoryStore
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.decisions import HashKey
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.decisions import HashKey
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError
 from lockwarden.tui.app import LockwardenApp

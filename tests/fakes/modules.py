@@ -20,7 +20,7 @@ from lockwarden.core.module_audit.files import ModuleFilesOnDisk, RootModuleStat
 from lockwarden.core.module_audit.resolve import ResolveProgress
 from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.review.package_diff import PackageDiff, PackageFile, PackageTree, diff_packages
+from lockwarden.core.review.contents.package_diff import PackageDiff, PackageFile, PackageTree, diff_packages
 from lockwarden.tui.app import LockwardenApp
 
 FIRST, SECOND = "1f" * 20, "2e" * 20

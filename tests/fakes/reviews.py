@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from fakes.lock_files import EDGE, PLANTED, every_verdict
-from lockwarden.core.review.decisions import Decision, HashKey
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decision, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 

@@ -10,8 +10,8 @@ from fakes.lock_files import every_verdict
 from lockwarden.core.commands.loading import LoadedState, Selection
 from lockwarden.core.evidence.events import AuditEvent, AuditFinished, AuditPlanned, ProviderAudited
 from lockwarden.core.lockfile.model import LockFile
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.review.decisions import Decision, HashKey
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockFileError

@@ -16,7 +16,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import NO_POLICY, Policy
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
 
 

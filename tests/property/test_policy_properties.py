@@ -29,8 +29,8 @@ from lockwarden.core.evidence.selection import predict_recorded_hashes
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy, TrustedKey, TrustedMirror
-from lockwarden.core.review.context import build_evidence as under_policy
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.context import build_evidence as under_policy
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash, evaluate_unlocked_hash

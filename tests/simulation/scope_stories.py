@@ -1,4 +1,4 @@
-"""Stories about which entries are verified, and under whose rules. They guard core/review/scope.py.
+"""Stories about which entries are verified, and under whose rules. They guard core/review/changes/scope.py.
 
 Both roots start at 1.1.0 of the main provider, and the newest release is 1.2.0.
 A ban denies 1.1.0, or 1.2.0 with `kept_age=1`.

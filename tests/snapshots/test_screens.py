@@ -21,7 +21,7 @@ from textual.pilot import Pilot
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.cli_config.parser.settings import Direct, NetworkMirror
 from lockwarden.core.evidence.events import BytesArrived, RequestSent
-from lockwarden.core.review.decisions import Decision, HashKey
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.origins import Origin

@@ -11,7 +11,7 @@ from textual.geometry import Size
 from textual.widget import Widget
 from textual.widgets import Input
 
-from lockwarden.core.review.decisions import Decision, HashKey
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.review.hash_table import HashTable

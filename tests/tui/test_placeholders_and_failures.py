@@ -6,7 +6,7 @@ from fakes.audit_runner import Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import HEADER, MADE_UP, RELAY, every_verdict
 
-from lockwarden.core.review.decisions import Decision, HashKey
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.values.errors import LockFileChangedError, LockFileError, SaveError, ToolError
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen

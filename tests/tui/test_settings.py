@@ -8,7 +8,7 @@ from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import every_verdict
 from msgspec.structs import replace
 
-from lockwarden.core.review.decisions import Decision
+from lockwarden.core.review.model.decisions import Decision
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.keymap import validate_keymap
 from lockwarden.tui.state.ports import Appearance

@@ -8,7 +8,7 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import (
     KeyUse,

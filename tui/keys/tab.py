@@ -11,7 +11,7 @@ from textual.content import Content
 from textual.getters import query_one
 from textual.message import Message
 
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import KeyUse, UnknownIssuer
 from lockwarden.core.review.signers.other_signatures import OtherSigning

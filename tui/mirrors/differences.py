@@ -5,10 +5,10 @@ from typing import Final, NamedTuple
 
 from textual.content import Content
 
+from lockwarden.core.review.contents.package_diff import FileChange, PackageDiff
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus
 from lockwarden.core.review.mirrors.differences import summarize_differences
 from lockwarden.core.review.mirrors.groups import ChangedFile, Difference, GroupKind
-from lockwarden.core.review.package_diff import FileChange, PackageDiff
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.styles import DASH, ColorRole, Indicator

@@ -19,13 +19,13 @@ from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent
 from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
+from lockwarden.core.review.contents.package_diff import PackageDiff
 from lockwarden.core.review.mirrors.comparison import (
     MirrorPackage,
     MirrorStatus,
     compare_mirror_for_roots,
 )
 from lockwarden.core.review.mirrors.saving import is_fully_saved
-from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import format_count, summarize_names

@@ -6,10 +6,10 @@ from functools import cached_property
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.review.contents.package_diff import PackageDiff
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, PackageIdentity, merge_uses
 from lockwarden.core.review.mirrors.groups import PackageDiffs, group_packages
 from lockwarden.core.review.mirrors.saving import select_saved_providers
-from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.mirrors.subject import MirrorSubject
 

@@ -7,7 +7,7 @@ from typing import NamedTuple
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import SourceRef
 from lockwarden.core.reports.model.concerns import Concern
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.approval_remedies import ApproveVersion, RenewApproval, Route

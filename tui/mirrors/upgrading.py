@@ -16,10 +16,10 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.diffs import compute_file_diffs
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.text.hold_rows import describe_constraint_edits
-from lockwarden.core.review.approved_packages import list_downloaded_packages
-from lockwarden.core.review.locked_platforms import format_platforms
 from lockwarden.core.review.mirrors.approval import build_record
 from lockwarden.core.review.mirrors.comparison import MirrorStatus
+from lockwarden.core.review.repairs.locked_platforms import format_platforms
+from lockwarden.core.review.verdicts.package_approvals import list_downloaded_packages
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.file_edits import FileEdit, diff_with_names, name_files
 from lockwarden.tui.mirrors.preview import MirrorPreviewScreen

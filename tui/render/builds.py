@@ -7,7 +7,7 @@ from textual.content import Content
 
 from lockwarden.core.reports.build_summary import BUILD_HEADING, list_module_changes, summarize_builds
 from lockwarden.core.reports.model.limits import truncate_lines
-from lockwarden.core.review.build_comparison import BuildComparison
+from lockwarden.core.review.contents.build_comparison import BuildComparison
 from lockwarden.core.values import Severity
 from lockwarden.tui.render.prose import QUIET, render_message, wrap_hanging
 from lockwarden.tui.render.styles import SEVERITIES

@@ -10,8 +10,8 @@ from textual.content import Content
 from lockwarden.core.reports.model.concerns import list_phrases
 from lockwarden.core.reports.model.diffs import Sign, compute_diff
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
-from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.editing.writing import find_unsaved_decisions
+from lockwarden.core.review.model.decisions import Decision
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.workspace.edited_files import EditedFile
 from lockwarden.tui.render.hints import expand_keys

@@ -17,12 +17,12 @@ from lockwarden.core.reports.model.platform_concerns import list_platforms
 from lockwarden.core.reports.model.release_groups import Edit, RootEntry, group_entries, summarize_roots
 from lockwarden.core.reports.model.upgrades import MAJOR, Upgrade, index_locked_versions, summarize_upgrade
 from lockwarden.core.reports.text.approved_releases import describe_approvals
-from lockwarden.core.review.bumps import SignerChange, find_bumps
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.checks.release_age import describe_age
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.listing.bumps import SignerChange, find_bumps
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.signers.trusted_keys import KeyKind, get_key_standing
 from lockwarden.core.values import ProblemCode, Severity

@@ -13,8 +13,8 @@ from lockwarden.core.evidence.dispositions import Summary
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.review.decisions import Decision
-from lockwarden.core.review.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM
+from lockwarden.core.review.model.decisions import Decision
+from lockwarden.core.review.model.rows import NOT_A_PACKAGE, UNKNOWN_PLATFORM
 from lockwarden.core.values.labels import LabelledEnum
 from lockwarden.core.values.signing_keys import KeyState, SignatureState
 from lockwarden.tui.render.hints import expand_keys

@@ -7,8 +7,8 @@ from textual.style import Style
 
 from lockwarden.core.evidence.observations import ComputedLocally, OtherSignature
 from lockwarden.core.evidence.source_answers import SourceKind
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.web_links import web_link
 from lockwarden.tui.render.text import render_plain

@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from lockwarden.core.reports.model.concerns import Attention, list_phrases
 from lockwarden.core.reports.model.release_groups import Edit
 from lockwarden.core.reports.model.upgrades import MAJOR
-from lockwarden.core.review.bumps import SignerChange
+from lockwarden.core.review.listing.bumps import SignerChange
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.prose import QUIET

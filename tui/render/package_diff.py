@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from lockwarden.core.reports.build_summary import BUILD_HEADING, list_module_changes, summarize_builds
 from lockwarden.core.reports.model.diffs import DiffLine, Sign
-from lockwarden.core.review.build_comparison import BuildComparison
-from lockwarden.core.review.package_diff import FileDiff, PackageDiff
+from lockwarden.core.review.contents.build_comparison import BuildComparison
+from lockwarden.core.review.contents.package_diff import FileDiff, PackageDiff
 from lockwarden.core.values.amounts import format_count
 
 _SIGNS = {sign.value: sign for sign in (Sign.SAME, Sign.ADDED, Sign.REMOVED)}

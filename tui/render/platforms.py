@@ -11,7 +11,7 @@ from lockwarden.core.coverage.matrix import CoverageMatrix
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.platform_concerns import list_platforms
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Platform
 from lockwarden.core.values.platforms import by_popularity

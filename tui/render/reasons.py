@@ -13,9 +13,9 @@ from lockwarden.core.reports.model.configuration_lines import format_configurati
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import UsedConfiguration
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict

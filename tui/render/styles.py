@@ -15,8 +15,8 @@ from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.hash_results import HashResult
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.signers.trusted_keys import KeyKind
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.review.verdicts.rules import Verdict

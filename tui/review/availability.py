@@ -3,10 +3,10 @@
 from collections.abc import Iterable, Sequence
 
 from lockwarden.core.evidence.source_answers import Outcome
-from lockwarden.core.review.decisions import list_allowed_decisions
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.gate.responses import has_missing_response
+from lockwarden.core.review.model.decisions import list_allowed_decisions
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode

@@ -12,8 +12,8 @@ from textual.content import Content
 from lockwarden.core.evidence.events import AuditEvent
 from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.contents.verified_packages import UnavailablePackage
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.verified_packages import UnavailablePackage
 from lockwarden.core.values import Severity
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.tui.render.builds import render_builds

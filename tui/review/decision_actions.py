@@ -9,12 +9,12 @@ from typing import Final
 from textual.screen import Screen
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.bulk_decisions import accept_suggested, decide_next
 from lockwarden.core.review.editing.recording import filter_approvable_rows
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.gate.new_packages import select_suggested
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress

@@ -20,11 +20,11 @@ from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.evidence.source_answers import Audit, OciChain, PackageFacts, SourceResult, format_source
 from lockwarden.core.reports.model.hash_results import is_mirror_download_skipped
 from lockwarden.core.reports.text.rereleases import describe_rerelease
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.review.decisions import Decision
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.decisions import Decision
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.rereleases.model import Rerelease
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, find_oci_chains, format_token_hosts
 from lockwarden.core.review.signers.trusted_keys import get_key_standing

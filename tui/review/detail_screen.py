@@ -13,8 +13,8 @@ from textual.containers import VerticalScroll
 from textual.content import Content
 
 from lockwarden.core.reports.catalog.lookup import describe_problem_code
-from lockwarden.core.review.decisions import HashKey
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.model import Rerelease
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.errors import LockwardenError

@@ -11,7 +11,7 @@ from textual.widgets import Static
 from lockwarden.core.reports.model.release_groups import Edit
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
 from lockwarden.core.review.editing.write_warnings import apply_decisions, build_provider_matrix
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.amounts import format_count
 from lockwarden.tui.render.entry_diffs import render_diffs, render_edit, render_unsaved_edits

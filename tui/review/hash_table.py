@@ -12,10 +12,10 @@ from textual.message import Message
 
 from lockwarden.core.audit.user_settings import COLUMNS
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result, is_mirror_download_skipped
-from lockwarden.core.review.decisions import Decision, HashKey
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decision, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow, Moved
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.values.hashes import H1, Hash
 from lockwarden.core.values.platforms import Platform, by_popularity

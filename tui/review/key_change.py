@@ -13,9 +13,9 @@ from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.findings import format_release
-from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.gate.hints import InspectRelease
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.trusted_keys import build_trust_warning

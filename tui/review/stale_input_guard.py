@@ -6,8 +6,8 @@ from typing import Final
 
 from textual.screen import Screen
 
-from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.stale_rows import are_rows_unchanged
+from lockwarden.core.review.model.decisions import HashKey
 from lockwarden.core.review.review import Review
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.screens.review_app import get_review_app

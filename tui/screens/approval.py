@@ -14,8 +14,8 @@ from textual.containers import Horizontal, Vertical, VerticalScroll
 from textual.content import Content
 from textual.widgets import Button, Input, Label, Static
 
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.render.prose import wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name

@@ -13,10 +13,10 @@ from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.conflicts.merge import ResolvedProvider
 from lockwarden.core.evidence.pulse import ProgressSnapshot
 from lockwarden.core.modules.model.listing import ListedCall
-from lockwarden.core.review.decisions import Decisions
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decisions
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import KeyUse
 from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.provider_patterns import ProviderPattern

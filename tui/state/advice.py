@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from lockwarden.core.review.context import HintFacts
+from lockwarden.core.review.model.context import HintFacts
 from lockwarden.core.review.review import Review
 from lockwarden.tui.state.files import Files, with_sessions
 

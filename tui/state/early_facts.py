@@ -5,10 +5,10 @@ from collections.abc import Mapping
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Hash
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.progress import Progress

@@ -15,9 +15,9 @@ from lockwarden.core.reports.model.diffs import Sign
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sides
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.session import Session

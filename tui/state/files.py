@@ -15,13 +15,13 @@ from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.review.checks.drift import BothRegistries, Drift
-from lockwarden.core.review.decisions import Decisions
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
 from lockwarden.core.review.editing.writing import clear_written_decisions
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
-from lockwarden.core.review.misplaced_hashes import annotate_misplaced_hashes
+from lockwarden.core.review.model.decisions import Decisions
+from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rule_comparison import RuleComparison
+from lockwarden.core.review.runs.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.values import ClientSettings, Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.uncommitted import NO_COMMIT, BranchAhead, PendingCommit

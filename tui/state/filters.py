@@ -17,8 +17,8 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.reports.model.release_groups import format_root
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow, Moved
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow, Moved
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, Severity
 

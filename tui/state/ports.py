@@ -21,9 +21,9 @@ from lockwarden.core.fix.pending_builds import AssumedApprovals
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.model.result import UsedConfiguration
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.model import PermittedContent
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review, SelectPackages
 from lockwarden.core.system.project_files import check_all_unchanged, restore_project_file
 from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
@@ -48,11 +48,11 @@ if TYPE_CHECKING:
     from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
     from lockwarden.core.modules.model.pins import PinnedFile
     from lockwarden.core.policy.model import Policy
+    from lockwarden.core.review.contents.package_diff import PackageDiff
+    from lockwarden.core.review.contents.verified_packages import UnavailablePackage
     from lockwarden.core.review.mirrors.comparison import MirrorPackage
-    from lockwarden.core.review.package_diff import PackageDiff
+    from lockwarden.core.review.model.rule_comparison import RuleComparison
     from lockwarden.core.review.rereleases.model import Rerelease
-    from lockwarden.core.review.rule_comparison import RuleComparison
-    from lockwarden.core.review.verified_packages import UnavailablePackage
 
 REACTION_SECONDS: Final = 0.3
 """The typical delay between seeing a change and pressing a key in response."""

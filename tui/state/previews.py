@@ -13,11 +13,11 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.read import parse_lock_file
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.model.release_groups import RootEntry
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
 from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.registry_moves import find_registry_moves
-from lockwarden.core.review.decisions import Decisions
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.model.decisions import Decisions
 from lockwarden.core.review.review import Review
 from lockwarden.tui.state.entry_diffs import EntryDiff, list_entry_diffs
 from lockwarden.tui.state.files import Files

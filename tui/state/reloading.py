@@ -12,11 +12,11 @@ from lockwarden.core.audit.reuse import covers_hashes, describe_audit_inputs, ha
 from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rule_comparison import RuleComparison
 from lockwarden.core.values import ClientSettings, ProblemCode
 from lockwarden.core.workspace.edited_files import EditedFile, FileKind
 from lockwarden.core.workspace.lock_files import LoadedLockFile

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.rule_problems import list_rule_problems
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.rule_comparison import RuleComparison
+from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.tui.state.files import Files, with_sessions
 
 

@@ -13,10 +13,10 @@ from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
 from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup, RootEntry, group_entries
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.reports.model.summary import list_root_problems
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.skipped_entries import find_skipped_providers
+from lockwarden.core.review.runs.skipped_entries import find_skipped_providers
 from lockwarden.core.values import ClientSettings, ProviderAddress, Severity
 from lockwarden.core.workspace.uncommitted import PendingCommit
 from lockwarden.tui.state.session import Session

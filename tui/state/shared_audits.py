@@ -6,8 +6,8 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import EarlierAudited, ProviderAudited, ProviderPartlyAudited
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.final_errors import add_final_errors, keep_final_errors
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.evaluation.final_errors import add_final_errors, keep_final_errors
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings
 from lockwarden.tui.state.session import Session, get_release_platforms

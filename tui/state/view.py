@@ -10,7 +10,7 @@ from msgspec import Struct
 from lockwarden.core.reports.model.concerns import Concern
 from lockwarden.core.reports.model.release_groups import RootEntry
 from lockwarden.core.reports.model.upgrades import Upgrade
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.workspace.uncommitted import BranchAhead

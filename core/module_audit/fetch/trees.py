@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.core.cache.unpacked_packages import hash_directory_files
-from lockwarden.core.review.package_diff import MAX_TEXT_BYTES, PackageFile, PackageTree
+from lockwarden.core.review.contents.package_diff import MAX_TEXT_BYTES, PackageFile, PackageTree
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.values.archive_faults import ArchiveFault
 from lockwarden.core.values.errors import ArchiveError

@@ -9,7 +9,7 @@ from lockwarden.core.modules.model.lock_changes import LockChange, LockedFilesSt
 from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule
 from lockwarden.core.modules.model.pinning import SourceClassification
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
-from lockwarden.core.review.package_diff import PackageDiff
+from lockwarden.core.review.contents.package_diff import PackageDiff
 from lockwarden.core.values import Client
 
 

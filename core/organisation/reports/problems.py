@@ -23,7 +23,7 @@ from lockwarden.core.reports.model.problems import (
     identify_file_finding,
 )
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.problem_codes import SIGNATURE_ERRORS

@@ -7,9 +7,9 @@ from msgspec import Struct
 
 from lockwarden.core.organisation.reports.inventory import Inventory, RepositoryReview, build_inventory
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.applied_rules import ContextFile
 from lockwarden.core.review.checks.drift import Drift
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
+from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.values import ProblemCode, Severity
 
 

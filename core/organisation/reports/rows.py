@@ -15,7 +15,7 @@ from lockwarden.core.reports.model.grouping import ProviderNames, abbreviate_pro
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.review.checks.drift import Drift, DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.signers.signing import Signing, get_signing_status
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity

@@ -14,8 +14,8 @@ from lockwarden.core.reports.model.findings import (
     rank_finding,
 )
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.incomplete_sources import iter_open_requests
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.outages.incomplete_sources import iter_open_requests
 from lockwarden.core.review.verdicts.reasons import Reason
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version

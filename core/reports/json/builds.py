@@ -4,7 +4,7 @@ from typing import Self
 
 from msgspec import Struct
 
-from lockwarden.core.review.build_comparison import BuildComparison, ModuleChange, ModuleChanges
+from lockwarden.core.review.contents.build_comparison import BuildComparison, ModuleChange, ModuleChanges
 from lockwarden.core.values.go_builds import DeclaredBuild, GoModule, MissingBuild
 
 

@@ -9,10 +9,10 @@ from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.reports.model.json_values import Time, encode_hashes, encode_time
 from lockwarden.core.reports.model.module_findings import LocatedModuleFinding
 from lockwarden.core.reports.model.policy_lines import get_read_location
-from lockwarden.core.review.applied_rules import ContextFile
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.applied_rules import ContextFile
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Severity
 from lockwarden.core.values.signature_schemes import EvidenceState, SignatureScheme

@@ -7,7 +7,7 @@ from msgspec import Struct
 from lockwarden.core.reports.json.upgrades import SignerComparison
 from lockwarden.core.reports.model.edits import ConstraintEdit, EditKind, Edits, Hold, ReleaseEdit
 from lockwarden.core.reports.model.json_values import HexDigits
-from lockwarden.core.review.release_notes import find_release_notes
+from lockwarden.core.review.listing.release_notes import find_release_notes
 
 
 class ReleaseEditJson(Struct, frozen=True, kw_only=True):

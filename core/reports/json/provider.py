@@ -27,11 +27,11 @@ from lockwarden.core.reports.model.json_values import (
 )
 from lockwarden.core.reports.model.limits import SizeBudget
 from lockwarden.core.review.checks.release_age import DateSource, find_release_date
-from lockwarden.core.review.decisions import Decision
-from lockwarden.core.review.planner import plan_cells
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.hints.planner import plan_cells
+from lockwarden.core.review.model.decisions import Decision
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow, Moved
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow, Moved
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.other_signatures import collect_other_signings
 from lockwarden.core.review.signers.trusted_keys import get_key_trust

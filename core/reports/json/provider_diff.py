@@ -8,8 +8,8 @@ from lockwarden.core.reports.json.builds import DeclaredBuildsJson
 from lockwarden.core.reports.model.json_text import format_json
 from lockwarden.core.reports.model.json_values import ToolJson, encode_hash
 from lockwarden.core.reports.modules.json_package_diff import FileDiffJson
+from lockwarden.core.review.contents.package_diff import PackageDiff
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.package_diff import PackageDiff
 from lockwarden.core.review.rereleases.model import PackageRelation
 from lockwarden.core.values import Hash
 

@@ -12,7 +12,7 @@ from lockwarden.core.reports.model.limits import SizeBudget
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.rule_problems import describe_edit, describe_outcomes
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.rule_comparison import Effect, RootOutcome
+from lockwarden.core.review.model.rule_comparison import Effect, RootOutcome
 
 
 class RuleChangeJson(Struct, frozen=True, kw_only=True):

@@ -10,7 +10,7 @@ from lockwarden.core.reports.model.entry_summaries import EntrySummarizer
 from lockwarden.core.reports.model.release_groups import Edit, group_entries, list_root_entries
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.upgrades import Upgrade, index_run_versions, summarize_upgrade
-from lockwarden.core.review.bumps import SignerChange
+from lockwarden.core.review.listing.bumps import SignerChange
 
 
 class SignerComparison(StrEnum):

@@ -12,9 +12,9 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import WOULD_FAIL, Attention, Concern, convert_problem, sort_concerns
 from lockwarden.core.reports.model.entry_summaries import EntrySummary, summarize_entry
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.evaluation import review_provider
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.evaluation.entry import review_provider
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
 

@@ -9,8 +9,8 @@ from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.reports.model.findings import Finding
-from lockwarden.core.review.planner import plan_cells
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.hints.planner import plan_cells
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform, ProblemCode, Severity
 

@@ -8,9 +8,9 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.bumps import SignerChange, compare_signers
-from lockwarden.core.review.constraint_conflicts import LocatedConstraint
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.listing.bumps import SignerChange, compare_signers
+from lockwarden.core.review.model.constraint_conflicts import LocatedConstraint
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import Hash, ProviderAddress, Version

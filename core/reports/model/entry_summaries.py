@@ -17,10 +17,10 @@ from lockwarden.core.reports.model.problems import (
     identify_known_findings,
 )
 from lockwarden.core.reports.model.settled import has_merged_approvals, is_fully_approved
-from lockwarden.core.review.bumps import SignerChange, find_bumps
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import FIXED_BY_VERSION, can_fix, find_unfixable_error
-from lockwarden.core.review.replaced_packages import may_be_wholly_rebuilt
+from lockwarden.core.review.listing.bumps import SignerChange, find_bumps
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.repairs.repair_rules import FIXED_BY_VERSION, can_fix, find_unfixable_error
+from lockwarden.core.review.replacements.replaced_packages import may_be_wholly_rebuilt
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode, Severity, Version

@@ -17,8 +17,8 @@ from lockwarden.core.reports.model.pending import (
 )
 from lockwarden.core.reports.model.reason_lines import format_ranges
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.incomplete_sources import collect_causes
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.outages.incomplete_sources import collect_causes
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.amounts import format_count
 

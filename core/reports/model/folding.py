@@ -10,9 +10,9 @@ from msgspec.structs import replace
 
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.review.changes.kinds import ChangeKind
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.planner import POLICY_HASH_CODES, plan_missing_hashes
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.hints.planner import POLICY_HASH_CODES, plan_missing_hashes
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.hints import merge_platforms, suggests
 from lockwarden.core.values.problem_faults import FAULTS, MISSING_HASHES, Fault

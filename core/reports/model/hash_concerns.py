@@ -9,9 +9,9 @@ from lockwarden.core.evidence.source_answers import Outcome, SourceResult
 from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.reports.model.problems import KeyedFinding, ProblemKey
-from lockwarden.core.review.incomplete_sources import iter_open_requests
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow, Moved
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow, Moved
+from lockwarden.core.review.outages.incomplete_sources import iter_open_requests
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Action, ProblemCode

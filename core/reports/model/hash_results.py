@@ -4,8 +4,8 @@ from enum import Enum
 
 from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.reports.model.concerns import Attention
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow, Moved
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow, Moved
 from lockwarden.core.review.verdicts.rules import Verdict
 
 

@@ -10,9 +10,9 @@ from lockwarden.core.reports.model.findings import LocatedFinding, collect_file_
 from lockwarden.core.reports.model.pending import shared_problems
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes
-from lockwarden.core.review.incomplete_sources import collect_causes
+from lockwarden.core.review.model.status import ReviewStatus, get_status_for_exit_code
+from lockwarden.core.review.outages.incomplete_sources import collect_causes
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import format_count

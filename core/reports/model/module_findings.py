@@ -13,7 +13,7 @@ from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.reports.model.findings import Finding
 from lockwarden.core.reports.model.limits import truncate_text
 from lockwarden.core.reports.model.module_lines import format_call_name
-from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
+from lockwarden.core.review.model.status import ReviewStatus, get_status_for_exit_code
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.source_redaction import redact_committed_source
 

@@ -3,8 +3,8 @@
 from collections.abc import Collection, Iterable
 from typing import NamedTuple
 
-from lockwarden.core.review.bumps import find_bumps
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.listing.bumps import find_bumps
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform

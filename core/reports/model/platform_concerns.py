@@ -5,10 +5,10 @@ from typing import Final, NamedTuple
 
 from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.problems import KeyedFinding, ProblemKey
-from lockwarden.core.review.bumps import Bump
 from lockwarden.core.review.changes.kinds import ChangeKind
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow, Moved
+from lockwarden.core.review.listing.bumps import Bump
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow, Moved
 from lockwarden.core.values import Action, Platform, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hashes import H1

@@ -6,8 +6,8 @@ The revision and digest are included because the change under review may have a 
 from collections.abc import Iterable, Iterator
 
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.applied_rules import ContextFile
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.applied_rules import ContextFile
+from lockwarden.core.review.model.context import ReviewContext
 
 _DIGITS = 12
 """The displayed length of commit IDs and digests. JSON reports have the full values."""

@@ -24,12 +24,12 @@ from lockwarden.core.reports.model.findings import (
 from lockwarden.core.reports.model.folding import Fold, find_folds
 from lockwarden.core.reports.model.pending import collect_failures, identify_reasons, list_unreported_requests
 from lockwarden.core.reports.model.result import FileResult
-from lockwarden.core.review.context import EMPTY_CONTEXT
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.incomplete_sources import collect_causes
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import EMPTY_CONTEXT
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
+from lockwarden.core.review.outages.incomplete_sources import collect_causes
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.verdicts.reasons import Reason, ReasonKind
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from lockwarden.core.review.rows import NOT_A_PACKAGE, HashRow
+from lockwarden.core.review.model.rows import NOT_A_PACKAGE, HashRow
 from lockwarden.core.review.verdicts.reasons import Reason, Tone
 from lockwarden.core.review.verdicts.rules import Verdict
 

@@ -27,8 +27,8 @@ from lockwarden.core.values.origins import UsedFile
 if TYPE_CHECKING:
     from lockwarden.core.modules.rules.review import ModuleReview
     from lockwarden.core.reports.model.edits import Edits
+    from lockwarden.core.review.model.rule_comparison import RuleComparison
     from lockwarden.core.review.review import Review
-    from lockwarden.core.review.rule_comparison import RuleComparison
 
 NO_LOCK_FILE: Final = "no lock file"
 """The value of `FileResult.checked` for a root that has none."""

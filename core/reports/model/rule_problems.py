@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.comparison.changes import RuleChange
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.rule_comparison import Effect, RootOutcome, RuleComparison, RuleEdit
+from lockwarden.core.review.model.rule_comparison import Effect, RootOutcome, RuleComparison, RuleEdit
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hints import join_hints

@@ -3,11 +3,11 @@
 from lockwarden.core.approvals.model import Approval, normalize_approval
 from lockwarden.core.reports.model.concerns import Concern
 from lockwarden.core.reports.model.findings import Finding
-from lockwarden.core.review.approved_packages import find_approved_packages, list_downloaded_packages
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.package_approvals import find_approved_packages, list_downloaded_packages
 from lockwarden.core.values import ProblemCode
 
 

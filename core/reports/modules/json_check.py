@@ -8,7 +8,7 @@ from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.reports.model.limits import SizeBudget
 from lockwarden.core.reports.modules.json_listing import LockChangeJson, ModuleProblemJson, RootModuleJson
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.status import ReviewStatus, get_status_for_exit_code
+from lockwarden.core.review.model.status import ReviewStatus, get_status_for_exit_code
 
 
 class UncalledEntryJson(Struct, frozen=True, kw_only=True):

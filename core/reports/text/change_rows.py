@@ -21,8 +21,8 @@ from lockwarden.core.reports.model.upgrades import (
 )
 from lockwarden.core.reports.text.change_details import list_notes
 from lockwarden.core.reports.text.signers import Entries, describe_same_signer, describe_signer_change, describe_signers
-from lockwarden.core.review.bumps import SignerChange
 from lockwarden.core.review.changes.kinds import ChangeKind
+from lockwarden.core.review.listing.bumps import SignerChange
 from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import format_count, summarize_names
 

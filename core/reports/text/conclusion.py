@@ -14,7 +14,7 @@ from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.model.summary import Summary
 from lockwarden.core.review.checks.release_age import DateSource, find_release_date
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
@@ -24,7 +24,7 @@ from lockwarden.core.values.hints import Action, suggests
 
 if TYPE_CHECKING:
     from lockwarden.core.reports.model.edits import Edits
-    from lockwarden.core.review.rule_comparison import RuleComparison
+    from lockwarden.core.review.model.rule_comparison import RuleComparison
 
 _STATUS_OF_ROOTS: Final = {
     Attention.FAILED: "fail",

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from lockwarden.core.reports.model.coverage_findings import iter_coverage_findings, list_coverage_warnings
 from lockwarden.core.reports.model.findings import LocatedFinding, collect_run_findings
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, Severity
 

@@ -18,9 +18,9 @@ from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.reports.model.upgrades import MAJOR
 from lockwarden.core.reports.text.hold_rows import describe_constraint_edits, describe_holds, offer_editing
 from lockwarden.core.reports.text.signers import compare_keys, describe_same_signer, describe_signers
-from lockwarden.core.review.bumps import SignerChange
 from lockwarden.core.review.checks.release_age import describe_age
-from lockwarden.core.review.release_notes import find_release_notes
+from lockwarden.core.review.listing.bumps import SignerChange
+from lockwarden.core.review.listing.release_notes import find_release_notes
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.values import ProviderAddress, Severity, Version
 from lockwarden.core.values.amounts import format_count, summarize_names

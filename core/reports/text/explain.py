@@ -15,7 +15,7 @@ from lockwarden.core.reports.text.coverage import format_coverage
 from lockwarden.core.reports.text.hash_table import format_source_result
 from lockwarden.core.reports.text.keys import collect_locked_hashes, describe_signed_hashes, summarize_key
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.review.signers.trusted_keys import get_key_standing

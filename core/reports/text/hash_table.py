@@ -11,9 +11,9 @@ from lockwarden.core.reports.text.keys import (
     summarize_key,
     summarize_other_signature,
 )
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.archive_signers import find_archive_signers
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.review.signers.oci_chains import describe_chain_steps, format_token_hosts

@@ -6,7 +6,7 @@ from typing import Final
 
 from lockwarden.core.reports.model.edits import ConstraintEdit, Edits, Hold
 from lockwarden.core.reports.model.suggested_commands import RepeatedOptions, complete_commands
-from lockwarden.core.review.constraint_conflicts import describe_constraints
+from lockwarden.core.review.model.constraint_conflicts import describe_constraints
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hints import add_roots, quote_command
 from lockwarden.core.values.levels import Level

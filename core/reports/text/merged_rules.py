@@ -10,8 +10,8 @@ from lockwarden.core.policy.comparison.policies import compare_policies
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.reports.model.report import Report, ReportDiagnostic
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.rule_comparison import Effect, RootOutcome, compare_approvals
-from lockwarden.core.review.side_rules import RULES_DISAGREE, SideRules
+from lockwarden.core.review.model.rule_comparison import Effect, RootOutcome, compare_approvals
+from lockwarden.core.review.model.side_rules import RULES_DISAGREE, SideRules
 from lockwarden.core.values import ProblemCode, Severity
 
 _MAX_RULE_LENGTH: Final = 100

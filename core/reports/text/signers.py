@@ -6,7 +6,7 @@ from typing import Final
 
 from lockwarden.core.review.checks.release_age import describe_age
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import list_signer_fingerprints
 from lockwarden.core.review.signers.other_signatures import collect_other_signings

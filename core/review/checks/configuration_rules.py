@@ -11,7 +11,7 @@ from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.checks.requirement_hints import find_intended_source, lacks_source, suggest_declaration
 from lockwarden.core.review.checks.unread_modules import FETCH_HINT, INSTALL_HINT
-from lockwarden.core.review.constraint_conflicts import explain_conflict, locate_constraints
+from lockwarden.core.review.model.constraint_conflicts import explain_conflict, locate_constraints
 from lockwarden.core.tfconfig.downloads import UnreadCause
 from lockwarden.core.tfconfig.hosts import GENERIC_HOST
 from lockwarden.core.tfconfig.requirements import (

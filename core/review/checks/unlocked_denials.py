@@ -14,7 +14,7 @@ from lockwarden.core.policy.comparison.denials import list_range_ends
 from lockwarden.core.policy.model import DenyRule, Policy
 from lockwarden.core.review.checks.denials import report_denial, report_enclosing_denial
 from lockwarden.core.review.checks.requirements import check_allowed_address
-from lockwarden.core.review.constraint_conflicts import LocatedConstraint, RootConstraints, suggest_editing
+from lockwarden.core.review.model.constraint_conflicts import LocatedConstraint, RootConstraints, suggest_editing
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.hints import suggest_fix

@@ -10,15 +10,15 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.bulk_exclusions import find_range_exclusion
-from lockwarden.core.review.decisions import Decision, HashKey, cycle_decision, list_allowed_decisions
 from lockwarden.core.review.editing.stale_rows import find_hash_row
 from lockwarden.core.review.gate.additions import find_possible_replacements, report_withheld_hashes
 from lockwarden.core.review.gate.decision import decide_write, propose_additions
 from lockwarden.core.review.gate.model import Ruling
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.bulk_exclusions import find_range_exclusion
+from lockwarden.core.review.model.decisions import Decision, HashKey, cycle_decision, list_allowed_decisions
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 

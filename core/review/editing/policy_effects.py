@@ -6,8 +6,8 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.provider_patterns import ProviderPattern

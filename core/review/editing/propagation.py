@@ -10,8 +10,8 @@ from types import MappingProxyType
 
 from msgspec import Struct
 
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 
 _DecisionDiff = Mapping[HashKey, Decision | None]

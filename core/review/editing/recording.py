@@ -12,12 +12,12 @@ from lockwarden.core.review.checks.requirements import (
     find_unsigned_hashes,
     get_no_approval,
 )
-from lockwarden.core.review.context import build_evidence
-from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.stale_rows import find_hash_row
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import build_evidence
+from lockwarden.core.review.model.decisions import Decision, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.signature_schemes import DOCUMENT_SCHEMES

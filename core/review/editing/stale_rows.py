@@ -2,10 +2,10 @@
 
 from collections.abc import Iterable, Sequence
 
-from lockwarden.core.review.decisions import HashKey
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 
 
 def build_hash_keys(provider: ProviderReview, rows: Sequence[HashRow]) -> tuple[HashKey, ...]:

@@ -25,10 +25,10 @@ from lockwarden.core.review.changes.kinds import ChangeContext
 from lockwarden.core.review.changes.model import BaseSide, EntryChange
 from lockwarden.core.review.changes.protection_rules import find_removed_protection
 from lockwarden.core.review.editing.install_regressions import describe_install_regressions
-from lockwarden.core.review.planner import plan_cells
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.hints.planner import plan_cells
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import NOT_A_PACKAGE, HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import NOT_A_PACKAGE, HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count

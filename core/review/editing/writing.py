@@ -7,10 +7,10 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 
 _CHANGING: Final = frozenset({Decision.ADD, Decision.DROP})

@@ -6,10 +6,10 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.replacement_messages import describe_replacement, suggest_inquiry
 from lockwarden.core.review.gate.responses import is_at_origin
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.bans import suggest_ban
 from lockwarden.core.review.replacements.model import Answer, Judgement
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity

@@ -6,18 +6,18 @@ from itertools import chain
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.hints import join_alternatives, suggest_origin
 from lockwarden.core.review.gate.model import Addition, Merge, Refusal, RefusalKind, Repair, Ruling
 from lockwarden.core.review.gate.old_entries import find_explained_hashes
 from lockwarden.core.review.gate.replacement_messages import build_refusals
 from lockwarden.core.review.gate.responses import find_unchecked_hashes, has_missing_response, is_at_origin
 from lockwarden.core.review.gate.signers import check_same_signer
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import find_suspect_hashes, may_be_unmirrored
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
+from lockwarden.core.review.repairs.repair_rules import find_suspect_hashes, may_be_unmirrored
 from lockwarden.core.review.replacements.model import NewPackages, ReleaseEvidence, find_unmatched_hashes
 from lockwarden.core.review.replacements.rules import judge_packages
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.values import Hash, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.remedies import REPLACEMENT_HINT, REVIEW_HINT

@@ -10,11 +10,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedHash
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate import additions, new_packages, old_entries, platforms, releases, signers
 from lockwarden.core.review.gate.model import Addition, Merge, Refusal, Repair, Ruling
 from lockwarden.core.review.gate.replacement_messages import build_refusals, warn_about_unknown
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import NewPackages, ReleaseEvidence
 from lockwarden.core.review.replacements.rules import judge_packages
 from lockwarden.core.values import Hash

@@ -6,7 +6,7 @@ from typing import Final
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.review.gate.model import Repair
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.approval_remedies import ApproveVersion, Route
 from lockwarden.core.values.clients import is_placeholder_host

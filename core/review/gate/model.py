@@ -8,8 +8,8 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.context import ReviewContext
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import ReleaseEvidence
 from lockwarden.core.values import Client, Hash, Platform, ProviderAddress
 

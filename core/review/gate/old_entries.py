@@ -3,13 +3,13 @@
 from collections.abc import Iterator
 
 from lockwarden.core.review.checks.denials import DENIAL_CODES
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.hints import join_alternatives, suggest_origin
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair, Tampering
 from lockwarden.core.review.gate.responses import check_responses, describe_missing_response, find_unchecked_hashes
 from lockwarden.core.review.gate.signers import check_same_signer
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import (
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.repairs.repair_rules import (
     FIXED_BY_HASHES,
     FIXED_BY_VERSION,
     find_replaced_platforms,

@@ -4,32 +4,36 @@ from collections.abc import Iterator
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.approved_platforms import find_expected_builds, find_locked_builds
-from lockwarden.core.review.checks.approved_installs import LEAVE_APPROVED_BUILD, report_lost_patches
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.hints import (
     join_alternatives,
     suggest_approving_repair,
     suggest_origin,
 )
 from lockwarden.core.review.gate.model import PlatformNeeds, Refusal, Repair
-from lockwarden.core.review.gate.own_builds import awaits_approval, suggest_next_build, warn_about_unapproved_successors
+from lockwarden.core.review.gate.next_builds import (
+    awaits_approval,
+    suggest_next_build,
+    warn_about_unapproved_successors,
+)
 from lockwarden.core.review.gate.responses import check_responses, check_signer_is_known
-from lockwarden.core.review.locked_platforms import (
+from lockwarden.core.review.hints.version_advice import suggest_version_for
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.own_builds.builds_to_approve import find_lost_patches
+from lockwarden.core.review.own_builds.locked_builds import find_expected_builds, find_locked_builds
+from lockwarden.core.review.own_builds.served_builds import LEAVE_APPROVED_BUILD, report_lost_patches
+from lockwarden.core.review.repairs.locked_platforms import (
     Loss,
     find_locked_platforms,
     find_lost_platforms,
     find_served_platforms,
     format_platforms,
 )
-from lockwarden.core.review.outgoing_entries import count_unknown_h1, has_only_origin
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import (
+from lockwarden.core.review.repairs.outgoing_entries import count_unknown_h1, has_only_origin
+from lockwarden.core.review.repairs.repair_rules import (
     find_h1_platforms,
 )
-from lockwarden.core.review.unapproved_builds import find_lost_patches
 from lockwarden.core.review.verdicts.pending_checks import suggest_origin_check
-from lockwarden.core.review.version_advice import suggest_version_for
 from lockwarden.core.values import Action, Hint, Platform, ProblemCode
 from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.remedies import suggest_adding_directory, suggest_unhiding

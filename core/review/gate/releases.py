@@ -5,7 +5,6 @@ from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.changes.signer_rules import list_signers
-from lockwarden.core.review.checks.approved_installs import LEAVE_APPROVED_BUILD
 from lockwarden.core.review.gate.hints import (
     OTHER_SIDE_HINT,
     TAKE_SIDE_HINT,
@@ -13,10 +12,11 @@ from lockwarden.core.review.gate.hints import (
     suggest_key_review,
 )
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair
-from lockwarden.core.review.gate.own_builds import check_new_publisher, suggest_next_build
+from lockwarden.core.review.gate.next_builds import check_new_publisher, suggest_next_build
 from lockwarden.core.review.gate.responses import check_responses, check_signer_is_known, is_at_origin
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.repair_rules import (
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.own_builds.served_builds import LEAVE_APPROVED_BUILD
+from lockwarden.core.review.repairs.repair_rules import (
     FIXED_BY_HASHES,
     FIXED_BY_WAITING,
     find_h1_platforms,

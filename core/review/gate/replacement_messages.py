@@ -4,11 +4,11 @@ from collections.abc import Iterator, Mapping
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.gate.hints import join_alternatives, suggest_approving_version, suggest_origin
 from lockwarden.core.review.gate.model import Refusal, RefusalKind
 from lockwarden.core.review.gate.responses import is_at_origin
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.bans import are_h1s_from_mirror, suggest_ban
 from lockwarden.core.review.replacements.model import Answer, Judgement, LockRecord, ReleaseEvidence
 from lockwarden.core.values import Hash, ProblemCode, Severity

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.gate.model import Refusal, RefusalKind
-from lockwarden.core.review.incomplete_sources import iter_open_requests
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.outages.incomplete_sources import iter_open_requests
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import Hash, ProblemCode
 

@@ -6,7 +6,6 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.broken_releases import list_release_faults, list_revoked_signers
 from lockwarden.core.review.changes.kinds import ChangeContext, ChangeKind
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.other_versions import collect_origin_signers
@@ -18,11 +17,12 @@ from lockwarden.core.review.changes.signer_rules import (
     list_signers,
     report_lapsed_pin,
 )
-from lockwarden.core.review.context import ReviewContext, build_evidence
 from lockwarden.core.review.gate.hints import OTHER_SIDE_HINT, suggest_key_review
 from lockwarden.core.review.gate.model import Merge, Refusal, RefusalKind, Repair
 from lockwarden.core.review.gate.responses import is_at_origin
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.context import ReviewContext, build_evidence
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.repairs.broken_releases import list_release_faults, list_revoked_signers
 from lockwarden.core.values import ProblemCode, Severity
 
 

@@ -3,7 +3,7 @@
 import posixpath
 from typing import Final, NamedTuple
 
-from lockwarden.core.review.package_diff import FileChange, FileDiff, PackageDiff
+from lockwarden.core.review.contents.package_diff import FileChange, FileDiff, PackageDiff
 
 _EXECUTABLE_PREFIX: Final = "terraform-provider-"
 

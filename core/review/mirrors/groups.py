@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from enum import IntEnum, auto
 from typing import Final, NamedTuple, TypeAlias
 
+from lockwarden.core.review.contents.package_diff import FileChange, PackageDiff
 from lockwarden.core.review.mirrors.comparison import MirrorPackage, MirrorStatus, PackageIdentity
 from lockwarden.core.review.mirrors.differences import summarize_differences
-from lockwarden.core.review.package_diff import FileChange, PackageDiff
 from lockwarden.core.values.errors import LockwardenError
 
 PackageDiffs: TypeAlias = Mapping[PackageIdentity, PackageDiff | LockwardenError]

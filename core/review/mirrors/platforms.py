@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import H1

@@ -8,17 +8,17 @@ from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, Problem, SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.approved_builds import iter_mismatched_builds
-from lockwarden.core.review.approved_packages import (
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.mirrors.platforms import list_required_platforms
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.own_builds.builds_to_lock import iter_mismatched_builds
+from lockwarden.core.review.own_builds.locked_builds import find_patched_builds
+from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.package_approvals import (
     DownloadedPackage,
     find_approved_packages,
     find_package_approval,
 )
-from lockwarden.core.review.approved_platforms import find_patched_builds
-from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.mirrors.platforms import list_required_platforms
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.review import Review
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProblemCode, Severity
 from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.hashes import ZH

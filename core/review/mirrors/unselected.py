@@ -1,7 +1,7 @@
 """Verify a package that `fill-mirror` finds in its directory, but would not copy for any lock file."""
 
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import Hash, ProblemCode, Severity
 
 

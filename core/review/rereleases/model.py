@@ -10,8 +10,8 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import PackageFacts
-from lockwarden.core.review.package_diff import PackageDiff, PackageTree
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.contents.package_diff import PackageDiff, PackageTree
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.download_records import DownloadRecord
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.hashes import ZH

@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from lockwarden.core.evidence.observations import ComputedLocally
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import H1
 

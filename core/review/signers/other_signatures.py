@@ -10,7 +10,7 @@ from lockwarden.core.evidence.observations import OtherSignature
 from lockwarden.core.evidence.seen_signatures import SeenSignature
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.signature_schemes import EvidenceState, SignedDocument, SignedKind, Signer

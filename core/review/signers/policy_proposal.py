@@ -16,11 +16,11 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.other_signers import MAX_OWNER_LENGTH
 from lockwarden.core.policy.pins import has_checksum_documents, signers_by_document
 from lockwarden.core.policy.read import REQUIRE, SIGNING_KEY
-from lockwarden.core.review.approved_packages import DownloadedPackage
 from lockwarden.core.review.checks.official_signers import find_unofficial_signers
 from lockwarden.core.review.signers.platform_proposal import PartialRequirement, propose_platforms
 from lockwarden.core.review.signers.policy_evidence import EntrySigners, summarize_entries
 from lockwarden.core.review.signers.signers_proposal import propose_other_signers
+from lockwarden.core.review.verdicts.package_approvals import DownloadedPackage
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.key_copies import select_current_copies
 from lockwarden.core.values.official_keys import OFFICIAL_KEYS, find_official_key

@@ -15,8 +15,8 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.paths import trace_path
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import NO_POLICY, POLICY_FILE_NAME, Policy, combine_policies
-from lockwarden.core.review.applied_rules import ContextFile, Rules
-from lockwarden.core.review.context import HintFacts, ReviewContext
+from lockwarden.core.review.model.applied_rules import ContextFile, Rules
+from lockwarden.core.review.model.context import HintFacts, ReviewContext
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, InputError, PolicyError
 from lockwarden.core.workspace.baseline.approvals import add_parent_approvals, evaluate_change_approvals

@@ -21,7 +21,7 @@ from lockwarden.core.git.model import Commit
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
-from lockwarden.core.review.applied_rules import ContextFile
+from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.values.errors import ApprovalsError, GitError, InputError, PolicyError
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.workspace.baseline.baselines import Baseline

@@ -22,7 +22,7 @@ from lockwarden.core.review.changes.model import BaseSide, filter_comparable_sid
 from lockwarden.core.review.changes.removal_rules import check_removed_entries as evaluate_removals
 from lockwarden.core.review.changes.removal_rules import check_unreadable_removal as evaluate_unreadable_removal
 from lockwarden.core.review.changes.removal_rules import report_unlocked_requirements
-from lockwarden.core.review.repair_rules import may_allow
+from lockwarden.core.review.repairs.repair_rules import may_allow
 from lockwarden.core.tfconfig.files import parse_configuration
 from lockwarden.core.tfconfig.names import is_configuration, is_test
 from lockwarden.core.tfconfig.requirements import build_module, merge_requirements

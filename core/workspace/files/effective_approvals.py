@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import Approvals, DocumentVerdict
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.review.applied_rules import ContextFile
+from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.files.working_tree_context import WorkingTreeContext, compute_sha256_hex
 

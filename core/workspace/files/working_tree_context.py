@@ -11,7 +11,7 @@ from lockwarden.core.approvals.model import Approvals
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.paths import trace_path
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.applied_rules import ContextFile
+from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.values.shell_words import quote_word

@@ -38,8 +38,8 @@ from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.policy.model import OtherKey, Policy, Rule
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.text.report import render_text_report
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.provider_patterns import ProviderPattern

@@ -26,9 +26,9 @@ from lockwarden.core.commands.compare_builds import compare_upgrade_builds
 from lockwarden.core.commands.compare_mirror import MirrorComparer
 from lockwarden.core.commands.release_arguments import resolve_release
 from lockwarden.core.evidence.events import PackageProgress, ignore_event
-from lockwarden.core.review.context import EMPTY_CONTEXT
+from lockwarden.core.review.contents.verified_packages import UnavailablePackage
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
-from lockwarden.core.review.verified_packages import UnavailablePackage
+from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.values import Client, Platform
 from lockwarden.core.workspace.lock_files import load_lock_file
 from lockwarden.demo.mirrors import MirroredRelease, write_packed, write_unpacked

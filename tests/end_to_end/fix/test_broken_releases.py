@@ -135,7 +135,7 @@ def test_no_version_is_named_if_none_works(project: Project, monkeypatch) -> Non
     assert "replace the provider" not in hint
     assert "proxy" not in hint
 
-    monkeypatch.setattr("lockwarden.core.review.other_releases._MAX_ALLOWED", 1)
+    monkeypatch.setattr("lockwarden.core.review.hints.other_releases._MAX_ALLOWED", 1)
     assert "No other version" not in project.check(expected=3).out
 
 
@@ -259,7 +259,7 @@ def test_release_that_lost_its_signature_gets_no_advice_to_pin(project: Project)
 
 
 def test_denied_versions_do_not_use_up_the_search(project: Project, monkeypatch) -> None:
-    monkeypatch.setattr("lockwarden.core.review.other_releases._MAX_ALLOWED", 1)
+    monkeypatch.setattr("lockwarden.core.review.hints.other_releases._MAX_ALLOWED", 1)
     publish_without_files(project, ALL, ["old"])
     project.write({POLICY: deny_versions("2.0.0")})
     assert find_named_versions(project.check(expected=3).out) == {"1.1.0"}

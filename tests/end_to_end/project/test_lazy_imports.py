@@ -135,7 +135,7 @@ def test_help_and_version_import_no_heavy_libraries(list_imports: Callable[..., 
 def test_hook_imports_no_network_code_or_planner_before_it_finds_a_root() -> None:
     code = "import sys, lockwarden.cli.commands.check, lockwarden.core.commands.hooks; print(*sys.modules)"
     result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
-    assert set(result.stdout.split()) & {*HEAVY, "ssl", "lockwarden.core.review.planner"} == set()
+    assert set(result.stdout.split()) & {*HEAVY, "ssl", "lockwarden.core.review.hints.planner"} == set()
 
 
 def test_offline_check_imports_no_http_client_grammar_or_tui(list_imports: Callable[..., set[str]]) -> None:

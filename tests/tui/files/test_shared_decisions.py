@@ -20,7 +20,7 @@ from fakes.many_files import (
     repository,
 )
 
-from lockwarden.core.review.decisions import Decision
+from lockwarden.core.review.model.decisions import Decision
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.choice import QuitScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen

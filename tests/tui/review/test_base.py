@@ -24,8 +24,8 @@ from fakes.pull_request import (
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.model import PastRevision, Revision, Suggestion
 from lockwarden.core.reports.model.release_groups import Edit
-from lockwarden.core.review.decisions import Decision
-from lockwarden.core.review.rows import Moved
+from lockwarden.core.review.model.decisions import Decision
+from lockwarden.core.review.model.rows import Moved
 from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity

@@ -6,7 +6,7 @@ from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, every_verdict
 from fakes.many_files import STAGE, files_app, repository
 
-from lockwarden.core.review.decisions import Decision
+from lockwarden.core.review.model.decisions import Decision
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.state.review_state import Pane, Tab
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, NULL, PLANTED, TIME, every_verdict
 
-from lockwarden.core.review.decisions import Decision, HashKey
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.tui.review.detail_screen import DetailScreen
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.state.review_state import Pane

@@ -7,7 +7,7 @@ from fakes.audit_runner import Disk
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, NULL, PLANTED, every_verdict, many
 
-from lockwarden.core.review.decisions import Decision, HashKey
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.tui.review.screen import ReviewScreen
 from lockwarden.tui.screens.confirm import ConfirmScreen

@@ -15,7 +15,7 @@ from lockwarden.core.audit.scheduler import AuditPlan, run_audit
 from lockwarden.core.evidence.events import AuditEvent, AuditFinished, AuditPlanned, EventCallback, ProviderAudited
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
-from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.signing.cosign.attestations import AttestationBundle
 from lockwarden.core.system.budget import AuditLimits

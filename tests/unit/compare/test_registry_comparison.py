@@ -34,7 +34,7 @@ from lockwarden.core.compare.registry_comparison import (
 )
 from lockwarden.core.evidence.observations import Observation
 from lockwarden.core.evidence.source_answers import Outcome, SourceResult
-from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import ClientSettings

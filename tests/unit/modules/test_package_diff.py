@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from lockwarden.core.review.package_diff import (
+from lockwarden.core.review.contents.package_diff import (
     MAX_FILES,
     MAX_TEXT_BYTES,
     MAX_TOTAL_LINES,

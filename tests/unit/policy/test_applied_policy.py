@@ -40,8 +40,8 @@ from lockwarden.core.evidence.observations import ListShape
 from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Outcome, Problem, SourceResult
 from lockwarden.core.policy.applied_policy import AppliedPolicy, apply_policy
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.context import build_evidence as under
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.context import build_evidence as under
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
 from lockwarden.core.values.hashes import Hash

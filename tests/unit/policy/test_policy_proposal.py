@@ -32,7 +32,7 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.edit import parse_generated_policy
 from lockwarden.core.policy.model import Policy
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.values.addresses import ProviderAddress

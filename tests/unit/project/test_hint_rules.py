@@ -14,7 +14,7 @@ PATTERN_SEARCHES = {"search", "match", "fullmatch", "sub", "findall"}
 NEW_STATEMENT = {"message", "sentence", "detail", "reason"}
 """With one of these fields, `replace` makes another finding."""
 MAY_SET_HINT = {
-    "core/review/planner.py",
+    "core/review/hints/planner.py",
     "core/coverage/chain.py",  # The rule itself, which completes a verdict before it returns it.
 }
 

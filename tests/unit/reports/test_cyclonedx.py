@@ -8,7 +8,7 @@ from packageurl import PackageURL
 
 from lockwarden.core.reports.cyclonedx import render_cyclonedx
 from lockwarden.core.reports.model.result import FileResult, RunResult
-from lockwarden.core.review.inventory import CheckResult, InventoryRelease, PackageContents
+from lockwarden.core.review.listing.inventory import CheckResult, InventoryRelease, PackageContents
 from lockwarden.core.values import Platform, ProviderAddress, Version
 from lockwarden.core.values.go_builds import MissingBuild
 

@@ -19,7 +19,7 @@ from lockwarden.core.reports import review_page as page_module
 from lockwarden.core.reports.export import export_review
 from lockwarden.core.reports.markdown.report import markdown_report
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.decisions import Decision
+from lockwarden.core.review.model.decisions import Decision
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import InputError

@@ -18,7 +18,7 @@ from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.modules.rules.findings import collect_module_findings, compute_module_exit_code
 from lockwarden.core.modules.rules.review import LockReview, ModuleReview, map_module_paths
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.status import get_status_for_exit_code
+from lockwarden.core.review.model.status import get_status_for_exit_code
 from lockwarden.core.values.clients import Client
 
 PLAIN = ListedCall(

@@ -34,8 +34,8 @@ from lockwarden.core.organisation.reports.json_report import render_organisation
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryStatus
 from lockwarden.core.reports.html_text import build_element, build_raw_element, escape_html, render_untrusted
-from lockwarden.core.review.context import ReviewContext
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.context import ReviewContext
 
 ASSETS = Path(__file__).parents[4] / "cli"
 HOSTILE = "</script><script>x</script>\u202e[a](b)`|`\x1b]0;t\x07\u200b##[error]\udc80"

@@ -32,8 +32,8 @@ from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.policy_lines import describe_context
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.review.applied_rules import ContextFile
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.signers.key_use import collect_key_uses
 from lockwarden.core.values.problem_codes import ProblemCode

@@ -13,7 +13,7 @@ from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.reports.text.builder import build_report
 from lockwarden.core.reports.text.report import render_text_report
-from lockwarden.core.review.release_notes import find_release_notes
+from lockwarden.core.review.listing.release_notes import find_release_notes
 from lockwarden.core.values import ProblemCode, ProviderAddress, Version
 
 MAC_HASHES = (zh(str(DARWIN)), h1(str(DARWIN)))

@@ -35,8 +35,8 @@ from lockwarden.core.reports.modules.json_listing import render_modules_json
 from lockwarden.core.reports.modules.text_package_diff import render_module_diffs
 from lockwarden.core.reports.sarif import relativize_paths, render_sarif
 from lockwarden.core.reports.text.report import join_escaped, render_text_report
+from lockwarden.core.review.contents.package_diff import PackageFile, PackageTree, diff_packages
 from lockwarden.core.review.exit_codes import ExitCode
-from lockwarden.core.review.package_diff import PackageFile, PackageTree, diff_packages
 from lockwarden.core.values.clients import Client
 
 DOCS = Path(__file__).parents[4] / "docs"

@@ -15,10 +15,10 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.text.report import render_text_report
 from lockwarden.core.review.changes.kinds import ChangeKind
 from lockwarden.core.review.changes.model import EntryChange, diff_entry, find_removed_entries
-from lockwarden.core.review.classification import classify_changes
-from lockwarden.core.review.context import EMPTY_CONTEXT
+from lockwarden.core.review.evaluation.classification import classify_changes
+from lockwarden.core.review.model.context import EMPTY_CONTEXT
+from lockwarden.core.review.model.rows import Moved
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import Moved
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.addresses import ProviderAddress

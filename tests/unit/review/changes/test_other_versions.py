@@ -22,7 +22,7 @@ from lockwarden.core.review.changes.other_versions import (
     find_other_version_hashes,
     index_locked_versions,
 )
-from lockwarden.core.review.context import ReviewContext
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind

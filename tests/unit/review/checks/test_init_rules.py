@@ -16,8 +16,8 @@ from lockwarden.core.review.checks.configuration_rules import (
     report_generic_hostname,
     report_leftover,
 )
-from lockwarden.core.review.context import RequiredPlatforms, ReviewContext
-from lockwarden.core.review.evaluation import review_provider
+from lockwarden.core.review.evaluation.entry import review_provider
+from lockwarden.core.review.model.context import RequiredPlatforms, ReviewContext
 from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.requirements import (
     ConfigurationRequirements,

@@ -29,8 +29,8 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind, SourceResult
 from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule
-from lockwarden.core.review.evaluation import review_provider
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.evaluation.entry import review_provider
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash

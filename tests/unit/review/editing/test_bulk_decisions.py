@@ -7,10 +7,10 @@ from fakes.other_roots import without_other_roots
 from fakes.pull_request import GAUGE, KILN, POLICY, build_change_review, build_change_store
 from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited
 
-from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.bulk_decisions import BulkDecision, accept_suggested, decide_next
 from lockwarden.core.review.editing.stale_rows import build_hash_keys
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.model.decisions import Decision, HashKey
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.clients import ClientSettings

@@ -13,9 +13,9 @@ from fakes.repositories import OLD, ROTATED, Root, audit_roots, entry, pin
 from fakes.reviews import SUSPECT, apply_choices
 
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.propagation import compute_step, propagate_step
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 

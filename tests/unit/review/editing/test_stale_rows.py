@@ -6,8 +6,8 @@ from fakes.lock_files import EDGE, NULL
 from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited
 from msgspec.structs import replace
 
-from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.stale_rows import are_rows_unchanged, build_hash_keys, find_hash_row
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.values.hashes import Hash
 
 

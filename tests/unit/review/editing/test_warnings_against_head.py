@@ -5,8 +5,8 @@ from builders.run_results import locked
 from builders.sample_reviews import GOOD_HASHES, clean_review
 from msgspec.structs import replace
 
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.write_warnings import Consequence, collect_write_warnings
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 
 
 def drop(context, hashes) -> list[Consequence]:

@@ -22,8 +22,6 @@ from builders.reviews import review
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Audit
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.write_warnings import (
     Consequence,
     apply_decisions,
@@ -32,6 +30,8 @@ from lockwarden.core.review.editing.write_warnings import (
     collect_write_warnings,
     list_unprotected_providers,
 )
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform

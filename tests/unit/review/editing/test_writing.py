@@ -6,13 +6,13 @@ from fakes.lock_files import EDGE, MADE_UP, NULL, RELAY
 from fakes.pull_request import ANVIL, build_change_review, build_change_store, record
 from fakes.reviews import SUSPECT, apply_choices, audited, edge, not_audited
 
-from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.editing.writing import (
     clear_written_decisions,
     find_unsaved_decisions,
     find_write_concerns,
     snapshot_write_concerns,
 )
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 
 NEW = HashKey.from_hash(NULL.address, NULL.zh("linux_arm64"))

@@ -14,7 +14,7 @@ from lockwarden.core.registry_metadata.journal_lines import State as JournalStat
 from lockwarden.core.reports.json.rereleases import RereleaseJson
 from lockwarden.core.reports.text.rereleases import format_rereleases
 from lockwarden.core.review.changes.other_versions import collect_origin_signers
-from lockwarden.core.review.package_diff import PackageDiff, PackageFile, PackageTree
+from lockwarden.core.review.contents.package_diff import PackageDiff, PackageFile, PackageTree
 from lockwarden.core.review.rereleases.download_records import (
     MAX_DOWNLOAD_RECORDS,
     DownloadOutcome,

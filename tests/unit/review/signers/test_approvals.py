@@ -14,11 +14,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import NO_APPROVALS, Approval, Approvals, ApprovalSignature, DocumentVerdict
 from lockwarden.core.policy.model import NO_POLICY, Policy
-from lockwarden.core.review.applied_rules import ContextFile
-from lockwarden.core.review.decisions import Decision
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.applied_rules import ContextFile
+from lockwarden.core.review.model.decisions import Decision
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
-from lockwarden.core.review.rows import HashRow
 from lockwarden.core.review.signers.other_signatures import collect_run_signings
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.rules import Verdict

@@ -27,8 +27,8 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.policy.model import OtherKey, Policy, Rule
 from lockwarden.core.policy.read import read_policy
 from lockwarden.core.policy.signature_problems import report_other_signatures
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.editing.write_warnings import Consequence, collect_write_warnings, describe_signed_additions
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.signers.policy_proposal import propose_policy
 from lockwarden.core.review.signers.signers_proposal import propose_other_signers
 from lockwarden.core.values.hashes import Hash

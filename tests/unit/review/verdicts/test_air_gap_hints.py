@@ -7,9 +7,9 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.lockfile.model import LockedProvider
-from lockwarden.core.review.context import EMPTY_CONTEXT
-from lockwarden.core.review.planner import plan_entry
-from lockwarden.core.review.provider_review import ProviderReview
+from lockwarden.core.review.hints.planner import plan_entry
+from lockwarden.core.review.model.context import EMPTY_CONTEXT
+from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.pending_checks import (
     suggest_next_check,

@@ -39,8 +39,8 @@ from msgspec.structs import replace
 from lockwarden.core.evidence.recorded import RecordedEvidence, format_age
 from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
 from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule, SavedSources, TrustedKey
-from lockwarden.core.review.batch_evaluation import BatchEvaluator
-from lockwarden.core.review.context import ReviewContext, build_evidence
+from lockwarden.core.review.evaluation.batch import BatchEvaluator
+from lockwarden.core.review.model.context import ReviewContext, build_evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.recorded_evidence import (
     mark_as_recorded,

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from rich.console import Console
 from rich.traceback import Traceback
 
-from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.tui.render.crash_report import MAX_LINES, describe_lost_decisions, summarize_traceback
 from lockwarden.tui.state import placeholders, session
 

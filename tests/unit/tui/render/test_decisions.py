@@ -5,7 +5,7 @@ from __future__ import annotations
 from fakes.lock_files import EDGE, MADE_UP, PLANTED, RELAY
 from fakes.sessions import audited, require_review
 
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.tui.review.decision_actions import describe_decision_step
 
 REVIEW = require_review(audited())

@@ -20,7 +20,7 @@ from fakes.sessions import (
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import ProviderAudited
-from lockwarden.core.review.decisions import Decision, HashKey
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.hashes import Hash
 from lockwarden.tui.review.availability import explain_disabled as explain_in_view

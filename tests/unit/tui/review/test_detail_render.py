@@ -15,10 +15,10 @@ from textual.content import Content
 
 from lockwarden.core.evidence.observations import ReportedByTrustedMirror, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, SourceResult
-from lockwarden.core.review.decisions import Decision
-from lockwarden.core.review.evaluation import review_provider
-from lockwarden.core.review.provider_review import ProviderReview
-from lockwarden.core.review.rows import HashRow
+from lockwarden.core.review.evaluation.entry import review_provider
+from lockwarden.core.review.model.decisions import Decision
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.problem_codes import ProblemCode

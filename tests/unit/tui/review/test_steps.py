@@ -7,7 +7,7 @@ from fakes.lock_files import MADE_UP, PLANTED
 from fakes.repositories import AMD, OLD, ROTATED, WIDGET, Root, audit_roots, build_view, entry, pin
 from msgspec.structs import replace
 
-from lockwarden.core.review.decisions import HashKey
+from lockwarden.core.review.model.decisions import HashKey
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.remedies import LockVersion
 from lockwarden.tui.keymap import validate_keymap

@@ -23,7 +23,7 @@ from fakes.repositories import (
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.model.concerns import Attention
-from lockwarden.core.review.bumps import SignerChange
+from lockwarden.core.review.listing.bumps import SignerChange
 from lockwarden.core.values import ProblemCode, Severity
 
 FAILED, INCOMPLETE, WARNING, PASSED = Attention.FAILED, Attention.INCOMPLETE, Attention.WARNING, Attention.PASSED

@@ -48,9 +48,9 @@ from lockwarden.core.evidence.events import (
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result
 from lockwarden.core.review.changes.model import BaseSide
-from lockwarden.core.review.context import EMPTY_CONTEXT, ReviewContext
-from lockwarden.core.review.decisions import Decision, HashKey
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
+from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.clients import Client, ClientSettings

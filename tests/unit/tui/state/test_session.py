@@ -18,7 +18,7 @@ from fakes.sessions import (
 from msgspec.structs import replace
 
 from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.review.decisions import Decision, Decisions, HashKey
+from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import ToolError
 from lockwarden.tui.state import session

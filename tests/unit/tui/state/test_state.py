@@ -7,8 +7,8 @@ from fakes.repositories import build_view, select_provider, wrap_session
 from fakes.sessions import EMPTY
 from msgspec.structs import replace
 
-from lockwarden.core.review.decisions import HashKey
 from lockwarden.core.review.editing.stale_rows import build_hash_keys, find_hash_row
+from lockwarden.core.review.model.decisions import HashKey
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.tui.state import review_state as state

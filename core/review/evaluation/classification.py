@@ -1,0 +1,80 @@
+"""Give the rules in `changes/` what they need to know from the policy, the approvals and the history."""
+
+from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.policy.model import Policy
+from lockwarden.core.review.changes.kinds import Change, ChangeContext
+from lockwarden.core.review.changes.model import BaseSide, EntryChange, SideRole, diff_entry, filter_comparable_sides
+from lockwarden.core.review.changes.other_versions import VersionHashes
+from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
+from lockwarden.core.review.changes.rules import classify_change
+from lockwarden.core.review.changes.signer_rules import list_signers
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.values import Hash, ProviderAddress
+
+
+def classify_changes(entry: LockedProvider, evidence: Evidence | None, context: ReviewContext) -> tuple[Change, ...]:
+    """Return the entry's distinct changes against all sides, most significant first."""
+    # An entry that OpenTofu derives has no changes. They are reported on the original entry.
+    if entry.moved_from is not None:
+        return ()
+    changes: list[Change] = []
+    # CI never compares with the commit that a force push replaces.
+    sides = filter_comparable_sides(side for side in context.sides if side.role is not SideRole.REPLACED)
+    for difference in diff_entry(entry.address, entry, sides):
+        side, policy = difference.side, context.policy
+        facts = ChangeContext(
+            side=side,
+            evidence=evidence,
+            pinned=context.list_pins(entry.address),
+            pinned_before=context.list_pins(*iter_equivalent_addresses(entry.address)),
+            pinned_namesakes=find_pinned_namesakes(entry.address, side.lock_file, policy),
+            approved_before=_find_approved_builds(side.find_counterpart(entry.address), context),
+            leaves_denied_release=_was_denied(entry, side, policy),
+            previously_locked=context.change.find_previously_locked(entry),
+            other_versions=_find_removed_foreign_hashes(difference.change, entry, context),
+        )
+        changes += classify_change(difference.change, facts)
+    if context.change.view_only:
+        changes = [change.relax() for change in changes]
+    return tuple(dict.fromkeys(sorted(changes, key=lambda change: change.sort_key)))
+
+
+def find_pinned_namesakes(
+    address: ProviderAddress, old: LockFile | None, policy: Policy
+) -> tuple[ProviderAddress, ...]:
+    """If a provider is new and has no pin, return the pinned ones of the same name that it may replace."""
+    if old is None or old.provider(address) is not None or policy.keys_for(address):
+        return ()
+    namesakes = (entry.address for entry in old.providers if entry.address.type == address.type)
+    return tuple(filter(policy.keys_for, namesakes))
+
+
+def _was_denied(entry: LockedProvider, side: BaseSide, policy: Policy) -> bool:
+    """Return whether the policy denies the release that the entry replaces."""
+    old = side.find_replaced_entry(entry)
+    if old is None:
+        return False
+    signers = list_signers(side.find_audit(old))
+    rules = policy.denials_for(old.address, old.version)
+    return any(not rule.signing_key or rule.signing_key in signers for rule in rules)
+
+
+def _find_approved_builds(entry: LockedProvider | None, context: ReviewContext) -> frozenset[Hash]:
+    """Return the approved hashes that may not be the publisher's. An expired approval still shows that."""
+    if entry is None:
+        return frozenset()
+    release = (entry.address, entry.version)
+    records = (record for record in context.approvals.records if (record.address, record.version) == release)
+    approved = (hash_ for record in records if record.verdict.may_be_own_build for hash_ in record.hashes)
+    return entry.hash_set.intersection(approved)
+
+
+def _find_removed_foreign_hashes(
+    change: EntryChange, entry: LockedProvider, context: ReviewContext
+) -> dict[Hash, VersionHashes]:
+    """Return hashes removed without a version change that the base's history locked for another version."""
+    if not change.same_version:
+        return {}
+    others = [record for record in context.change.history.get(entry.address, ()) if record.version != entry.version]
+    return {hash_: record for record in others for hash_ in change.removed & record.hashes}

@@ -1,0 +1,93 @@
+"""The gate's rules and hints for the next version of an approved build."""
+
+from collections.abc import Collection, Iterator
+
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.gate.hints import suggest_approving_repair
+from lockwarden.core.review.gate.model import Refusal, Repair
+from lockwarden.core.review.model.context import build_evidence
+from lockwarden.core.review.own_builds.builds_to_approve import (
+    list_unapproved_builds,
+    list_unapproved_successors,
+)
+from lockwarden.core.review.own_builds.locked_builds import find_locked_builds
+from lockwarden.core.review.own_builds.publisher_or_stranger import (
+    UNKNOWN_PUBLISHER_HINT,
+    collect_origin_hashes,
+    has_unknown_publisher,
+    is_approved_patch,
+    list_trusted_own_builds,
+    may_be_in_house,
+    was_approved_as_in_house,
+)
+from lockwarden.core.review.repairs.locked_platforms import format_platforms
+from lockwarden.core.review.verdicts.package_approvals import list_downloaded_packages
+from lockwarden.core.values import Platform
+
+
+def check_new_publisher(repair: Repair) -> Iterator[Refusal]:
+    """A stranger may publish any version of an in-house provider. A write must not lock theirs."""
+    entry, old, audit = repair.entry, repair.previous, _get_audit(repair)
+    if not has_unknown_publisher(entry.address, repair.rules.policy):
+        return
+    evidence = build_evidence(repair.rules.apply_policy_to(audit), frozenset())
+    published = collect_origin_hashes(evidence)
+    if entry.hash_set.isdisjoint(published):
+        return
+
+    # A team that has started to publish its provider has the same files on its mirror.
+    mirrored = (package for package in list_downloaded_packages(audit) if package.source.kind.traits.is_mirror)
+    if entry.hash_set <= published and any(package.facts.hashes & published for package in mirrored):
+        return
+
+    suspicion = f"version {entry.version} on {entry.address.hostname.display} may be a stranger's"
+    if old is not None and old.entry.protects:
+        if may_be_in_house(old.entry, old.audit, repair.rules):
+            message = f"version {old.entry.version} looks like your own build, so {suspicion}"
+            yield Refusal(message, UNKNOWN_PUBLISHER_HINT)
+        return
+
+    # The entry is new. Another root may already have accepted this publisher.
+    if any(record.is_current and record.hashes & published for record in repair.evidence.records):
+        return
+    if was_approved_as_in_house(entry.address, repair.rules):
+        yield Refusal(f"the provider was approved as your own, so {suspicion}", UNKNOWN_PUBLISHER_HINT)
+        return
+
+    # Only an approval tells a patched build from an in-house provider. An extra platform is neither.
+    has_other_builds = any(not audit.is_unpublished(package.platform) for package in list_trusted_own_builds(evidence))
+    if has_other_builds and not is_approved_patch(audit, repair.rules):
+        yield Refusal(f"the trusted mirror has other packages, so {suspicion}", UNKNOWN_PUBLISHER_HINT)
+
+
+def warn_about_unapproved_successors(old: LockedProvider, repair: Repair) -> Iterator[str]:
+    """With no publisher's package to compare, or with a trusted mirror, nothing refuses the new build."""
+    if builds := list_unapproved_successors(old, repair.entry, _get_audit(repair), repair.rules):
+        platforms = format_platforms({build.platform for build in builds})
+        yield (
+            f"{platforms}: version {old.version} had an approved build, but that of version {repair.entry.version} "
+            "has no approval. Approve it in the TUI's mirror review"
+        )
+
+
+def suggest_next_build(repair: Repair) -> str:
+    """Return the hint for a platform that the team builds itself, and that no source in use serves."""
+    audit = _get_audit(repair)
+    if not any(result.source.kind.traits.is_mirror for result in audit.source_answers):
+        return suggest_approving_repair(repair, lacks_mirror=True)
+    return f"put your build of version {repair.entry.version} on the mirror, and try again"
+
+
+def awaits_approval(platforms: Collection[Platform], repair: Repair) -> bool:
+    """Return whether a mirror has an unapproved successor of the root's own build for one of the platforms."""
+    own = repair.platforms.own_builds
+    if repair.previous is not None:
+        own |= find_locked_builds(repair.previous.entry, repair.rules.approvals).platforms
+    builds = list_unapproved_builds(_get_audit(repair), repair.rules)
+    return any(build.platform in own and build.platform in platforms for build in builds)
+
+
+def _get_audit(repair: Repair) -> Audit:
+    assert repair.draft.audit is not None  # noqa: S101 - the draft's release has been audited
+    return repair.draft.audit

@@ -1,0 +1,156 @@
+"""The review of one provider."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Mapping
+from functools import cached_property
+from typing import NamedTuple
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, Suppression
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.changes.kinds import Change, ChangeKind
+from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
+from lockwarden.core.review.model.bulk_exclusions import suggest_decision
+from lockwarden.core.review.model.decisions import Decision
+from lockwarden.core.review.model.ignores import NO_IGNORES, Ignores
+from lockwarden.core.review.model.rows import HashRow
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Hash, ProblemCode, ProviderAddress, Severity
+from lockwarden.core.values.hints import find_remedy
+from lockwarden.core.values.remedies import LockVersion
+
+
+class OutdatedFindings(NamedTuple):
+    """What only the merge base's policy objects to, and not the one that `base` has now."""
+
+    base: str = ""
+    problems: frozenset[Hashable] = frozenset()
+    hashes: frozenset[Hash] = frozenset()
+
+    @staticmethod
+    def identify(problem: Problem) -> Hashable:
+        return problem.code, problem.subject, problem.severity
+
+    def has(self, problem: Problem) -> bool:
+        return self.identify(problem) in self.problems
+
+
+class ProviderReview(Struct, frozen=True, kw_only=True, dict=True):
+    """A lock file entry with its audit (None while running), hash rows and problems.
+
+    Derived values are cached because the TUI reads them on every keypress and audit event.
+    """
+
+    entry: LockedProvider
+    audit: Audit | None
+    rows: tuple[HashRow, ...]
+    problems: tuple[Problem, ...]
+    counts: Mapping[Verdict, int]
+    changes: tuple[Change, ...] = ()
+    """Changes since the base, most significant first."""
+    proposed: ProviderReview | None = None
+    """The review under the proposed policy and approvals, if any. Does not affect the result."""
+    key_changed: bool = False
+    """Whether the signer is not a pinned key. Disables bulk approval for the provider."""
+    ignores: Ignores = NO_IGNORES
+    """The `ignore` blocks for the entry's lock file. `problems` are already marked."""
+    way_out: str = ""
+    """For a broken release, the advice on another version that its hints end with. It depends on the root."""
+    outdated: OutdatedFindings = OutdatedFindings()
+
+    @property
+    def address(self) -> ProviderAddress:
+        return self.entry.address
+
+    @property
+    def is_pending(self) -> bool:
+        return self.audit is None
+
+    @property
+    def is_in_house(self) -> bool:
+        """Whether the audit skipped the registry, because the policy declares the provider."""
+        return self.audit is not None and self.audit.is_in_house
+
+    @property
+    def offers_constraint_edit(self) -> bool:
+        """Whether a hint suggests an upgrade that edits a constraint."""
+        hints = (self.way_out, *(problem.hint for problem in self.problems))
+        remedies = (find_remedy(hint, LockVersion) for hint in hints)
+        return any(remedy is not None and remedy.edits_constraints for remedy in remedies)
+
+    def find_suppression(self, code: ProblemCode, severity: Severity) -> Suppression | None:
+        """Return why a finding about this entry is ignored, or None if it is reported."""
+        if not self.ignores:
+            return None
+        return self.ignores.find(code, severity, (self.address,))
+
+    @cached_property
+    def has_failed(self) -> bool:
+        """Whether there is a blocking hash or an error."""
+        return any(row.is_blocking for row in self.rows) or any(
+            problem.severity is Severity.ERROR for problem in self.problems
+        )
+
+    @cached_property
+    def approved_count(self) -> int:
+        return sum(row.verdict.is_finding and not row.is_blocking for row in self.rows)
+
+    @cached_property
+    def suggested(self) -> tuple[tuple[HashRow, Decision], ...]:
+        """The decisions that a bulk approval would make, ignoring existing decisions."""
+        suggestions = (
+            (row, suggest_decision(row.verdict, usable=row.hash.usable, key_changed=self.key_changed))
+            for row in self.rows
+        )
+        return tuple((row, decision) for row, decision in suggestions if decision is not None)
+
+    @property
+    def reported_count(self) -> int:
+        """How many locked hashes are confirmed only because the registry's hashes are trusted."""
+        return sum(row.locked and row.rests_on_report for row in self.rows)
+
+    @cached_property
+    def incomplete(self) -> bool:
+        """Whether any hash, required platform, source or package could not be checked."""
+        if self.audit is None or self.counts.get(Verdict.UNCHECKED):
+            return True
+        if any(problem.code.is_incomplete for problem in self.problems):
+            return True
+        missing = {Outcome.NO_ANSWER, Outcome.NOT_ASKED}
+        return any(
+            result.outcome in missing or any(package.outcome in missing for package in result.packages)
+            for result in self.audit.source_answers
+        )
+
+    @property
+    def exit_code(self) -> ExitCode:
+        """The exit code for a lock file with only this provider."""
+        return select_exit_code(failed=self.has_failed, incomplete=self.incomplete)
+
+    @cached_property
+    def sort_key(self) -> tuple[int, int]:
+        """Order: changed key, blocking changes, findings, incomplete, new, pending, the rest.
+
+        Ties go to the more significant change.
+        """
+        change = min((item.kind.rank for item in self.changes), default=len(ChangeKind))
+        return (self._rank, change)
+
+    @property
+    def _rank(self) -> int:
+        has_blocking_change = any(change.severity is Severity.ERROR for change in self.changes)
+        ranks = (
+            self.key_changed,
+            has_blocking_change,
+            any(row.is_blocking and row.verdict is Verdict.DISOWNED for row in self.rows),
+            any(row.is_blocking for row in self.rows),
+            self.has_failed,
+            not self.is_pending and any(change.severity is Severity.WARNING for change in self.changes),
+            not self.is_pending and self.incomplete,
+            not self.is_pending and bool(self.counts.get(Verdict.NEW)),
+            not self.is_pending and bool(self.changes),
+            self.is_pending,
+        )
+        return ranks.index(True) if True in ranks else len(ranks)
