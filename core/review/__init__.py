@@ -1,1 +1,4 @@
-"""Hash verdicts, the user's decisions, and the resulting lock file."""
+"""The rules that turn audits into verdicts, findings and writes. They do no I/O.
+
+`docs/architecture.md` lists the packages in the order in which an entry passes through them.
+"""

@@ -1,1 +1,1 @@
-"""Classify changes between a lock file and its base revision."""
+"""Compare a lock file with its base: which entries a change must verify, and what it did to each one."""

@@ -1,1 +1,1 @@
-"""Checks beyond hash verdicts: policy requirements, installability, configuration and drift."""
+"""Rules that report problems beyond hash verdicts: policy requirements, bans, installability and configuration."""

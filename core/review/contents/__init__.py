@@ -1,0 +1,1 @@
+"""Compare the files and builds inside packages. Nothing here affects a verdict."""

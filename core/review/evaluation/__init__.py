@@ -1,0 +1,1 @@
+"""Apply all the rules to one entry, under every applicable policy. Start reading at `entry.py`."""

@@ -130,7 +130,7 @@ def _check_leftover_hashes(old: ProviderReview, explained: AbstractSet[Hash] = f
         yield Refusal(message, hint, RefusalKind.REPLACED)
 
     # 2. An unchecked hash may be a bad one, so an outage must not lift rule 1. A mirror that merely lacks some
-    #    platforms also leaves hashes unchecked. `addition_rules.py` restricts its packages.
+    #    platforms also leaves hashes unchecked. `evaluation/addition_rules.py` restricts its packages.
     if find_unchecked_hashes(old) - explained and (is_at_origin(old) or has_missing_response(old)):
         message = f"a locked hash could not be checked, so another package of version {version} may have replaced it"
         hint = "try again when every locked hash can be checked, or " + _ADD_BY_HAND

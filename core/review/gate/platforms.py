@@ -19,9 +19,9 @@ from lockwarden.core.review.gate.responses import check_responses, check_signer_
 from lockwarden.core.review.hints.version_advice import suggest_version_for
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
-from lockwarden.core.review.own_builds.builds_to_approve import find_lost_patches
 from lockwarden.core.review.own_builds.locked_builds import find_expected_builds, find_locked_builds
-from lockwarden.core.review.own_builds.served_builds import LEAVE_APPROVED_BUILD, report_lost_patches
+from lockwarden.core.review.own_builds.lost_patches import find_lost_patches, report_lost_patches
+from lockwarden.core.review.own_builds.served_builds import LEAVE_APPROVED_BUILD
 from lockwarden.core.review.repairs.locked_platforms import (
     Loss,
     find_locked_platforms,

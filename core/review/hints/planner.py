@@ -19,7 +19,8 @@ from lockwarden.core.review.hints.other_releases import ReleaseSearch
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
-from lockwarden.core.review.own_builds.builds_to_lock import iter_approved_builds, iter_builds_needing_approval
+from lockwarden.core.review.own_builds.builds_to_approve import iter_builds_needing_approval
+from lockwarden.core.review.own_builds.builds_to_lock import iter_approved_builds
 from lockwarden.core.review.own_builds.publisher_or_stranger import may_be_in_house
 from lockwarden.core.review.repairs.broken_releases import list_release_faults, may_be_republished
 from lockwarden.core.review.repairs.repair_rules import find_leftover_hashes, find_suspect_hashes

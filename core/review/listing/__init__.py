@@ -1,1 +1,1 @@
-"""The rules of `lockwarden list`."""
+"""Summarise locked releases for `lockwarden list`, SBOMs and the reports of version changes."""

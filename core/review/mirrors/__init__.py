@@ -1,1 +1,1 @@
-"""Compare a mirror with the origin registry and approve its packages."""
+"""Compare a mirror with the origin registry, approve its packages, and choose what `fill-mirror` copies."""

@@ -11,7 +11,7 @@ from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.mirrors.platforms import list_required_platforms
 from lockwarden.core.review.model.provider_review import ProviderReview
-from lockwarden.core.review.own_builds.builds_to_lock import iter_mismatched_builds
+from lockwarden.core.review.own_builds.builds_to_approve import iter_mismatched_builds
 from lockwarden.core.review.own_builds.locked_builds import find_patched_builds
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.package_approvals import (

@@ -1,4 +1,4 @@
-"""The rules of each side of a merge or a push, and the warnings that replace errors there. See `scope.py`."""
+"""The rules of each side of a merge or a push, and the warnings that replace errors there. See `changes/scope.py`."""
 
 from __future__ import annotations
 

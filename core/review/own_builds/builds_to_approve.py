@@ -1,15 +1,20 @@
-"""Find the packages of a new release that only a mirror vouches for, and that the team has yet to approve."""
+"""Find the packages that only a mirror vouches for, and that the team has yet to approve."""
 
+from collections.abc import Iterator
+
+from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.model.context import ReviewContext
-from lockwarden.core.review.own_builds.locked_builds import find_locked_builds, find_patched_builds
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.own_builds.locked_builds import find_locked_builds
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.package_approvals import (
     DownloadedPackage,
     find_package_approval,
     list_downloaded_packages,
 )
-from lockwarden.core.values import Hash, Platform
+from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 
 
 def list_unapproved_builds(audit: Audit, rules: ReviewContext) -> list[DownloadedPackage]:
@@ -35,20 +40,32 @@ def list_unapproved_successors(
     return [build for build in locked if build.platform in before.platforms or before.unplaced]
 
 
-def find_lost_patches(
-    old: LockedProvider, new: LockedProvider, audit: Audit, rules: ReviewContext
-) -> frozenset[Platform]:
-    """Return the platforms on which a new version locks no approved successor of a patched build."""
-    if old.version == new.version or audit.origin is None:
-        return frozenset()
-    published = collect_published_hashes(audit)
-    # Other rules report a mirror's own build that is not approved or not locked.
-    rebuilt = {build.platform for build in list_downloaded_packages(audit) if build.facts.hashes.isdisjoint(published)}
-    before = frozenset(find_patched_builds(old, rules.approvals)).intersection(audit.origin.platforms or ())
-    return before - rebuilt - find_patched_builds(new, rules.approvals).keys()
-
-
 def collect_published_hashes(audit: Audit) -> frozenset[Hash]:
     if audit.origin is None:
         return frozenset()
     return frozenset(hash_ for hash_, _ in audit.origin.observations)
+
+
+def iter_builds_needing_approval(provider: ProviderReview) -> Iterator[DownloadedPackage]:
+    """Yield the packages that fail the check, or cannot be locked, until they are approved."""
+    yield from iter_mismatched_builds(provider)
+
+    in_house = {row.hash for row in provider.rows if row.needs_in_house_approval}
+    if provider.audit is not None and in_house:
+        yield from (package for package in list_downloaded_packages(provider.audit) if package.facts.hashes & in_house)
+
+
+def iter_mismatched_builds(provider: ProviderReview) -> Iterator[DownloadedPackage]:
+    """Yield the packages that differ from the publisher's, on each source for which that is an error."""
+    mismatches = (problem for problem in provider.problems if problem.code is ProblemCode.OTHER_BYTES)
+    sources = {problem.source for problem in mismatches if problem.severity is Severity.ERROR}
+    if provider.audit is None or not sources:
+        return
+    evidence = Evidence(provider.audit)
+    mismatched: set[tuple[str, Platform]] = set()
+    for hash_, observations in provider.audit.observations.items():
+        computed = (item for item in observations if isinstance(item, ComputedLocally) and item.source in sources)
+        mismatched.update((item.source, item.platform) for item in computed if evidence.find_contradiction(hash_, item))
+    for package in list_downloaded_packages(provider.audit):
+        if (package.source.id, package.platform) in mismatched:
+            yield package

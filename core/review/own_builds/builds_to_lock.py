@@ -1,20 +1,16 @@
-"""Find the mirror's builds that an entry still has to lock, or that the team still has to approve."""
+"""Find the approved builds that an entry still has to lock."""
 
 from collections.abc import Collection, Iterator
 
-from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
-from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.review.verdicts.package_approvals import (
-    DownloadedPackage,
     find_approved_packages,
-    list_downloaded_packages,
 )
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
+from lockwarden.core.values import Hash, Platform
 
 
 def iter_approved_builds(
@@ -53,27 +49,3 @@ def _list_installed_packages(audit: Audit) -> list[PackageFacts]:
             if package.outcome is not Outcome.NOT_THERE:
                 first.setdefault(package.platform, package)
     return list(first.values())
-
-
-def iter_builds_needing_approval(provider: ProviderReview) -> Iterator[DownloadedPackage]:
-    yield from iter_mismatched_builds(provider)
-
-    in_house = {row.hash for row in provider.rows if row.needs_in_house_approval}
-    if provider.audit is not None and in_house:
-        yield from (package for package in list_downloaded_packages(provider.audit) if package.facts.hashes & in_house)
-
-
-def iter_mismatched_builds(provider: ProviderReview) -> Iterator[DownloadedPackage]:
-    """Yield the packages that differ from the publisher's, on each source for which that is an error."""
-    mismatches = (problem for problem in provider.problems if problem.code is ProblemCode.OTHER_BYTES)
-    sources = {problem.source for problem in mismatches if problem.severity is Severity.ERROR}
-    if provider.audit is None or not sources:
-        return
-    evidence = Evidence(provider.audit)
-    mismatched: set[tuple[str, Platform]] = set()
-    for hash_, observations in provider.audit.observations.items():
-        computed = (item for item in observations if isinstance(item, ComputedLocally) and item.source in sources)
-        mismatched.update((item.source, item.platform) for item in computed if evidence.find_contradiction(hash_, item))
-    for package in list_downloaded_packages(provider.audit):
-        if (package.source.id, package.platform) in mismatched:
-            yield package

@@ -13,13 +13,13 @@ from lockwarden.core.evidence.source_answers import Audit, Outcome, Problem, Sou
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.model.context import ReviewContext
-from lockwarden.core.review.own_builds.builds_to_approve import find_lost_patches
 from lockwarden.core.review.own_builds.locked_builds import (
     find_expected_builds,
     find_locked_builds,
     find_patched_builds,
     iter_replaced_versions,
 )
+from lockwarden.core.review.own_builds.lost_patches import find_lost_patches, report_lost_patches
 from lockwarden.core.review.own_builds.publisher_or_stranger import collect_origin_hashes
 from lockwarden.core.review.repairs.locked_platforms import format_platforms
 from lockwarden.core.review.verdicts.evidence import Evidence
@@ -81,17 +81,6 @@ def check_approved_installs(
         # 5. The publisher may have merged the patch. But the mirror may also have lost the build, or not have it yet.
         if unpatched := find_lost_patches(old, entry, evidence.before_policy, context):
             yield report_lost_patches(unpatched, old)
-
-
-def report_lost_patches(platforms: frozenset[Platform], old: LockedProvider) -> Problem:
-    return Problem(
-        code=ProblemCode.APPROVED_BUILD_MISSING,
-        severity=Severity.WARNING,
-        message=f"version {old.version} had your own build for {format_platforms(platforms)}, but no approved "
-        "build of the new version is locked",
-        hint="if you still need that build, put your build of the new version on the mirror, and lock it in the TUI's "
-        "mirror review",
-    )
 
 
 def list_mirrors_in_use(audit: Audit) -> list[SourceResult]:

@@ -1,4 +1,4 @@
-"""Apply the treatments of `scope.py` to the entries of a lock file."""
+"""Apply the treatments of `changes/scope.py` to the entries of a lock file."""
 
 from functools import partial
 

@@ -1,1 +1,1 @@
-"""Decide the verdict of each hash."""
+"""Decide what the sources' evidence says about one hash or package. Start reading at `rules.py`."""

@@ -1,0 +1,38 @@
+"""Notice that a new version no longer locks the team's patched build."""
+
+from lockwarden.core.evidence.source_answers import Audit, Problem
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.own_builds.builds_to_approve import collect_published_hashes
+from lockwarden.core.review.own_builds.locked_builds import (
+    find_patched_builds,
+)
+from lockwarden.core.review.repairs.locked_platforms import format_platforms
+from lockwarden.core.review.verdicts.package_approvals import (
+    list_downloaded_packages,
+)
+from lockwarden.core.values import Platform, ProblemCode, Severity
+
+
+def find_lost_patches(
+    old: LockedProvider, new: LockedProvider, audit: Audit, rules: ReviewContext
+) -> frozenset[Platform]:
+    """Return the platforms on which a new version locks no approved successor of a patched build."""
+    if old.version == new.version or audit.origin is None:
+        return frozenset()
+    published = collect_published_hashes(audit)
+    # Other rules report a mirror's own build that is not approved or not locked.
+    rebuilt = {build.platform for build in list_downloaded_packages(audit) if build.facts.hashes.isdisjoint(published)}
+    before = frozenset(find_patched_builds(old, rules.approvals)).intersection(audit.origin.platforms or ())
+    return before - rebuilt - find_patched_builds(new, rules.approvals).keys()
+
+
+def report_lost_patches(platforms: frozenset[Platform], old: LockedProvider) -> Problem:
+    return Problem(
+        code=ProblemCode.APPROVED_BUILD_MISSING,
+        severity=Severity.WARNING,
+        message=f"version {old.version} had your own build for {format_platforms(platforms)}, but no approved "
+        "build of the new version is locked",
+        hint="if you still need that build, put your build of the new version on the mirror, and lock it in the TUI's "
+        "mirror review",
+    )
