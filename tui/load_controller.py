@@ -46,6 +46,7 @@ class LoadController:
         self._more_roots: frozenset[Path] = frozenset()
         self._has_asked = False
         self._next_poll_at = 0.0
+        self._pending_reloads = 0
 
     def start(self) -> None:
         self.reload()
@@ -59,8 +60,12 @@ class LoadController:
 
     async def reload_now(self, adjust: Callable[[Files], Files] | None = None) -> None:
         """Like `reload`, but wait for it. `adjust` edits the new state before it is shown."""
-        async with self._lock:
-            await self._apply(await self._load(), adjust)
+        self._pending_reloads += 1
+        try:
+            async with self._lock:
+                await self._apply(await self._load(), adjust)
+        finally:
+            self._pending_reloads -= 1
 
     def rerun(self) -> None:
         """Read the files and the CLI configuration again, and query all sources again."""
@@ -193,7 +198,8 @@ class LoadController:
                     await self._apply(await self._load())
             elif await asyncio.to_thread(self._check_inputs, self._has_changed):
                 await self._handle_change()
-        if may_ask and self._app.files.freshness is Freshness.OUT_OF_DATE:
+        # The change may be the TUI's own write, whose reload has been waiting for this poll.
+        if may_ask and not self._pending_reloads and self._app.files.freshness is Freshness.OUT_OF_DATE:
             self._ask_to_reload()
 
     def _check_inputs(self, has_changed: Callable[[], bool]) -> bool:

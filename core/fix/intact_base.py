@@ -45,6 +45,12 @@ def advise_restoring(
     if select_zh(suspects) or finder.list_committed_entries(path, entry.address, suspects, base):
         return None
 
+    # An approval that has expired, or is not merged yet, shows that the team wants this build.
+    release, rules = (entry.address, entry.version), target.context.rules
+    records = (*rules.approvals.list_for(*release), *rules.editable_approvals.list_for(*release))
+    if any(record.hashes & suspects for record in records):
+        return None
+
     message = (
         f"version {entry.version} locks a package that is not published, such as a local build. "
         f"The entry at {base} still matches the published release"

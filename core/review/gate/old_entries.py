@@ -60,6 +60,7 @@ def check_kept_release(
 
     # 2. The release has a new signer, or a bad hash may belong to a package that was replaced or is no longer served.
     yield from check_same_signer(current, rules, is_behind_mirror=is_behind_mirror)
+    yield from _check_approved_archives(current)
     if tampering.current is not None:
         yield tampering.current
 
@@ -67,6 +68,16 @@ def check_kept_release(
     has_own_hashes = tampering.owner is None
     if has_own_hashes and may_be_unmirrored(current):
         yield _refuse_unmirrored(current, REVIEW_HINT)
+
+
+def _check_approved_archives(provider: ProviderReview) -> Iterator[Refusal]:
+    """An approved `zh` is disowned in a run that knows no OCI mirror, although `init` may need it for one."""
+    unserved = (row for row in provider.rows if row.verdict is Verdict.DISOWNED and not row.observations)
+    if any(row.approval is not None and row.approval.verdict.is_of_mirror_archive for row in unserved):
+        yield Refusal(
+            f"version {provider.entry.version} locks the zh of an approved package, whose mirror was not queried",
+            "save that mirror in the policy, and try again. If you no longer use the package, drop its hash in the TUI",
+        )
 
 
 def _refuse_unmirrored(provider: ProviderReview, alternative: str) -> Refusal:
@@ -99,6 +110,8 @@ def check_sides(merge: Merge) -> Iterator[Refusal]:
     for side in merge.sides:
         if side.entry.version != merge.entry.version:
             continue
+        if find_suspect_hashes(side) - explained:
+            yield from _check_approved_archives(side)
         accepted = {row.hash for row in side.rows if row.is_accepted}
         own = side.entry.hash_set - (explained - accepted)
         if find_replaced_platforms(side, own) or was_published(side, own, merge.rules):

@@ -70,6 +70,12 @@ from lockwarden.core.values.remedies import (
 _Cell = TypeVar("_Cell", Coverage, ChainVerdict)
 POLICY_HASH_CODES: Final = frozenset({ProblemCode.PLATFORM_REQUIRED, ProblemCode.SCHEME_REQUIRED})
 _UNLISTED_CODES: Final = frozenset({ProblemCode.VERSION_WITHDRAWN, ProblemCode.NOT_AT_ORIGIN})
+_REGISTRY_CODES: Final = _UNLISTED_CODES | {
+    ProblemCode.HASHES_WITHHELD,
+    ProblemCode.INSTALL_FAILS,
+    ProblemCode.OTHER_BYTES,
+}
+"""The findings whose hints take the registry's releases for the publisher's."""
 _SIGNER_CODES: Final = frozenset({ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER})
 _NOT_INSTALLABLE: Final = frozenset({ProblemCode.INSTALL_FAILS, ProblemCode.NO_SOURCE})
 _OWN_BUILD_ACTIONS: Final = (Action.FIX, Action.REVIEW_MISMATCH, Action.ADD_TO_MIRROR)
@@ -200,6 +206,8 @@ class _EntryPlanner:
         # 1. Only the merge base's policy objects, and the base has replaced that one.
         if provider.outdated.has(problem):
             return UpdateBranch(provider.outdated.base).offer()
+        if offer and problem.code in _REGISTRY_CODES and self._base_with_newer_declaration:
+            return UpdateBranch(self._base_with_newer_declaration).offer() + ", which declares the provider as in-house"
         # 2. No source has the provider, because the CLI configuration hides its directory.
         if self._hidden_directory and (problem.source or problem.code in _NOT_INSTALLABLE):
             return self._hidden_directory
@@ -280,6 +288,15 @@ class _EntryPlanner:
     def _is_only_on_mirrors(self) -> bool:
         audit = self._provider.audit
         return audit is not None and Evidence(audit).is_only_on_mirrors
+
+    @cached_property
+    def _base_with_newer_declaration(self) -> str:
+        """The base's name, if it has declared the provider as in-house since this branch left it."""
+        policy, address = self._context.policy, self._provider.address
+        if policy.find_in_house_rule(address) is None:
+            return ""
+        bases = (layer.superseded_on for layer in policy.layers if layer.find_in_house_rule(address) is None)
+        return next(filter(None, bases), "")
 
     @property
     def _is_declared_by_change(self) -> bool:

@@ -136,3 +136,16 @@ def test_fill_mirror_prefers_the_patched_build(company, tmp_path, obstacle):
         [copied] = output.rglob(f"*{LINUX}.zip")
         assert copied.read_bytes() == packages[LINUX].archive
         assert ("approved-build-missing" in find_codes(report, "warning")) is bool(obstacle)
+
+
+def test_fix_does_not_advise_discarding_a_build_whose_approval_is_not_merged(company):
+    company.start(PATCHED)
+    for root in ROOTS:
+        company.lock(root, OLD, as_bot=True)
+    company.git("commit", "--all", "--amend", "--no-edit")
+    own = [package.h1 for package in company.mirrored[PATCHED, OLD].values()]
+    company.project.write({f"dev/{LOCK_FILE}": render_header() + render_entry(company.public[PATCHED, OLD], own)})
+    fix = ("fix", "dev", "--base=HEAD", "--source=direct")
+    assert "git restore" in company.run(*fix, expected=1).out
+    company.approve(OLD)
+    assert "git restore" not in company.run(*fix, expected=1).out

@@ -294,3 +294,16 @@ def test_hint_does_not_ask_for_a_declaration_that_the_change_adds(company):
     assert "in_house = true" in company.run(*check).out
     add_rules(company, render_declaration())
     assert "in_house = true" not in company.run(*check).out
+
+
+def test_branch_that_is_behind_the_declaration_is_told_to_update(company, key_maker):
+    company.adopt(IN_HOUSE)
+    add_rules(company, render_declaration())
+    company.merge()
+    company.git("checkout", "-b", "behind", "HEAD~1")
+    company.let_stranger_publish(key_maker, "9.0.0")
+    [release] = company.strangers
+    company.project.write({f"dev/{LOCK_FILE}": render_header() + render_entry(release, list_hashes(release, [LINUX]))})
+    report = company.run("check", "dev", "--base=origin/main", "--platform", LINUX, expected=1)
+    assert "not-approved" in find_codes(report)
+    assert "declares the provider" in report.out

@@ -89,3 +89,18 @@ def test_trusted_mirror_needs_no_approval_for_a_new_version(tofu_company):
     company.run("upgrade", PATCHED)
     assert NEW in company.project.read_lock("dev")
     company.run_ci()
+
+
+def test_fix_removes_an_approved_zh_only_if_it_sees_that_the_mirror_is_not_oci(tofu_company):
+    company = tofu_company
+    company.adopt(REZIPPED, layout=OCI)
+    company.project.write({POLICY: render_rule("sources", "with_origin = true")})
+    company.merge()
+    company.run("fix", "dev", "--source=direct", expected=1)
+    assert not company.git("status", "--short")
+
+    company.layout = NETWORK
+    company.configure_client()
+    company.serve()
+    company.run("fix", "dev")
+    assert company.mirrored[REZIPPED, OLD][LINUX].zh not in company.project.read_lock("dev")

@@ -59,3 +59,9 @@ def test_adding_and_removing_both_weaken_the_policy():
     wide, narrow = declare("corp/*"), declare("corp/tool")
     for old, new in [(NO_POLICY, wide), (wide, NO_POLICY), (wide, narrow), (narrow, wide)]:
         assert [change.is_weaker for change in compare_policies(old, new)] == [True]
+
+
+def test_stored_declaration_opens():
+    data = (Path(__file__).parents[2] / "data/policies/0.10.0-in-house.hcl").read_bytes()
+    [block] = read_policy(data, path="policy.hcl", folder=Path()).sources
+    assert (block.in_house, block.mirrors) == (True, ("https://mirror.example.com/providers/",))

@@ -46,7 +46,7 @@ def plan_failure(result):
 def test_mirror_only_audit(fields, offers_origin: bool, offers_bundle: bool) -> None:
     hint = suggest_origin_check(replace(audit(WIDGET, MIRRORED), **fields))
     assert (suggests(hint, Action.ADD_ORIGIN), "--evidence" in hint) == (offers_origin, offers_bundle)
-    assert ("has no registry" in hint) is ("address" in fields)
+    assert ("in_house" in hint) is ("address" in fields)
 
 
 @pytest.mark.parametrize(("other", "offers_bundle"), [(MIRRORED, True), (silent(MIRROR, "timed out"), False)])

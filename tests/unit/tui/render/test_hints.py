@@ -84,6 +84,7 @@ CLI_ONLY_TERMS: Final = {
     "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
     "core/modules/rules/findings.py": "lockwarden modules",  # a maintainer runs it in another clone
     "core/review/verdicts/recorded_evidence.py": "lockwarden bundle",  # runs on another machine
+    "core/audit/base_warnings.py": "--base",  # only a run with this option gets the warning
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
     "core/fix/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`

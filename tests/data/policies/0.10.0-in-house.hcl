@@ -1,0 +1,5 @@
+sources {
+  providers = ["registry.terraform.io/corp/*"]
+  mirrors   = ["https://mirror.example.com/providers/"]
+  in_house  = true
+}
