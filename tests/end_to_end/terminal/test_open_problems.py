@@ -7,6 +7,7 @@ from fakes.driver import Driver
 
 from lockwarden.core.values import ProblemCode
 from lockwarden.tui.render.run_result import state_commit_verdict
+from lockwarden.tui.state.review_state import Tab
 
 ROTATED = "new, other key"
 
@@ -49,3 +50,22 @@ def test_warning_of_the_change_comes_before_an_older_error(project: Project) -> 
         assert not state_commit_verdict(d.app.files).to_review
 
     repository.open(scenario, size=(80, 24))
+
+
+@pytest.mark.parametrize(("root", "stays"), [("billing", False), ("clean", True)])
+def test_pin_leaves_the_key_tab_only_if_it_was_about_a_problem(project: Project, root: str, stays: bool) -> None:
+    repository = open_repository(project, "old", "newest", ROTATED)
+    repository.add_root("clean")
+    project.commit()
+    repository.lock("network", "old", PLANTED_H1)
+    repository.lock("billing", ROTATED)
+    repository.lock("clean", "newest")
+
+    async def scenario(d: Driver) -> None:
+        await d.select(d.provider.address, next(path for path in d.app.files.sessions if path.parent.name == root))
+        await d.press("K", "t", "y")
+        await confirm(d)
+        assert (d.state.root.parent.name == root) is stays
+        assert d.shows_tab(Tab.KEY) is stays
+
+    repository.open(scenario)
