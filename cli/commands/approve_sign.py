@@ -66,7 +66,7 @@ def _format_approval(record: Approval, today: date) -> Iterator[str]:
     for hash_ in sorted(record.hashes):
         yield f"    {hash_}"
     yield (
-        f"    verdict “{record.verdict}”, approved by {record.by} on {record.at:%Y-%m-%d}, until "
+        f"    verdict “{record.verdict.text}”, approved by {record.by} on {record.at:%Y-%m-%d}, until "
         f"{record.expires_on}{status}: {record.reason}"
     )
 

@@ -49,9 +49,6 @@ class ApprovalVerdict(Struct, frozen=True):
             return cls(text, VerdictKind.UNCONFIRMED_HASH)
         return cls(text, VerdictKind.OTHER_HASH)
 
-    def __str__(self) -> str:
-        return self.text
-
     @property
     def is_known(self) -> bool:
         return self.kind is not VerdictKind.UNKNOWN

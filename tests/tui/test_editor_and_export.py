@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -121,6 +122,19 @@ def test_unchanged_file_and_editor_failures_are_reported() -> None:
         await d.press("e")
         await d.reach(ConfirmScreen)
         assert "set EDITOR" in d.text
+
+    drive(make_app(programs), scenario)
+
+
+def test_poll_that_sees_an_own_write_does_not_ask_to_reload() -> None:
+    programs = FakePrograms(Disk(every_verdict().data))
+
+    async def scenario(d: Driver) -> None:
+        await d.press("j", "space")
+        programs.disk.data = every_verdict().data + b"# a comment\n"
+        d.app.setup.load.has_changed = True
+        await asyncio.gather(d.app.loader.poll(), d.app.loader.reload_now())
+        assert not d.shows(ChoiceScreen)
 
     drive(make_app(programs), scenario)
 

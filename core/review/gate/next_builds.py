@@ -53,7 +53,6 @@ def check_new_publisher(repair: Repair) -> Iterator[Refusal]:
         return
     if was_approved_as_in_house(entry.address, repair.rules):
         yield Refusal(f"the provider was approved as your own, so {suspicion}", UNKNOWN_PUBLISHER_HINT)
-        return
 
     # Only an approval tells a patched build from an in-house provider. An extra platform is neither.
     has_other_builds = any(not audit.is_unpublished(package.platform) for package in list_trusted_own_builds(evidence))

@@ -5,10 +5,11 @@ import socket
 import httpx
 import pytest
 from builders.versioned_releases import LINUX, render_configuration
-from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, ROOTS, find_codes
+from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, POLICY, ROOTS, find_codes, render_declaration
 from end_to_end.company_review import choose_latest, give_reason, open_review, read_records
+from end_to_end.fix_project import render_rule
 from end_to_end.hint_following import approve
-from end_to_end.live_review import BACKEND
+from end_to_end.live_review import BACKEND, follow_disk
 
 from lockwarden.demo.transport import WorldTransport
 
@@ -100,3 +101,24 @@ def test_upgrade_without_the_mirror_does_not_blame_the_address(company):
     assert "required_providers" not in company.run_text("upgrade", "--all", "dev", expected=1).out
     company.configure_client()
     company.run("upgrade", "--all", "dev")
+
+
+def test_review_suggests_the_declaration_if_the_policy_expects_a_registry(on_made_up_host):
+    company, origin = on_made_up_host, render_rule("sources", "with_origin = true")
+    company.project.write({POLICY: origin})
+
+    async def scenario(d):
+        await d.press("C")
+        await d.settle()
+        assert [(package.can_be_approved, "in_house" in package.hint) for package in d.screen.compared.packages] == [
+            (False, True)
+        ] * 2
+
+        await d.press("escape")
+        company.project.write({POLICY: origin + render_declaration()})
+        await follow_disk(d)
+        await d.press("C")
+        await approve(d, "A")
+
+    open_review(company, scenario)
+    company.run("check")

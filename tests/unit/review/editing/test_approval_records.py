@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from datetime import UTC, date, datetime
 
+from builders import audits, review_contexts, reviews
 from fakes.lock_files import MADE_UP, PLANTED
 from fakes.pull_request import ANVIL, GAUGE, KILN, build_change_review, build_change_store, changed
 from fakes.reviews import apply_choices, audited, edge, not_audited
 from msgspec.structs import replace
 
+from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.review.editing.recording import build_approval, filter_approvable_rows
 from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import Hash
 
 AT = datetime(2026, 6, 1, 12, tzinfo=UTC)
@@ -123,3 +126,19 @@ def test_approval_has_no_signers_before_audit() -> None:
     approval = build_approval(pending, edge(pending), edge(pending).rows[:1], reason="r", by="b", at=AT, until=None)
 
     assert approval.signers == ()
+
+
+def test_renewal_of_a_hash_that_no_source_serves_keeps_its_verdict_and_platform() -> None:
+    earlier = replace(
+        review_contexts.approval(audits.h1("mac")),
+        verdict=ApprovalVerdict.parse("mirror only"),
+        platform=Platform.parse("darwin_arm64"),
+    )
+    locked = reviews.review(
+        [audits.h1("mac")], audits.audit(), standards=review_contexts.make_review_context(approvals=[earlier])
+    )
+    [provider] = locked.providers
+
+    renewal = build_approval(locked, provider, provider.rows, reason="still ours", by="Ada", at=AT, until=None)
+
+    assert (renewal.verdict, renewal.platform) == (earlier.verdict, earlier.platform)
