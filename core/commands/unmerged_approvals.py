@@ -1,16 +1,17 @@
 """Find the approvals that are not merged yet, so that a run without a base does not report them as settled."""
 
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import APPROVALS_FILE, Approval, normalize_approval
-from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.git.branches import list_long_lived_branches
-from lockwarden.core.git.repository import Repository
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.context_finder import ContextFinder
+
+if TYPE_CHECKING:
+    from lockwarden.core.git.repository import Repository
 
 
 def mark_unmerged_approvals(files: tuple[FileResult, ...], finder: ContextFinder) -> tuple[FileResult, ...]:
@@ -45,7 +46,10 @@ class _Marker:
         return replace(file, review=replace(review, unmerged_approvals=frozenset(unmerged)))
 
 
-def _read_merged_approvals(repository: Repository) -> set[Approval]:
+def _read_merged_approvals(repository: "Repository") -> set[Approval]:
+    from lockwarden.core.approvals.read import read_approvals
+    from lockwarden.core.git.branches import list_long_lived_branches
+
     merged: set[Approval] = set()
     try:
         # A checkout in CI may have no branches.

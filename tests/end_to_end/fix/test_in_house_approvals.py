@@ -12,6 +12,7 @@ from end_to_end.hint_following import approve
 from end_to_end.live_review import BACKEND, follow_disk
 
 from lockwarden.demo.transport import WorldTransport
+from lockwarden.tui.mirrors.screen import MirrorScreen
 
 MADE_UP_HOST = "terraform.corp.example"
 
@@ -106,9 +107,12 @@ def test_upgrade_without_the_mirror_does_not_blame_the_address(company):
 def test_review_suggests_the_declaration_if_the_policy_expects_a_registry(on_made_up_host):
     company, origin = on_made_up_host, render_rule("sources", "with_origin = true")
     company.project.write({POLICY: origin})
+    company.merge()
 
     async def scenario(d):
         await d.press("C")
+        await d.reach(MirrorScreen)
+        await d.press("enter")
         await d.settle()
         assert [(package.can_be_approved, "in_house" in package.hint) for package in d.screen.compared.packages] == [
             (False, True)

@@ -28,6 +28,7 @@ from lockwarden.core.values.remedies import (
     LeaveRelease,
     LockVersion,
     PinKey,
+    RestoreEntry,
     ReviewMismatch,
     SelectVersion,
     UpdateBranch,
@@ -44,7 +45,7 @@ from lockwarden.tui.state.review_state import Tab
 Walk = Callable[[Project], None]
 WALKS: dict[Walk, tuple[type[Remedy] | str, ...]] = {}
 """Each with the remedies and the placeholders of the keys that it follows."""
-OUTSIDE_THE_TUI = (DropLeftovers(), FillMirror(), UpdateBranch("main"), Command("check"))
+OUTSIDE_THE_TUI = (DropLeftovers(), FillMirror(), RestoreEntry("main"), UpdateBranch("main"), Command("check"))
 
 
 def covers(*kinds: type[Remedy] | str) -> Callable[[Walk], Walk]:
