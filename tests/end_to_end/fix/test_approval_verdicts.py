@@ -1,7 +1,7 @@
 """What the `verdict` of an approval decides."""
 
 import pytest
-from builders.versioned_releases import LINUX, LOCK_FILE, render_entry, render_header
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_entry, render_header
 from end_to_end.company import APPROVALS, HOST, IN_HOUSE, NEW, OLD, PATCHED, REZIPPED, ROOTS, find_codes
 from end_to_end.company_review import open_review, read_records
 from end_to_end.fix_project import MIRROR_URL, render_rule
@@ -149,3 +149,16 @@ def test_fix_does_not_advise_discarding_a_build_whose_approval_is_not_merged(com
     assert "git restore" in company.run(*fix, expected=1).out
     company.approve(OLD)
     assert "git restore" not in company.run(*fix, expected=1).out
+
+
+def test_own_version_is_not_settled_while_the_mirror_serves_an_unapproved_package(company):
+    company.adopt(PATCHED, verdict="mirror only")
+    withdraw(company, PATCHED)
+    assert "warning[not-at-origin]" not in company.run_text("check").out
+
+    # An approval without a platform leaves the swap of its package as a warning.
+    (company.project.directory / APPROVALS).unlink()
+    company.approve(OLD, verdict="mirror only", names_platform=False)
+    company.merge()
+    company.swap(PATCHED, OLD, DARWIN)
+    assert "warning[not-at-origin]" in company.run_text("check").out
