@@ -28,6 +28,7 @@ from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import MANUAL_URL, __version__
 from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.exit_codes import ExitCode
@@ -75,7 +76,12 @@ def run_check_command(
             "`--journal` requires `--verbose` or `--explain`", hint="add `--verbose`, or remove `--journal`"
         )
     journal = load_journal_files(journals)
-    runtime = build_command_runtime(options, paths, recursive=recursive, compares_commits=not is_hook)
+    checkout = NO_UNTRUSTED_PATHS
+    if is_hook:  # It has no base at a branch's first commit.
+        checkout = UntrustedPaths.from_paths(["."])
+    runtime = build_command_runtime(
+        options, paths, recursive=recursive, compares_commits=not is_hook, untrusted_programs=checkout
+    )
     _, options, runtime = apply_evidence(raw_options, options, runtime, with_modules=with_modules)
     options = replace(options, is_hook=is_hook, push=push)
 

@@ -66,7 +66,7 @@ def run_organisation(
     directories = [str(ref.directory) for ref in repositories if ref.directory is not None]
     runtime = build_command_runtime(replace(options, base=trusted), directories, compares_commits=False)
     runtime = replace(runtime, workers=build_worker_factory(cluster, options.jobs))
-    policy = OrganisationPolicy(_load_policy(options, runtime, directory))
+    policy = OrganisationPolicy(_load_policy(options, runtime, directory), runtime.environ)
     now = runtime.now()
     reader = StateReader(
         environ=runtime.environ,

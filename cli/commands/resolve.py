@@ -34,6 +34,7 @@ from lockwarden.core.conflicts.merge import MergeChoices, parse_merge_choices
 from lockwarden.core.conflicts.resolution import ResolvedFile, validate_merge_choices
 from lockwarden.core.conflicts.text_report import convert_to_result, render_resolution_text
 from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.lockfile.conflict_sides import ConflictedLockFile
 from lockwarden.core.reports.model.limits import join_within_limit
 from lockwarden.core.reports.model.result import RunResult
@@ -85,10 +86,12 @@ def run_resolve(
     """
     options = load_options(raw_options, paths, recursive=recursive)
     choices = parse_merge_choices(take)
-    runtime = build_command_runtime(options, paths, recursive=recursive)
+    # A merge may have brought programs, and only Git can say whether there is one.
+    checkouts = UntrustedPaths.from_paths(paths or (".",), recursive=recursive)
+    runtime = build_command_runtime(options, paths, recursive=recursive, untrusted_programs=checkouts)
     files = [*_find_conflicts(paths, options, runtime, recursive=recursive)]
     validate_merge_choices(choices, (file.conflict for file in files if file.conflict is not None))
-    runtime = _use_head_configuration(files, options, runtime)
+    runtime = _use_head_configuration(files, options, runtime, checkouts)
     result = _audit_sides(files, options, runtime)
     reviews = {file.path: file.review for file in result.files if file.review is not None}
     for file in files:
@@ -164,7 +167,9 @@ def _report_approval_conflicts(files: Iterable[_File], options: AuditOptions, ru
     return conflicted
 
 
-def _use_head_configuration(files: Iterable[_File], options: AuditOptions, runtime: Runtime) -> Runtime:
+def _use_head_configuration(
+    files: Iterable[_File], options: AuditOptions, runtime: Runtime, checkouts: UntrustedPaths
+) -> Runtime:
     """During a merge, read configuration from HEAD so that incoming changes cannot affect the audit.
 
     Raises InputError in the same cases as `--base`.
@@ -172,7 +177,7 @@ def _use_head_configuration(files: Iterable[_File], options: AuditOptions, runti
     unfinished = [file.path for file in files if file.conflict is not None and file.conflict.is_unfinished]
     if not unfinished:
         return runtime
-    guarded = build_guarded_runtime(replace(options, base=HEAD), unfinished)
+    guarded = build_guarded_runtime(replace(options, base=HEAD), unfinished, untrusted_programs=checkouts)
     for note in guarded.notes:
         print_diagnostic(note, prefix="lockwarden: note: ")
     usable = None if runtime.cache_dir is None else guarded.cache_dir

@@ -29,7 +29,7 @@ from lockwarden.core.cli_config.base_guards import drop_ignored_python_paths
 from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.conflicts.files import ConflictFilesOnDisk
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, ignore_event
-from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
+from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths, remove_untrusted_programs
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk
 from lockwarden.core.registry_metadata.journal_lines import JournalLine
@@ -223,7 +223,9 @@ class LocalPrograms:
 
     @property
     def _environ(self) -> dict[str, str]:
-        return drop_ignored_python_paths(get_environ(), str(Path.cwd()), self._untrusted)
+        directory = str(Path.cwd())
+        environ = drop_ignored_python_paths(get_environ(), directory, self._untrusted)
+        return remove_untrusted_programs(environ, directory, self._untrusted)
 
     def _require_trusted(self, command: Sequence[str]) -> Sequence[str]:
         entered = self._untrusted.locate(command[0], Path.cwd())

@@ -1,6 +1,6 @@
 """`lockwarden modules`: list module calls and optionally resolve, lock or compare their sources."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -63,10 +63,14 @@ def run_modules(
         raise InputError(
             "`--lock` cannot be combined with `--base`", hint="omit `--base` to lock the modules in the working tree"
         )
-    listings = select_listings(paths, recursive=recursive, stays_in_repository=lock and options.is_recursion_implied)
     needs_network = resolve or lock or compare or diff
-    runtime = build_command_runtime(options, paths) if needs_network or options.base else None
-    finder = _build_offline_finder() if runtime is None else create_context_loader(options, runtime)
+    runtime = None
+    finder = _build_offline_finder(get_environ())
+    if needs_network or options.base:
+        runtime = build_command_runtime(options, paths, recursive=recursive and bool(options.base))
+        finder = create_context_loader(options, runtime)
+    stays_in_repository = lock and options.is_recursion_implied
+    listings = select_listings(paths, finder.environ, recursive=recursive, stays_in_repository=stays_in_repository)
     if needs_network and runtime is not None:
         has_lock = lock or any(_has_module_lock(listing, finder) for listing in listings)
         resolve_calls = partial(resolve_with_nested_calls, resolve_modules) if has_lock else resolve_modules
@@ -91,14 +95,17 @@ def run_modules(
     return int(code)
 
 
-def select_listings(paths: Sequence[str], *, recursive: bool, stays_in_repository: bool) -> tuple[ModuleListing, ...]:
+def select_listings(
+    paths: Sequence[str], environ: Mapping[str, str], *, recursive: bool, stays_in_repository: bool
+) -> tuple[ModuleListing, ...]:
+    finder = _build_offline_finder(environ)
     if recursive:
-        return search_root_modules(paths, _build_offline_finder().for_writing(is_recursion_implied=stays_in_repository))
-    return list_modules(paths, _build_offline_finder())
+        return search_root_modules(paths, finder.for_writing(is_recursion_implied=stays_in_repository))
+    return list_modules(paths, finder)
 
 
-def _build_offline_finder() -> ContextFinder:
-    return ContextFinder(environ=get_environ(), directory=Path.cwd(), now=get_utc_now, second_reader=SecondReader())
+def _build_offline_finder(environ: Mapping[str, str]) -> ContextFinder:
+    return ContextFinder(environ=environ, directory=Path.cwd(), now=get_utc_now, second_reader=SecondReader())
 
 
 def print_module_errors(listings: Sequence[ModuleListing]) -> None:

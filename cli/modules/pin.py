@@ -46,9 +46,11 @@ def pin_modules(
     options = load_options(raw_options, arguments)
     addresses = tuple(filter(is_module_address, arguments))
     paths = tuple(argument for argument in arguments if argument not in addresses)
-    listings = select_listings(paths, recursive=recursive, stays_in_repository=options.is_recursion_implied)
+    runtime = build_command_runtime(options, paths, recursive=recursive and bool(options.base))
+    listings = select_listings(
+        paths, runtime.environ, recursive=recursive, stays_in_repository=options.is_recursion_implied
+    )
     select_module_calls(listings, addresses)  # Validate the names before any network request.
-    runtime = build_command_runtime(options, paths)
     listings = run_with_progress(partial(resolve_modules, listings, options), runtime)
     listings = tuple(apply_module_lock(listing, create_context_loader(options, runtime)) for listing in listings)
     print_module_errors(listings)

@@ -14,7 +14,9 @@ _LIBRARIES: Final = ("httpx", "httpcore", "python-gnupg", "python-hcl2", "textua
 
 
 def log_start(arguments: Sequence[str]) -> None:
-    LOG.info("lockwarden %s, Python %s, %s", __version__, platform.python_version(), platform.platform())
+    # `platform.platform()` would run the `uname` on PATH, before a run has removed the untrusted directories.
+    system = f"{platform.system()}-{platform.release()}-{platform.machine()}"
+    LOG.info("lockwarden %s, Python %s, %s", __version__, platform.python_version(), system)
     LOG.info("libraries: %s", ", ".join(f"{name} {_find_version(name)}" for name in _LIBRARIES))
     LOG.info("arguments: %s", shlex.join(map(_redact_argument, arguments)))
 

@@ -10,6 +10,7 @@ from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import build_guarded_runtime, prepare_cache
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.values import Severity
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.origins import BY_DEFAULT
@@ -19,9 +20,16 @@ TRANSPORT_META_KEY: Final = "lockwarden.transport"
 
 
 def build_command_runtime(
-    options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False, compares_commits: bool = True
+    options: AuditOptions,
+    paths: Iterable[str] = (),
+    *,
+    recursive: bool = False,
+    compares_commits: bool = True,
+    untrusted_programs: UntrustedPaths = NO_UNTRUSTED_PATHS,
 ) -> Runtime:
-    runtime = build_guarded_runtime(options, paths, recursive=recursive, compares_commits=compares_commits)
+    runtime = build_guarded_runtime(
+        options, paths, recursive=recursive, compares_commits=compares_commits, untrusted_programs=untrusted_programs
+    )
     context = click.get_current_context(silent=True)
     if context is not None and TRANSPORT_META_KEY in context.meta:
         runtime = replace(runtime, transport=context.meta[TRANSPORT_META_KEY])

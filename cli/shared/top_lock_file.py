@@ -10,10 +10,12 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.workspace.recursion import (
+    WithoutLockFile,
+    build_early_environment,
     count_roots_below,
     is_repository_top,
     may_be_unrecognised_root,
-    should_recurse,
+    stands_for_subdirectories,
 )
 
 
@@ -23,8 +25,11 @@ def note_new_top_lock_file(paths: Sequence[str]) -> Iterator[None]:
     unlocked = [top for top in directories if is_repository_top(top) and not os.path.lexists(top / LOCK_FILE_NAME)]
     yield
     for top in unlocked:
-        stops_recursion = os.path.lexists(top / LOCK_FILE_NAME) and not should_recurse([str(top)])
-        if stops_recursion and (count := count_roots_below(top)):
+        environ = build_early_environment(paths or (".",))
+        stops_recursion = os.path.lexists(top / LOCK_FILE_NAME) and not stands_for_subdirectories(
+            str(top), WithoutLockFile.FAIL, environ
+        )
+        if stops_recursion and (count := count_roots_below(top, environ)):
             print_diagnostic(
                 "the top of the repository now has a lock file. "
                 f"Later commands there need `-r` to include the {format_count(count, 'root')} in subdirectories",
@@ -34,9 +39,10 @@ def note_new_top_lock_file(paths: Sequence[str]) -> Iterator[None]:
 
 def note_skipped_top(paths: Sequence[str]) -> None:
     """Only the user can tell a root with local state from a stray `.tf` file."""
+    environ = build_early_environment(paths or (".",))
     for top in filter(is_repository_top, map(Path, paths or (".",))):
         lock_file = str(top / LOCK_FILE_NAME)
-        if lock_file not in paths and may_be_unrecognised_root(top):
+        if lock_file not in paths and may_be_unrecognised_root(top, environ):
             print_diagnostic(
                 "the top of the repository gets no lock file, because it has no backend or `provider` block",
                 hint=f"if you run `init` there, run `lockwarden fix {quote_word(lock_file)}`",

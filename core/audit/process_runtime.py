@@ -21,7 +21,12 @@ from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.cache.hcl_tables import ParserTableCache
 from lockwarden.core.cache.package_files import METADATA_DIRECTORY, PACKAGES_DIRECTORY, make_private_directory
 from lockwarden.core.cache.user_key import KEY_FILE
-from lockwarden.core.cli_config.base_guards import check_source_path, check_user_site, sanitize_environment
+from lockwarden.core.cli_config.base_guards import (
+    check_source_path,
+    check_user_site,
+    guard_programs,
+    sanitize_environment,
+)
 from lockwarden.core.cli_config.parser.files import ON_DISK
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment, has_opentofu_only_files
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
@@ -38,7 +43,12 @@ if TYPE_CHECKING:
 
 
 def build_guarded_runtime(
-    options: AuditOptions, paths: Iterable[str] = (), *, recursive: bool = False, compares_commits: bool = True
+    options: AuditOptions,
+    paths: Iterable[str] = (),
+    *,
+    recursive: bool = False,
+    compares_commits: bool = True,
+    untrusted_programs: UntrustedPaths = NO_UNTRUSTED_PATHS,
 ) -> Runtime:
     """Build the runtime with the CLI configuration for the current directory. Prints nothing.
 
@@ -47,11 +57,13 @@ def build_guarded_runtime(
     intended sources are then unknown.
 
     `compares_commits` is false if the base is expected to contain the checked-out commits, as in a hook.
+    `untrusted_programs` are working trees whose programs must not run, even without a base.
     """
     paths = tuple(paths) or (".",)
     untrusted = UntrustedPaths.from_paths(paths, recursive=recursive) if options.base else NO_UNTRUSTED_PATHS
     directory = str(Path.cwd())
     environ = sanitize_environment(get_environ(), directory, untrusted)
+    environ = guard_programs(environ, directory, untrusted_programs)
     log_tool_versions(environ)
     if site.ENABLE_USER_SITE:
         check_user_site(site.getusersitepackages(), directory, untrusted)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -16,11 +16,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.cli_config.parser.settings import Direct, FilesystemMirror, Method, ProviderInstallation
-from lockwarden.core.git.untrusted_paths import UntrustedPaths, remove_untrusted_programs
+from lockwarden.core.git.untrusted_paths import UntrustedPaths, reject_untrusted_program, remove_untrusted_programs
 from lockwarden.core.http.transport.client_certificates import CLIENT_CERT_VARIABLE, CLIENT_KEY_VARIABLE
 from lockwarden.core.system.processes import find_program
 from lockwarden.core.values import Action, Hint
-from lockwarden.core.values.errors import InputError, ToolError
+from lockwarden.core.values.errors import InputError
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.service_helpers import HelperProgram
@@ -53,6 +53,11 @@ def sanitize_environment(environ: Mapping[str, str], directory: str, untrusted: 
         for text in _split_paths(environ.get(name, ""), name):
             if untrusted.locate(text or ".", directory) is not None:
                 raise _build_variable_error(name, text)
+    return guard_programs(environ, directory, untrusted)
+
+
+def guard_programs(environ: Mapping[str, str], directory: str, untrusted: UntrustedPaths) -> dict[str, str]:
+    """Like `remove_untrusted_programs`, but raise ToolError if the only Git is untrusted."""
     sanitized = remove_untrusted_programs(environ, directory, untrusted)
     if untrusted.roots and find_program("git", sanitized) is None:
         reject_untrusted_program(("git",), environ, untrusted)
@@ -69,17 +74,6 @@ def drop_ignored_python_paths(environ: Mapping[str, str], directory: str, untrus
         if any(untrusted.locate(entry or ".", directory) is not None for entry in entries):
             del kept[name]
     return kept
-
-
-def reject_untrusted_program(names: Iterable[str], environ: Mapping[str, str], untrusted: UntrustedPaths) -> None:
-    """Raise ToolError if a program that seems to be missing is in the working tree. `environ` is not sanitized."""
-    for name in names:
-        program = find_program(name, environ)
-        if program is not None and untrusted.locate(program, program.parent) is not None:
-            raise ToolError(
-                f"refusing to run {program}: it is inside the working tree, which the change under review can modify",
-                hint=f"install {name} outside the working tree, and add its directory to PATH",
-            )
 
 
 def check_user_site(site_dir: str, directory: str, untrusted: UntrustedPaths) -> None:

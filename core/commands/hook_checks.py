@@ -86,7 +86,7 @@ def validate_policy(policy: Path, changed: ChangedPaths) -> list[str]:
     try:
         data = read_project_file(policy, name=name, limit=MAX_BYTES, error=PolicyError)
         if data is not None:
-            build_policy(data, path=name, directory=policy.parent, files=read)
+            build_policy(data, path=name, directory=policy.parent, files=read, environ=changed.repository.git.environ)
     except InputError:
         # A policy that was already invalid must not block unrelated commits.
         if any(map(changed.touches, parts)):

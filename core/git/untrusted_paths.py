@@ -16,8 +16,9 @@ from msgspec import Struct
 
 from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.system.lock_file_search import FoundLockFile, read_git_file, walk_lock_files
+from lockwarden.core.system.processes import find_program
 from lockwarden.core.system.symlinks import iter_resolution_steps
-from lockwarden.core.values.errors import GitError
+from lockwarden.core.values.errors import GitError, ToolError
 
 
 class TreeLocation(Struct, frozen=True):
@@ -62,6 +63,7 @@ class UntrustedPaths(Struct, frozen=True):
 NO_UNTRUSTED_PATHS: Final = UntrustedPaths()
 """Used when no change is under review."""
 _GIT_HOMES: Final = ("HOME", "XDG_CONFIG_HOME")
+_REQUIRED_PROGRAMS: Final = ("git", "gpg", "gpg2")
 
 
 def remove_untrusted_programs(environ: Mapping[str, str], directory: str, untrusted: UntrustedPaths) -> dict[str, str]:
@@ -69,7 +71,9 @@ def remove_untrusted_programs(environ: Mapping[str, str], directory: str, untrus
     sanitized = dict(environ)
     if "PATH" in sanitized:
         sanitized["PATH"] = os.pathsep.join(
-            entry for entry in sanitized["PATH"].split(os.pathsep) if untrusted.locate(entry or ".", directory) is None
+            entry
+            for entry in sanitized["PATH"].split(os.pathsep)
+            if not _has_untrusted_programs(entry, directory, untrusted)
         )
     global_config = sanitized.get("GIT_CONFIG_GLOBAL")
     config_variables = _GIT_HOMES if global_config is None else ("GIT_CONFIG_GLOBAL",)
@@ -80,6 +84,23 @@ def remove_untrusted_programs(environ: Mapping[str, str], directory: str, untrus
     if (system := sanitized.get("GIT_CONFIG_SYSTEM")) and untrusted.locate(system, directory) is not None:
         sanitized["GIT_CONFIG_NOSYSTEM"] = "1"
     return sanitized
+
+
+def _has_untrusted_programs(entry: str, directory: str, untrusted: UntrustedPaths) -> bool:
+    """Decide on one entry of PATH. A directory such as `~/bin` can have a symlink to a program in the working tree."""
+    links = filter(os.path.islink, (Path(directory, entry, name) for name in _REQUIRED_PROGRAMS))
+    return any(untrusted.locate(path, directory) is not None for path in (Path(entry), *links))
+
+
+def reject_untrusted_program(names: Iterable[str], environ: Mapping[str, str], untrusted: UntrustedPaths) -> None:
+    """Raise ToolError if a program that seems to be missing is in the working tree. `environ` is not sanitized."""
+    for name in names:
+        program = find_program(name, environ)
+        if program is not None and untrusted.locate(program, program.parent) is not None:
+            raise ToolError(
+                f"refusing to run {program}: it is inside the working tree, which the change under review can modify",
+                hint=f"install {name} outside the working tree, and add its directory to PATH",
+            )
 
 
 def _iter_nested_working_trees(top: Path) -> Iterator[Path]:

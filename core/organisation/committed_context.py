@@ -6,6 +6,7 @@ organisation and repository policies are evaluated separately, and the stricter 
 
 import hashlib
 import os
+from collections.abc import Mapping
 from datetime import datetime
 from pathlib import Path
 from threading import Lock
@@ -44,9 +45,10 @@ class CommittedContext(Struct, frozen=True, kw_only=True):
 class OrganisationPolicy:
     """The organisation-wide policy, with a cache of its combinations with repository policies."""
 
-    def __init__(self, policy_file: FoundPolicy | None) -> None:
+    def __init__(self, policy_file: FoundPolicy | None, environ: Mapping[str, str]) -> None:
         """Raises PolicyError for an invalid policy."""
-        self.policy = NO_POLICY if policy_file is None else load_policy(policy_file)
+        self.policy = NO_POLICY if policy_file is None else load_policy(policy_file, environ=environ)
+        self._environ = environ
         self.files: tuple[ContextFile, ...] = ()
         if policy_file is not None:
             self.files = (ContextFile(path=policy_file.name, digest=_compute_digest(policy_file.data), outside=True),)
@@ -63,7 +65,9 @@ class OrganisationPolicy:
         key = (name, directory if has_paths else Path(), data)
         with self._lock:
             if key not in self._combined:
-                repository_policy = build_policy(data, path=name, directory=directory, files=files)
+                repository_policy = build_policy(
+                    data, path=name, directory=directory, files=files, environ=self._environ
+                )
                 self._combined[key] = combine_policies(
                     (self.policy, repository_policy) if self.policy.path else (repository_policy,)
                 )

@@ -24,7 +24,7 @@ from lockwarden.core.signatures.status import StatusLog
 from lockwarden.core.system.budget import AuditLimits, Budget
 from lockwarden.core.system.install_hints import suggest_install
 from lockwarden.core.system.log import LOG
-from lockwarden.core.system.processes import StopReason, Stream, drain_streams
+from lockwarden.core.system.processes import Process, StopReason, Stream, drain_streams, start_program
 from lockwarden.core.values.amounts import format_seconds
 from lockwarden.core.values.errors import ToolError
 
@@ -55,7 +55,7 @@ class Cancellation:
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._process: subprocess.Popen[bytes] | None = None
+        self._process: Process | None = None
         self.cancelled = False
 
     def cancel(self) -> None:
@@ -65,7 +65,7 @@ class Cancellation:
             if self._process is not None:
                 kill_group(self._process)
 
-    def attach(self, process: subprocess.Popen[bytes]) -> None:
+    def attach(self, process: Process) -> None:
         """Register the process to kill on cancellation."""
         with self._lock:
             self._process = process
@@ -78,7 +78,7 @@ class Cancellation:
             self._process = None
 
 
-def kill_group(process: subprocess.Popen[bytes]) -> None:
+def kill_group(process: Process) -> None:
     """Kill a process group, ignoring one that has already exited.
 
     `poll` cannot detect the exit while another thread is waiting for the process. macOS reports a group that has
@@ -162,8 +162,8 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
             raise self._budget.build_gpg_timeout_error()
         return self.log
 
-    def _open_subprocess(self, args: list[str], passphrase: bool = False) -> subprocess.Popen[bytes]:
-        process = subprocess.Popen(
+    def _open_subprocess(self, args: list[str], passphrase: bool = False) -> Process:
+        process = start_program(
             self.make_args(args, passphrase),
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -177,7 +177,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
 
     def _collect_output(
         self,
-        process: subprocess.Popen[bytes],
+        process: Process,
         result: StatusLog,
         writer: threading.Thread | None = None,
         stdin: IO[bytes] | None = None,

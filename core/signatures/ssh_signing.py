@@ -14,7 +14,7 @@ from typing import Final
 
 from lockwarden.core.signing.ssh.ssh_signature import BEGIN, SshSignature, read_ssh_signature
 from lockwarden.core.signing.ssh.verification import is_good_ssh
-from lockwarden.core.system.processes import find_program, get_search_path, get_temp_dir
+from lockwarden.core.system.processes import find_program, get_search_path, get_temp_dir, start_program
 from lockwarden.core.values.errors import InputError, ToolError
 from lockwarden.core.values.printable import escape_controls
 
@@ -81,7 +81,7 @@ def _run(command: list[str], document: bytes, environ: Mapping[str, str], on_ter
     inherited = {name: environ[name] for name in _INHERITED_VARIABLES if name in environ}
     env = {**inherited, "LC_ALL": "C", "PATH": os.pathsep.join(get_search_path(environ))}
     try:
-        process = subprocess.Popen(
+        process = start_program(
             command,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.system.processes import find_program, get_search_path
+from lockwarden.core.system.processes import find_program, start_program
 from lockwarden.core.values.errors import ToolError
 from lockwarden.core.values.web_links import web_link
 
@@ -136,7 +136,8 @@ def build_browser_command(environ: Mapping[str, str], url: str) -> list[str]:
 def run_in_foreground(command: Sequence[str], environ: Mapping[str, str]) -> int:
     """Run a program attached to the terminal and return its exit code. Raises ToolError."""
     try:
-        return subprocess.run(command, env=_build_child_environment(environ), check=False).returncode
+        with start_program(command, env=environ) as process:
+            return process.wait()
     except (OSError, ValueError) as error:
         raise ToolError(
             _describe_start_failure(command, error),
@@ -147,9 +148,9 @@ def run_in_foreground(command: Sequence[str], environ: Mapping[str, str]) -> int
 def run_in_background(command: Sequence[str], environ: Mapping[str, str]) -> None:
     """Start a detached program and wait briefly. Raises ToolError if it fails in that time."""
     try:
-        process = subprocess.Popen(
+        process = start_program(
             command,
-            env=_build_child_environment(environ),
+            env=environ,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
@@ -166,11 +167,6 @@ def run_in_background(command: Sequence[str], environ: Mapping[str, str]) -> Non
             f"cannot open the URL: {Path(command[0]).name} failed with exit code {code}",
             hint="copy the URL into your browser",
         )
-
-
-def _build_child_environment(environ: Mapping[str, str]) -> dict[str, str]:
-    """Return the environment without relative PATH entries."""
-    return {**environ, "PATH": os.pathsep.join(get_search_path(environ))}
 
 
 def _describe_start_failure(command: Sequence[str], error: Exception) -> str:
@@ -193,15 +189,13 @@ def build_clipboard_command(environ: Mapping[str, str]) -> list[str] | None:
 def pipe_to_program(command: Sequence[str], text: str, environ: Mapping[str, str]) -> bool:
     """Run a program with `text` as its input, and return whether it succeeded."""
     try:
-        result = subprocess.run(
-            command,
-            input=text.encode(errors="replace"),
-            env=_build_child_environment(environ),
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-            timeout=_STARTUP_SECONDS,
-            check=False,
-        )
+        with start_program(
+            command, env=environ, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+        ) as process:
+            try:
+                process.communicate(text.encode(errors="replace"), timeout=_STARTUP_SECONDS)
+            finally:
+                process.kill()
     except (OSError, subprocess.TimeoutExpired):
         return False
-    return result.returncode == 0
+    return process.returncode == 0

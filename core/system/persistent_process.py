@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import IO, Final
 
-from lockwarden.core.system.processes import NotStartedError, ProcessLimitError, StopReason
+from lockwarden.core.system.processes import NotStartedError, Process, ProcessLimitError, StopReason, start_program
 
 _CHUNK: Final = 1 << 16
 _GRACE: Final = 1.0
@@ -38,7 +38,7 @@ class PersistentProcess:
     ) -> None:
         """Start the process, retaining at most `stderr_bytes` of error output. Raises NotStartedError."""
         try:
-            process = subprocess.Popen(
+            process = start_program(
                 command,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
@@ -145,7 +145,7 @@ class PersistentProcess:
         return ProcessExitedError(-signal.SIGKILL if code is None else code, stderr)
 
 
-def _terminate(process: subprocess.Popen[bytes], selector: selectors.BaseSelector) -> None:
+def _terminate(process: Process, selector: selectors.BaseSelector) -> None:
     """Kill the process group and close its pipes."""
     selector.close()
     if process.poll() is None:

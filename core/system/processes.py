@@ -1,4 +1,8 @@
-"""Run subprocesses without a shell and with time and output limits."""
+"""Find and start programs, without a shell and with time and output limits.
+
+Pass the run's environment to every function here. A run that reviews a change has removed the working tree's
+directories from its PATH. See `remove_untrusted_programs`.
+"""
 
 import contextlib
 import os
@@ -10,11 +14,13 @@ import time
 from collections.abc import Mapping, Sequence
 from enum import Enum, auto
 from pathlib import Path
-from typing import IO, Final
+from typing import IO, Any, Final, TypeAlias
 
 from msgspec import Struct
 
 from lockwarden.core.system.log import LOG
+
+Process: TypeAlias = subprocess.Popen[bytes]
 
 _CHUNK: Final = 1 << 16
 _GRACE: Final = 0.1
@@ -55,6 +61,16 @@ def find_program(
     directories = get_search_path(environ, separator=separator)
     programs = (Path(directory, f"{name}{extension}") for directory in directories for extension in extensions)
     return next((program for program in programs if os.access(program, os.X_OK) and program.is_file()), None)
+
+
+def start_program(command: Sequence[str], *, env: Mapping[str, str], **options: Any) -> Process:
+    """Start a program with only the variables in `env`. Takes the options of `Popen`, and raises like it."""
+    variables = dict(env)
+    # The program may start others by name, as `#!/usr/bin/env bash` does.
+    if "PATH" in variables:
+        # An empty PATH would mean the current directory.
+        variables["PATH"] = os.pathsep.join(get_search_path(env)) or os.devnull
+    return subprocess.Popen(command, env=variables, **options)
 
 
 def get_temp_dir() -> str:
@@ -98,12 +114,12 @@ def run(
     `stdin` must fit in the pipe buffer. Raises NotStartedError or ProcessLimitError.
     """
     try:
-        process = subprocess.Popen(
+        process = start_program(
             command,
             stdin=subprocess.PIPE if stdin else subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
-            env=dict(environ),
+            env=environ,
             cwd=directory,
             start_new_session=True,
         )
@@ -124,7 +140,7 @@ def run(
             LOG.debug("%s ended with status %s after %d ms", command[0], process.returncode, milliseconds)
 
 
-def _communicate(process: subprocess.Popen[bytes], stdin: bytes, limits: ProcessLimits) -> ProcessResult:
+def _communicate(process: Process, stdin: bytes, limits: ProcessLimits) -> ProcessResult:
     assert process.stdout is not None  # noqa: S101
     assert process.stderr is not None  # noqa: S101
     deadline = time.monotonic() + limits.seconds
@@ -167,7 +183,7 @@ def drain_streams(streams: Sequence[Stream], *, deadline: float) -> tuple[list[b
     return [bytes(data) for data in buffers], None
 
 
-def _kill(process: subprocess.Popen[bytes]) -> None:
+def _kill(process: Process) -> None:
     """Kill the process group, unless the process was already reaped and its PID may have been reused."""
     if process.returncode is None:
         with contextlib.suppress(ProcessLookupError, PermissionError):

@@ -113,7 +113,8 @@ class GoverningFiles:
             )
             if data is None:
                 return True  # Loading a root then reports the missing file.
-            build_policy(data, path=policy.name, directory=policy.parent, files=read)
+            environ = self._changed.repository.git.environ
+            build_policy(data, path=policy.name, directory=policy.parent, files=read, environ=environ)
         except InputError:
             return True
         return any(map(self._changed.touches, named_files))

@@ -1,7 +1,7 @@
 """Decide whether a command searches the subdirectories of its paths. The CLI, the TUI and the API share this rule."""
 
 import os
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from enum import Enum, auto
 from functools import partial
@@ -36,7 +36,9 @@ class WithoutLockFile(Enum):
 
 def should_recurse(paths: Iterable[str], *, without_lock_file: WithoutLockFile = WithoutLockFile.FAIL) -> bool:
     """Return whether `paths`, by default the current directory, imply `--recursive`."""
-    return all(_stands_for_subdirectories(path, without_lock_file) for path in tuple(paths) or (".",))
+    named = tuple(paths) or (".",)
+    environ = build_early_environment(named)
+    return all(stands_for_subdirectories(path, without_lock_file, environ) for path in named)
 
 
 def add_own_lock_files(paths: Iterable[str]) -> tuple[str, ...]:
@@ -47,7 +49,8 @@ def add_own_lock_files(paths: Iterable[str]) -> tuple[str, ...]:
     """
     paths = tuple(paths)
     named = paths or (".",)
-    lock_files = [str(Path(path, LOCK_FILE_NAME)) for path in named if _is_named_root(path)]
+    environ = build_early_environment(named)
+    lock_files = [str(Path(path, LOCK_FILE_NAME)) for path in named if _is_named_root(path, environ)]
     if not lock_files:
         return paths
     return (*named, *lock_files)
@@ -66,11 +69,11 @@ def add_ignored_lock_files(paths: Iterable[str]) -> tuple[str, ...]:
     return (*named, *lock_files)
 
 
-def may_be_unrecognised_root(top: Path) -> bool:
+def may_be_unrecognised_root(top: Path, environ: Mapping[str, str]) -> bool:
     """Return whether a directory's own `.tf` files need providers, but have no sign of being run."""
     if not _has_terraform_files(str(top)):
         return False
-    required = RepositoryModel(_build_environment(top), None).inspect(resolve_path(top))
+    required = RepositoryModel(environ, None).inspect(resolve_path(top))
     return bool(required.requirements) and not required.has_state and not required.configures_providers
 
 
@@ -78,61 +81,61 @@ def is_repository_top(directory: Path) -> bool:
     return os.path.lexists(directory / ".git")
 
 
-def count_roots_below(top: Path) -> int:
-    return len(list_roots_below(top, RepositoryModel(_build_environment(top), None), partial(_select_ignored, top)))
+def count_roots_below(top: Path, environ: Mapping[str, str]) -> int:
+    return len(list_roots_below(top, RepositoryModel(environ, None), partial(_select_ignored, top, environ)))
 
 
-def _is_named_root(path: str) -> bool:
+def _is_named_root(path: str, environ: Mapping[str, str]) -> bool:
     if not _has_terraform_files(path):
         return False
     # A new lock file beside a stray `.tf` file would hide the roots below from every later command.
     # One that Git still tracks is not new: the user has deleted it to regenerate it.
-    return not count_roots_below(Path(path)) or _tracks_lock_file(Path(path))
+    return not count_roots_below(Path(path), environ) or _tracks_lock_file(Path(path), environ)
 
 
-def _has_stray_lock_file(directory: Path) -> bool:
+def _has_stray_lock_file(directory: Path, environ: Mapping[str, str]) -> bool:
     """An `init` at the top leaves a lock file. If Git ignores it, a command must still find the roots below."""
     if not is_repository_top(directory):
         return False
-    is_ignored = bool(_select_ignored(directory, [resolve_path(directory) / LOCK_FILE_NAME]))
-    return is_ignored and count_roots_below(directory) > 0
+    is_ignored = bool(_select_ignored(directory, environ, [resolve_path(directory) / LOCK_FILE_NAME]))
+    return is_ignored and count_roots_below(directory, environ) > 0
 
 
-def _select_ignored(top: Path, paths: Collection[Path]) -> Collection[Path]:
+def _select_ignored(top: Path, environ: Mapping[str, str], paths: Collection[Path]) -> Collection[Path]:
     from lockwarden.core.workspace.files.tracked_lock_files import find_ignore_rules
 
     # Git refuses a path inside a submodule.
     real_top = resolve_path(top)
     own = [path for path in paths if find_git_root(path) == real_top]
     with suppress(GitError, ToolError):  # A command that needs Git reports the failure.
-        return find_ignore_rules(_open_repository(top), own)
+        return find_ignore_rules(_open_repository(top, environ), own)
     return ()
 
 
-def _tracks_lock_file(top: Path) -> bool:
+def _tracks_lock_file(top: Path, environ: Mapping[str, str]) -> bool:
     from lockwarden.core.git.tracked_files import TrackedFiles
 
     with suppress(GitError, ToolError):
-        return TrackedFiles(_open_repository(top)).has_entry(resolve_path(top) / LOCK_FILE_NAME)
+        return TrackedFiles(_open_repository(top, environ)).has_entry(resolve_path(top) / LOCK_FILE_NAME)
     return False
 
 
-def _open_repository(top: Path) -> "Repository":
+def _open_repository(top: Path, environ: Mapping[str, str]) -> "Repository":
     from lockwarden.core.git.repository import open_repository  # Only needed at the top of a repository.
 
-    return open_repository(resolve_path(top), _build_environment(top))
+    return open_repository(resolve_path(top), environ)
 
 
-def _build_environment(top: Path) -> dict[str, str]:
-    """This module runs Git before the guards of `--base` apply, so it never trusts the working tree."""
-    return remove_untrusted_programs(get_environ(), str(Path.cwd()), UntrustedPaths.from_paths([str(top)]))
+def build_early_environment(paths: Iterable[str]) -> dict[str, str]:
+    """This module runs Git before the guards of `--base` apply, so it trusts no working tree of `paths`."""
+    return remove_untrusted_programs(get_environ(), str(Path.cwd()), UntrustedPaths.from_paths(paths))
 
 
-def _stands_for_subdirectories(path: str, without_lock_file: WithoutLockFile) -> bool:
+def stands_for_subdirectories(path: str, without_lock_file: WithoutLockFile, environ: Mapping[str, str]) -> bool:
     directory = Path(path)
     if not is_directory(path):
         return False
-    if os.path.lexists(directory / LOCK_FILE_NAME) and not _has_stray_lock_file(directory):
+    if os.path.lexists(directory / LOCK_FILE_NAME) and not _has_stray_lock_file(directory, environ):
         return False
 
     # A change can replace a lock file with a directory. That is an error, whatever the directory contains.

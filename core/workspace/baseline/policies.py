@@ -210,7 +210,8 @@ class BaseFileCache(Struct, frozen=True):
         key = (file.format_name(on_disk), directory, file.data, file.revision.id)
         if key not in self.policies:
             files = create_revision_reader(file.baseline.repository, file.revision, file.name)
-            policy = build_policy(file.data, path=key[0], directory=directory, files=files)
+            environ = file.baseline.repository.git.environ
+            policy = build_policy(file.data, path=key[0], directory=directory, files=files, environ=environ)
             policy = replace(policy, revision_suffix=key[0].removeprefix(file.name))
             with suppress(
                 GitError, PolicyError

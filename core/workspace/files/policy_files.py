@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Mapping
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
 
 POLICY_OPTION: Final = "--policy"
 POLICY_VARIABLE: Final = "LOCKWARDEN_POLICY"
+_NO_PROGRAMS: Final[Mapping[str, str]] = {}
 
 
 class FoundPolicy(Struct, frozen=True, kw_only=True):
@@ -164,20 +166,31 @@ def build_missing_policy_error(text: str, chosen_by: str, where: str = "") -> Po
     return PolicyError(path=text, diagnostics=(Diagnostic(line=0, message=message, hint=hint),))
 
 
-def load_policy(policy_file: FoundPolicy, *, known: Iterable[str] = ()) -> Policy:
+def load_policy(
+    policy_file: FoundPolicy, *, environ: Mapping[str, str] = _NO_PROGRAMS, known: Iterable[str] = ()
+) -> Policy:
     """Parse a policy file from disk. Raises PolicyError."""
     from lockwarden.core.workspace.files.policy_named_files import create_disk_reader
 
     directory = policy_file.path.parent
     files = create_disk_reader(directory, follow_links=not policy_file.untrusted)
-    return build_policy(policy_file.data, path=policy_file.name, directory=directory, files=files, known=known)
+    return build_policy(
+        policy_file.data, path=policy_file.name, directory=directory, files=files, environ=environ, known=known
+    )
 
 
 def build_policy(
-    data: bytes, *, path: str, directory: Path, files: NamedFile | None, known: Iterable[str] = ()
+    data: bytes,
+    *,
+    path: str,
+    directory: Path,
+    files: NamedFile | None,
+    environ: Mapping[str, str] = _NO_PROGRAMS,
+    known: Iterable[str] = (),
 ) -> Policy:
     """Parse a policy located in `directory`, on disk or at a revision. Raises PolicyError.
 
+    Reading a GPG key from `files` runs gpg, so it needs the run's `environ`.
     Mirror paths are normalized like source paths so that the two can be compared.
     """
     from lockwarden.core.policy.read import read_policy  # Only needed if there is a policy.
@@ -190,5 +203,5 @@ def build_policy(
         known=known,
         named_file=files,
         folder_of=make_absolute_directory,
-        read_gpg_key=read_gpg_key,
+        read_gpg_key=partial(read_gpg_key, environ=environ, directory=directory),
     )

@@ -1,25 +1,34 @@
 """Read the GPG public key files that a policy names."""
 
+from collections.abc import Mapping
 from functools import lru_cache
+from pathlib import Path
 
-from lockwarden.core.system.environment import get_environ, get_utc_now
+from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.signing_keys import KeyValidity
 
 
-@lru_cache(maxsize=64)
-def read_gpg_key(data: bytes) -> tuple[KeyValidity, ...]:
+def read_gpg_key(data: bytes, *, environ: Mapping[str, str], directory: Path) -> tuple[KeyValidity, ...]:
     """Verify the self-signatures in an ASCII-armored key file and return the validity that they declare.
 
-    The result holds dates and no verdict, so it can be shared between policies and revisions.
+    `directory` is the policy's.
 
     Raises:
         InputError: The file is not a usable public key.
-        ToolError: gpg is not installed.
+        ToolError: The PATH of `environ` has no gpg.
     """
-    from lockwarden.core.signatures.verify import SignatureVerifier, find_gpg  # slow to import and rarely needed
+    from lockwarden.core.workspace.gpg_program import find_allowed_gpg  # slow to import and rarely needed
 
-    verifier = SignatureVerifier(find_gpg(get_environ()), clock=get_utc_now, lax_armor=True)
+    return _inspect_key(data, find_allowed_gpg(environ, [str(directory)]))
+
+
+@lru_cache(maxsize=64)
+def _inspect_key(data: bytes, gpg: Path) -> tuple[KeyValidity, ...]:
+    """The result holds dates and no verdict, so it can be shared between policies and revisions."""
+    from lockwarden.core.signatures.verify import SignatureVerifier
+
+    verifier = SignatureVerifier(gpg, clock=get_utc_now, lax_armor=True)
     defect, keys = verifier.inspect_keys(data.decode("utf-8-sig", "replace"))
     if defect:
         raise InputError(
