@@ -108,7 +108,7 @@ def run_check_command(
         from lockwarden.cli.shared.plain_hooks import report_staged_copies
         from lockwarden.core.commands.hooks import run_check_hook
 
-        staging_code = report_staged_copies(paths, runtime.environ)
+        staging_code = report_staged_copies(paths, options, runtime)
         result = run_check_hook(
             paths,
             options,

@@ -79,7 +79,7 @@ def run_fix(
     runtime = build_command_runtime(options, paths, recursive=recursive, compares_commits=not is_hook)
     hook, checked = None, None
     is_plain = is_hook and is_plain_hook(paths, runtime.environ)
-    if is_hook and (staging_code := report_staged_copies(paths, runtime.environ)):
+    if is_hook and (staging_code := report_staged_copies(paths, options, runtime)):
         return int(staging_code)
     if is_hook:
         base = options.base or find_hook_base(paths).revision or ""

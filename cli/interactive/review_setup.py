@@ -114,6 +114,7 @@ class ReviewRun:
             title=self.title,
             configuration=runtime.summarize_configuration(options),
             notes=runtime.notes,
+            skips_configurations=not options.read_configuration,
             rebuild_for_base=None if self.runtime_for is None else partial(self._switch_base, self.runtime_for),
             # Bundles contain no module evidence, and using one must not cause network requests.
             modules=ModuleFilesOnDisk(

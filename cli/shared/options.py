@@ -218,7 +218,10 @@ def dry_run_option(command: _Command) -> _Command:
 
 def configuration_options(command: _Command) -> _Command:
     no_config = click.option(
-        "--no-config", is_flag=True, help="Do not compare lock files with the provider requirements in .tf files."
+        "--no-config",
+        is_flag=True,
+        help="Do not compare lock files with the provider requirements in .tf files. "
+        "This also skips the bans and lock_file = true for roots without a lock file.",
     )
     allow_removal = click.option(
         "--allow-removal",

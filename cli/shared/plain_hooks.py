@@ -1,32 +1,44 @@
 """Report what pre-commit would handle itself, if another program runs the hook."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 from lockwarden.cli.shared.output import print_diagnostic
+from lockwarden.core.audit.options import AuditOptions
+from lockwarden.core.audit.process_runtime import create_checking_loader
+from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.commands.hook_names import is_plain_hook
-from lockwarden.core.commands.hook_paths import filter_in_scope
+from lockwarden.core.commands.hook_paths import filter_in_scope, list_unstaged_parts
 from lockwarden.core.git.repository import find_repository
-from lockwarden.core.lockfile.names import is_lock_file_name
+from lockwarden.core.lockfile.names import is_searched_name
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.shell_words import quote_word
 
 
-def report_staged_copies(names: Sequence[str], environ: Mapping[str, str]) -> ExitCode:
+def report_staged_copies(names: Sequence[str], options: AuditOptions, runtime: Runtime) -> ExitCode:
     """Only pre-commit hides the unstaged edits. Elsewhere, a repair that is not staged must not make the hook pass."""
-    directory = Path.cwd()
+    directory, environ = Path.cwd(), runtime.environ
     if not is_plain_hook(names, environ) or (repository := find_repository(directory, environ)) is None:
         return ExitCode.OK
     from lockwarden.core.workspace.staged_files import find_staged_copies
 
     # The hook itself sees a staged deletion.
     edited = (copy.path for copy in find_staged_copies(repository, directory) if copy.before is not None)
-    unchecked = [path for path in filter_in_scope(edited, names) if is_lock_file_name(Path(path).name)]
+    unchecked = [path for path in filter_in_scope(edited, names) if is_searched_name(Path(path).name)]
     for path in unchecked:
         print_diagnostic(
             f"the staged copy of {path} was not checked, because it differs from the working tree",
             hint=f"run `git add -- {quote_word(path)}`, or unstage the file. Then commit again",
         )
-    if unchecked:
+    left_out = list_unstaged_parts(names, repository, create_checking_loader(options, runtime))
+    if others := [path for path in left_out if path not in unchecked]:
+        print_diagnostic(
+            f"a root is only partly staged, so the commit was not checked. "
+            f"It leaves out your edits to {summarize_names(others, 3)}",
+            hint=f"run `git add -- {' '.join(map(quote_word, others))}`, or unstage the root's other files. "
+            "Then commit again",
+        )
+    if unchecked or others:
         return ExitCode.FINDINGS
     return ExitCode.OK

@@ -107,6 +107,7 @@ def build_run_result(
         evidence=None if runtime.evidence is None else runtime.evidence.recorded,
         options=options.repeated,
         affected_only=options.affected_only,
+        skips_configurations=not options.read_configuration,
     )
 
 

@@ -33,6 +33,8 @@ class Answer(IntEnum):
     REJECTED = auto()
     UNSTAGED_ERROR = auto()
     """A root is partly staged, and the hook would reject it if the rest were staged too."""
+    NO_POLICY = auto()
+    """The hook would apply the policy at HEAD, which cannot be read."""
     OTHER_CLIENT = auto()
     """The hook reads a lock file for another client, and so checks an entry that the review has not audited."""
     PARTLY_REVIEWED = auto()
@@ -89,6 +91,8 @@ class CommitJudge:
             return None
         if commit.git_error:
             return CommitVerdict(Answer.REJECTED, Attention.FAILED, (commit.git_error,))
+        if commit.lacks_policy:
+            return CommitVerdict(Answer.NO_POLICY)
         if commit.invalid_rules:
             return CommitVerdict(Answer.REJECTED, Attention.FAILED, (f"{commit.invalid_rules} is invalid",))
 

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.commands.unconfigured_lock_files import load_unconfigured, note_if_unconfigured
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
@@ -149,7 +150,7 @@ def load_state(
     if affected is not None and selection.affected_only:
         from lockwarden.core.commands.rule_edits import limit_to_change
 
-        files = tuple(limit_to_change(files, affected))
+        files = (*limit_to_change(files, affected), *load_unconfigured(affected, finder))
         skipped += tuple(affected.describe_skipped())
     state = LoadedState(
         selection=selection,
@@ -178,7 +179,8 @@ def open_change(selection: Selection, finder: ContextFinder) -> AffectedRoots | 
 def add_configurations(state: LoadedState, finder: ContextFinder) -> LoadedState:
     """Compare each lock file with its configuration, and look for roots that have no lock file."""
     selection = state.selection
-    state = replace(state, files=tuple(_compare(file, finder) for file in state.files))
+    compared = (_compare(file, finder) for file in state.files)
+    state = replace(state, files=tuple(note_if_unconfigured(file, finder) for file in compared))
     state = replace(state, unlocked_roots=check_roots_without_lock_file(state, finder))
     if state.affected is None or selection.affected_only:
         return state

@@ -3,6 +3,7 @@
 import os
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 
 from msgspec import Struct
@@ -53,9 +54,10 @@ from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.runs.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
-from lockwarden.core.values.errors import LockwardenError
+from lockwarden.core.values.errors import GitError, LockwardenError
 from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import current_platform
+from lockwarden.core.workspace.baseline.lock_files import warn_writer_if_unreadable
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client, reinterpret_for_client
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
@@ -280,7 +282,11 @@ def _update_file(
     except LockwardenError as error:
         problem = Problem(code=ProblemCode.NOT_WRITTEN, severity=Severity.ERROR, message=error.message, hint=error.hint)
         return LockedFile(result=replace(result, problems=(*result.problems, problem)), write_error=problem)
-    review = replace(review, context=finder.compare_with_configuration(lock_file, review.context))
+    context = finder.compare_with_configuration(lock_file, review.context)
+    if update is not None:
+        with suppress(GitError):  # The gate has reported that the repository could not be read.
+            context = warn_writer_if_unreadable(context, finder.load_committed_side(review.lock_file))
+    review = replace(review, context=context)
     (updated,) = annotate_misplaced_hashes([_review_again(review, lock_file, options, collect_audits(review))])
     providers = (_add_warnings(provider, rulings.get(provider.address)) for provider in updated.providers)
     updated = replace(updated, providers=tuple(providers))

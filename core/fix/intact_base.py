@@ -28,7 +28,8 @@ def advise_restoring(
 ) -> Refusal | None:
     """Return a refusal if the base shows that the packages of these platforms have not been replaced."""
     entry, committed = provider.entry, target.committed
-    if committed is None:
+    # Restoring an unreadable file would bring back its conflict markers.
+    if committed is None or target.is_base_unreadable:
         return None
     old = committed.provider(entry.address)
     if old is None or old.version != entry.version:

@@ -54,7 +54,8 @@ class CommittedConfigurations:
         with self._stop_on_failure():
             if self._checker is not None:
                 context = context.with_root(backend_host=self._checker.model.find_backend_host(lock_file))
-                return self._checker.add_problems(lock_file, context)
+                context = self._checker.add_problems(lock_file, context)
+                return self._checker.note_missing_configuration(lock_file, context)
         return context
 
     def check_unlocked_roots(

@@ -235,6 +235,8 @@ class ConfigurationRequirements(Struct, frozen=True, kw_only=True):
     """The local directories that are or may be a unit's source module."""
     stack_units: tuple[PlacedUnit, ...] | None = None
     """The local directories that a Terragrunt stack copies. None if this is not such a stack."""
+    replaced_directories: tuple[Path, ...] = ()
+    """The directories that a Terragrunt stack replaces with its remote units and stacks."""
     stack_errors: "tuple[InvalidStack, ...]" = ()
     client: Client | None = None
     """The client that the configuration itself selects."""

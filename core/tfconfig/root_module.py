@@ -104,8 +104,10 @@ class RootReader:
         """A stack has no providers of its own. It copies its units together with their lock files."""
         from lockwarden.core.tfconfig.stacks import list_placed_units
 
-        units, gaps, errors = list_placed_units(self._root, self._reader.files)
-        self.facts = replace(self.facts, has_state=True, stack_units=units, stack_errors=errors)
+        units, gaps, errors, replaced = list_placed_units(self._root, self._reader.files)
+        self.facts = replace(
+            self.facts, has_state=True, stack_units=units, stack_errors=errors, replaced_directories=replaced
+        )
         return Module(requirements=frozenset(), children=(), own_gaps=gaps)
 
     def _apply_terragrunt(self, entries: Entries) -> tuple[Path, Entries]:

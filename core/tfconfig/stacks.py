@@ -5,12 +5,14 @@ start from that directory, not from the catalog that holds its files and its loc
 """
 
 import os
+import re
 from collections.abc import Iterator
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from lockwarden.core.tfconfig.expressions import to_partial_string
 from lockwarden.core.tfconfig.input_paths import RecordedFiles
 from lockwarden.core.tfconfig.invalid_stacks import InvalidStack, describe_invalid_stack
 from lockwarden.core.tfconfig.names import GENERATED_STACK_DIRECTORY, STACK_FILE, UNIT_FILE
@@ -24,6 +26,8 @@ _AUTOINCLUDE_FILE: Final = "terragrunt.autoinclude.stack.hcl"
 _MAX_DEPTH: Final = 8
 _MAX_BLOCKS: Final = 2_000
 """Limits per stack. A stack that contains itself has no end."""
+_REMOTE_SOURCE: Final = re.compile(r"\w+::|\w+://|[\w-]+@|[\w-]+\.[\w.-]+/")
+"""The start of a source such as `git::…`, `https://…`, `git@…` or `github.com/…`."""
 _UNKNOWN_UNIT: Final = "the Terragrunt stack has a unit whose `source` is not a unit in this repository"
 
 
@@ -65,6 +69,7 @@ class StackContents(NamedTuple):
     units: tuple[PlacedUnit, ...]
     gaps: tuple[str, ...]
     errors: tuple[InvalidStack, ...]
+    replaced_directories: tuple[Path, ...]
 
 
 def list_placed_units(stack: Path, files: RecordedFiles) -> StackContents:
@@ -72,6 +77,7 @@ def list_placed_units(stack: Path, files: RecordedFiles) -> StackContents:
     units: list[PlacedUnit] = []
     gaps: list[str] = []
     errors: list[InvalidStack] = []
+    replaced: list[Path] = []
     pending = [(Placement(stack, ()), Copy(stack, stack), Evaluation(files=files))]
     while pending:
         outer, stack_copy, evaluation = pending.pop()
@@ -87,6 +93,7 @@ def list_placed_units(stack: Path, files: RecordedFiles) -> StackContents:
                 copy = _read_component(component, stack_copy, evaluation)
                 if copy is None:
                     gaps.append(_UNKNOWN_UNIT)
+                    replaced += _iter_replaced_directories(component, stack_copy)
                     continue
                 directory = None
                 if component.block.type == "stack":
@@ -100,7 +107,7 @@ def list_placed_units(stack: Path, files: RecordedFiles) -> StackContents:
         for path, error in evaluation.syntax_errors.items():
             invalid = describe_invalid_stack(stack_copy.source, path, error, files)
             errors += (invalid, invalid._replace(directory=stack_copy.directory))
-    return StackContents(tuple(units), tuple(dict.fromkeys(gaps)), tuple(dict.fromkeys(errors)))
+    return StackContents(tuple(units), tuple(dict.fromkeys(gaps)), tuple(dict.fromkeys(errors)), tuple(replaced))
 
 
 def place_unit(placement: Placement, evaluation: Evaluation) -> Copy | None:
@@ -148,6 +155,25 @@ def _iter_includes(stack: Scope, gaps: list[str]) -> Iterator[Scope]:
             yield stack.with_body(included.body, included.path)
 
 
+def _iter_replaced_directories(component: _Component, stack: Copy) -> Iterator[Path]:
+    """Yield the component's directory if Terragrunt is known to delete it. It only adds files from other sources."""
+    scope, block = component
+    source = to_partial_string(scope.evaluate(block.body, "source"))
+    has_subdirectory = "//" in source.partition("?")[0].replace("://", "")
+    if not (_REMOTE_SOURCE.match(source) and has_subdirectory):
+        return
+    path = scope.evaluate_string(block.body, "path")
+    if path and stack.is_directory_known:
+        yield Path(os.path.normpath(_find_parent_directory(component, stack) / path))
+
+
+def _find_parent_directory(component: _Component, stack: Copy) -> Path:
+    scope, block = component
+    if scope.evaluate(block.body, "no_dot_terragrunt_stack") is True:
+        return stack.directory
+    return stack.directory / GENERATED_STACK_DIRECTORY
+
+
 def _read_component(component: _Component, stack: Copy, evaluation: Evaluation) -> Copy | None:
     """Return None if the source is remote, unknown or missing."""
     scope, block = component
@@ -159,9 +185,7 @@ def _read_component(component: _Component, stack: Copy, evaluation: Evaluation) 
     if listing is None or not {UNIT_FILE, STACK_FILE}.intersection(listing.names):
         return None
 
-    parent = stack.directory
-    if scope.evaluate(block.body, "no_dot_terragrunt_stack") is not True:
-        parent /= GENERATED_STACK_DIRECTORY
+    parent = _find_parent_directory(component, stack)
     path = scope.evaluate_string(block.body, "path")
     values = None
     if block.body.get_values("values"):

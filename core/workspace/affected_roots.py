@@ -141,6 +141,10 @@ class AffectedRoots:
             self._is_selected[lock_file] = self.edits_root(lock_file.parent)
         return self.select(lock_file)
 
+    def include(self, lock_file: Path) -> None:
+        """Stop counting a lock file as skipped, because the report has a result for it."""
+        self._is_selected[lock_file] = True
+
     @property
     def skipped(self) -> list[Path]:
         return [path for path, is_selected in self._is_selected.items() if not is_selected]

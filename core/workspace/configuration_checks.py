@@ -4,7 +4,7 @@ import os
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import cached_property, partial
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -13,6 +13,8 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.review.changes.model import BaseSide, find_removed_entries
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.checks.configuration_rules import (
+    DELETED_BY_STACK,
+    NO_CONFIGURATION,
     check_configuration,
     find_backend_host,
     report_client_of_entries,
@@ -44,6 +46,8 @@ if TYPE_CHECKING:
     from lockwarden.core.git.repository import Repository
     from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
     from lockwarden.core.workspace.unknown_inputs import PossibleInput, UnknownInputs
+
+_EXPLAINING_CODES: Final = frozenset({ProblemCode.LOCK_FILE_BYPASSED, ProblemCode.REQUIREMENTS_INCOMPLETE})
 
 
 class UnreadChanges(NamedTuple):
@@ -106,6 +110,14 @@ class ConfigurationChecker:
             context = context.with_root(partly_read=self._find_partly_read(lock_file))
         return replace(context, problems=(*context.problems, *problems))
 
+    def note_missing_configuration(self, lock_file: LockFile, context: ReviewContext) -> ReviewContext:
+        """Say if there was nothing to compare the lock file with. Writers and hooks leave this out."""
+        # These already say that the file has no effect, or why its requirements are unknown.
+        is_explained = any(problem.code in _EXPLAINING_CODES for problem in context.problems)
+        if is_explained or not lock_file.providers or not self.model.lacks_configuration(Path(lock_file.path)):
+            return context
+        return replace(context, problems=(*context.problems, NO_CONFIGURATION))
+
     def _relax_if_inherited(
         self, problems: tuple[Problem, ...], lock_file: LockFile, sides: Sequence[BaseSide], repository: "Repository"
     ) -> tuple[Problem, ...]:
@@ -148,6 +160,8 @@ class ConfigurationChecker:
         if use.caller is not None:
             yield report_leftover(format_path(use.caller))
             return
+        if self.model.is_deleted_by_stack(path):
+            yield DELETED_BY_STACK
         client = self.model.get_client(lock_file)
         roots = {root: self.model.read(root, client) for root in use.roots}
         required = merge_requirements(list(roots.values()))

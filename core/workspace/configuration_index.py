@@ -142,6 +142,11 @@ class ConfigurationIndex:
         """The directories that Terragrunt stacks generate for their local units, whether they exist or not."""
         return {unit.directory: unit for unit in self._placed_units if unit.directory is not None}
 
+    @cached_property
+    def replaced_directories(self) -> frozenset[Path]:
+        """The directories that Terragrunt deletes each time that it downloads a stack's remote units."""
+        return frozenset(directory for stack in self._stacks for directory in stack.replaced_directories)
+
     def list_placements(self, directory: Path) -> Sequence[Placement | None]:
         """Return where Terragrunt stacks run a unit. None stands for a configuration's own directory."""
         indexed = self.directories.get(directory)

@@ -247,6 +247,8 @@ def _search_directory(
     tree = search_tree(top, finder.open_repository, named)
     skipped += tree.skipped
     hidden = () if base_files is None else tuple(base_files.find_removed(tree))
+    if base_files is not None:
+        skipped += map(_note_unchecked_submodule, sorted(set(base_files.find_unchecked_submodules(top))))
     hidden_paths = {hidden_file.path for hidden_file in hidden}
     found: list[str | LockFileError | RemovedLockFile] = [file for file in tree.files if file not in hidden_paths]
     found += hidden
@@ -265,6 +267,14 @@ def _search_directory(
         yield LockFileError(message, path=str(top), hint="run the command in that repository, or pass its path")
     elif tree.empty_error is not None:
         yield _explain_empty_tree(tree.empty_error, finder)
+
+
+def _note_unchecked_submodule(path: Path) -> SkippedPaths:
+    message = (
+        f"the submodule {path} has changed but was not checked, because it is not checked out. "
+        "If it has lock files, run `git submodule update --init --recursive` and check again"
+    )
+    return SkippedPaths(count=1, message=message, submodule=str(path))
 
 
 def _note_roots_below(paths: Sequence[str], finder: ContextFinder) -> Iterator[SkippedPaths]:

@@ -8,6 +8,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property
+from itertools import filterfalse
 from pathlib import Path
 
 from lockwarden.core.git.listing import ListedFile, list_commit_files, list_tracked_files
@@ -23,6 +24,7 @@ from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError
 from lockwarden.core.workspace.baseline.baselines import HEAD, Baseline
+from lockwarden.core.workspace.baseline.history import find_last_readable
 from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_bytes
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
 
@@ -110,10 +112,29 @@ class LockRecords:
                 if path not in on_disk:
                     on_disk[path] = _read_file(path, file.kind)
             with suppress(UnknownRevisionError):  # There is no commit yet.
-                contents[HEAD] = _read_head(repository, on_disk)
+                contents[HEAD] = self._replace_unreadable(repository, _read_head(repository, on_disk))
         except GitError as error:
             self.read_error = error.message
         return contents
+
+    def _replace_unreadable(self, repository: Repository, at_head: _Contents) -> _Contents:
+        """After a bad merge is committed, the version from before the merge still shows which packages were locked."""
+        unreadable = set(filterfalse(self._is_readable, set(at_head.values())))
+        if not unreadable:
+            return at_head
+        head = Baseline.at_commit(repository, repository.resolve_commit(HEAD))
+        contents = dict(at_head)
+        for path, data in at_head.items():
+            if data in unreadable and (earlier := find_last_readable(head, Path(path), self._second_reader)):
+                contents[path] = earlier.data
+        return contents
+
+    def _is_readable(self, data: bytes) -> bool:
+        try:
+            parse_lock_file(data, path=HEAD, second_reader=self._second_reader)
+        except LockFileError:
+            return False
+        return True
 
 
 def _locate(files: Iterable[ListedFile], repository: Repository) -> Iterator[tuple[str, ListedFile]]:

@@ -30,7 +30,12 @@ from lockwarden.core.workspace.baseline.history import parse_base_lock_file
 from lockwarden.core.workspace.baseline.lock_files import UNREADABLE_FILE_CODES, build_unreadable_base_problem
 from lockwarden.core.workspace.baseline.removed_entries import check_removed_entries, check_unreadable_removal
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.files.tracked_lock_files import RepositoryIndex, TrackedLockFiles, is_lock_file
+from lockwarden.core.workspace.files.tracked_lock_files import (
+    RepositoryIndex,
+    TrackedLockFiles,
+    get_git_prefix,
+    is_lock_file,
+)
 
 _PATH_DEPENDENT_CODES: Final = ABSENCE_CODES | {
     *CONFIGURATION_CODES,
@@ -120,6 +125,26 @@ class BaseFiles:
                     kind = self._classify_removal(git_path, owner, selected=full_path in selected)
                     if kind is not None:
                         yield RemovedLockFile(path=path, git_path=git_path, kind=kind, index=owner)
+
+    def find_unchecked_submodules(self, top: Path) -> Iterator[Path]:
+        """Yield the submodules under `top` that the change adds or moves, but that are not checked out."""
+        real_top = Path(os.path.realpath(top))
+        for _, index in self._iter_repositories(top):
+            prefix = get_git_prefix(top, index.repository)
+            if prefix is None:
+                continue
+            nested = (inner for _, inner in self._iter_submodules(index, prefix))
+            for owner in (index, *nested):
+                for directory in self._iter_moved_submodules(owner):
+                    if directory.is_relative_to(real_top) and not os.path.lexists(directory / ".git"):
+                        yield top / directory.relative_to(real_top)
+
+    def _iter_moved_submodules(self, index: RepositoryIndex) -> Iterator[Path]:
+        root = index.repository.root
+        for git_path, entry in index.entries.items():
+            ids_at_base = (entries[git_path].id for _, entries in self._sides[root] if git_path in entries)
+            if entry.kind is ObjectKind.SUBMODULE and entry.id not in ids_at_base:
+                yield root / os.fsdecode(git_path)
 
     def _iter_submodules(self, index: RepositoryIndex, prefix: bytes) -> Iterator[tuple[bytes, RepositoryIndex]]:
         """Yield the path prefix and index of each checked-out base submodule under `prefix`."""

@@ -314,6 +314,27 @@ class RepositoryModel:
             return LockFileUse(roots=(), caller=self.find_caller(holders[0]))
         return LockFileUse(roots=tuple(roots))
 
+    def is_tracked(self, path: Path) -> bool:
+        directory = self.files.resolve(path.parent)
+        return self.files.find_repository(directory) is not None and not self.files.is_untracked(directory / path.name)
+
+    def is_deleted_by_stack(self, path: Path) -> bool:
+        """Return whether Terragrunt deletes a tracked lock file when it generates a stack."""
+        directory = self.files.resolve(path.parent)
+        replaced = self.get_index(directory).replaced_directories
+        return bool(replaced) and not replaced.isdisjoint((directory, *directory.parents)) and self.is_tracked(path)
+
+    def lacks_configuration(self, path: Path) -> bool:
+        """Return whether a repository has no configuration for a lock file, as when a tool has yet to generate it."""
+        directory = self.files.resolve(path.parent)
+        # Outside a repository, the user has probably copied the file in order to check only its hashes.
+        if self.files.find_repository(directory) is None:
+            return False
+        if directory in self.get_index(directory).directories:
+            return False  # Known without parsing the roots that a change leaves alone.
+        roots = self.find_use(path).roots
+        return bool(roots) and not any(self.inspect(root).has_configuration for root in roots)
+
     def _find_use_by_name(self, directory: Path, name: str) -> LockFileUse:
         """Decide on a file that no client reads under its current name."""
         if is_instance_lock_file_name(name):

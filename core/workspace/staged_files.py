@@ -11,7 +11,7 @@ from lockwarden.core.git.listing import list_commit_files, list_tracked_files
 from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.objects import read_object
 from lockwarden.core.git.repository import Repository
-from lockwarden.core.lockfile.names import is_lock_file_name
+from lockwarden.core.lockfile.names import is_searched_name
 from lockwarden.core.modules.model.names import MODULE_LOCK
 from lockwarden.core.policy.model import POLICY_FILE_NAME
 from lockwarden.core.values.errors import OwnFileError, UnknownRevisionError
@@ -55,4 +55,4 @@ def find_staged_copies(repository: Repository, directory: Path) -> Iterator[Edit
 def _is_reviewed(git_path: bytes) -> bool:
     path = os.fsdecode(git_path)
     name = path.rpartition("/")[2]
-    return name == POLICY_FILE_NAME or path in _RULE_FILES or is_lock_file_name(name)
+    return name == POLICY_FILE_NAME or path in _RULE_FILES or is_searched_name(name)

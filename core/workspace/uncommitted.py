@@ -16,7 +16,7 @@ from lockwarden.core.review.changes.comparison import Comparison
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import ClientSettings
-from lockwarden.core.values.errors import LockwardenError, UnknownRevisionError
+from lockwarden.core.values.errors import LockwardenError, PolicyError, UnknownRevisionError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.edited_files import EditedFile
 from lockwarden.core.workspace.lock_files import LoadedLockFile, load_removed_lock_files, search_lock_files
@@ -69,6 +69,8 @@ class PendingCommit(Struct, frozen=True, kw_only=True):
     """The lock files of all roots that belong to the change, whether or not they exist."""
     invalid_rules: str = ""
     """Names the edited rules that the hook could not read."""
+    lacks_policy: bool = False
+    """Whether the policy cannot be read at HEAD, as when `--policy` names a file that is not committed."""
     git_error: str = ""
     """Why Git cannot describe the commit. The hook would fail in the same way."""
     staged: tuple[EditedFile, ...] = ()
@@ -107,13 +109,16 @@ def attach_head(file: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:
 
 def _compare_with_head(
     lock_file: LockFile, context: ReviewContext, finder: ContextFinder
-) -> tuple[ReviewContext, Comparison]:
+) -> tuple[ReviewContext | None, Comparison]:
     try:
         # The configuration has been compared already, and HEAD does not change that result.
         committed = replace(finder, base=HEAD, configurations=None, judges_commit=True).load_context(lock_file)
     except UnknownRevisionError:
         # Before the first commit, every lock file is new, and the hook applies the working tree's rules.
         return context, Comparison(sides=(BaseSide(name=HEAD, commit="", lock_file=None),))
+    except PolicyError:
+        # HEAD may lack the `--policy` file. The commit then has no verdict, but there is still a change to review.
+        return None, finder.with_base(HEAD).compare_entries(lock_file, context)
     return committed, committed.change
 
 

@@ -14,6 +14,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.model import IgnoreRule
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
+from lockwarden.core.lockfile.names import is_atmos_lock_file_name
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.result import NO_LOCK_FILE, FileResult
 from lockwarden.core.review.changes.scope import Reason, Scope, Treatment, decide_scope, weigh_sides
@@ -56,6 +57,8 @@ class UnlockedRoot(Struct, frozen=True, kw_only=True):
     @property
     def may_get_lock_file(self) -> bool:
         """Whether `fix` may create its lock file although the user did not name this directory."""
+        if self.required.stack_units is not None:
+            return False  # Only a stack's units have lock files.
         return self.ignore_rule is None and not self.may_be_child and not self.has_locked_copy
 
 
@@ -123,13 +126,14 @@ def iter_unlocked_roots(
         return
     lock_files = tuple(lock_files)
     locked = {model.files.resolve(path.parent) for path in lock_files if path.name == LOCK_FILE_NAME}
+    locked_by_atmos = set(_iter_atmos_directories(lock_files, model))
     real_lock_files = set(map(model.files.resolve, lock_files))
     top_by_file: dict[Path, Path] = {}
     used_by_file: dict[Path, Path] = {}
     for top, paths in selected.items():
         directories = model.list_directories(top)
         for path in paths:
-            if path in locked:
+            if path in locked or path in locked_by_atmos:
                 continue
             inherited = model.find_inherited_lock_file(path)
             if inherited is None or inherited.parent not in locked:
@@ -168,6 +172,13 @@ def iter_unlocked_roots(
             )
 
 
+def _iter_atmos_directories(lock_files: Iterable[Path], model: RepositoryModel) -> Iterator[Path]:
+    """Atmos copies an instance's lock file to the usual name, so its roots need no lock file under that name."""
+    for path in lock_files:
+        if is_atmos_lock_file_name(path.name) and model.is_tracked(path):
+            yield model.files.resolve(path.parent)
+
+
 def _list_locked_copies(
     unit: Path, model: RepositoryModel, select_ignored: Callable[[Iterable[Path]], Mapping[Path, IgnoreRule]]
 ) -> list[bool]:
@@ -194,6 +205,8 @@ def suggest_first_lock_files(top: Path, finder: ContextFinder) -> str:
     for root in roots:
         if root.ignore_rule is not None:
             return _suggest_unignoring(root.ignore_rule) + ". Then " + create
+    if any(root.required.stack_units is not None for root in roots):
+        return "a Terragrunt stack has no lock file of its own. Run `fix` in the repository that has its units"
     for path in model.list_directories(top):
         if model.find_caller(path) is None:
             # Without a backend or a `provider` block, only the user knows that a directory is a root.

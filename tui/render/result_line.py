@@ -153,6 +153,8 @@ def _state_objection(verdict: CommitVerdict) -> tuple[str, ...]:
             return (f"Commit the {subject} first",)
         case Answer.OTHER_SOURCES:
             return "Cannot tell: the hook does not use the sources that you chose", "Cannot tell: sources changed"
+        case Answer.NO_POLICY:
+            return "No verdict for the commit: cannot read the policy at HEAD", "No verdict: commit the policy"
         case Answer.OTHER_CLIENT:
             return "Cannot tell: the hook uses the client that HEAD names", "Cannot tell: client changed"
         case Answer.UNSTAGED_ERROR:

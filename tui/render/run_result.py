@@ -36,6 +36,7 @@ def build_run_result(files: Files, setup: ReviewSetup) -> RunResult:
         files=tuple(lock_files),
         unlocked_roots=tuple(root for root in roots if root is not None),
         configuration=setup.configuration,
+        skips_configurations=setup.skips_configurations,
     )
     if files.rules is None or not files.session.base:
         return run

@@ -430,6 +430,8 @@ class ReviewSetup(Struct, frozen=True, kw_only=True):
     """None if the origin registries cannot be queried."""
     modules: ModuleAccess | None = None
     """None if there is no configuration to read modules from."""
+    skips_configurations: bool = False
+    """Whether the user passed `--no-config`."""
     can_fetch_modules: bool = False
     """False if the network or the configuration is not used."""
     fixes: Fixes | None = None

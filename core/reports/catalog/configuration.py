@@ -42,8 +42,11 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.LOCK_FILE_BYPASSED: ProblemDescription(
         "lock file bypassed by Terragrunt",
         "Terragrunt's `extra_arguments` pass `-upgrade` to `init`. The client then ignores the locked versions, and "
-        "installs the newest that the constraints allow. That release may be denied or signed by another key.",
-        "Remove `-upgrade`, and change versions with `lockwarden upgrade`.",
+        "installs the newest that the constraints allow. That release may be denied or signed by another key. "
+        "The same happens to a lock file in the generated directory of a stack's remote unit, which Terragrunt "
+        "deletes.",
+        "Remove `-upgrade`, and change versions with `lockwarden upgrade`. Commit a remote unit's lock file in the "
+        "unit's own repository.",
     ),
     ProblemCode.REQUIREMENT_INVALID: ProblemDescription(
         "invalid provider requirement",
@@ -54,8 +57,9 @@ CONFIGURATION: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.REQUIREMENTS_INCOMPLETE: ProblemDescription(
         "requirements partly checked",
         "Some provider requirements were not checked because part of the configuration could not be read, such as "
-        "a remote module that is not installed.",
-        "Add `--fetch-modules`, or install the remote modules with `terraform get` or `tofu get`.",
+        "a remote module that is not installed. A lock file without any configuration gets this note too.",
+        "Add `--fetch-modules`, or install the remote modules with `terraform get` or `tofu get`. If a tool "
+        "generates the configuration, run that tool first.",
         severity=Severity.NOTE,
         severity_note="This note becomes a warning if a file has a syntax error, or if `fix` cannot download "
         "a module whose call is unchanged.",

@@ -116,6 +116,8 @@ class SkippedPaths(Struct, frozen=True, kw_only=True):
     """Whether these are the roots that `--affected-only` leaves out."""
     needs_recursion: bool = False
     """Whether these are the roots below the top of a repository, which `--recursive` would include."""
+    submodule: str = ""
+    """The path of a changed submodule that is not checked out."""
 
 
 class RunResult(Struct, frozen=True, kw_only=True, dict=True):
@@ -135,6 +137,8 @@ class RunResult(Struct, frozen=True, kw_only=True, dict=True):
     is_partial: bool = False
     """Whether the run may have left out lock files because the change does not affect them, as a hook does too."""
     affected_only: bool = False
+    skips_configurations: bool = False
+    """Whether `--no-config` left out the configurations, and with them the roots that have no lock file."""
     evidence: RecordedEvidence | None = None
     """The evidence bundle used instead of querying the sources, if any."""
     modules: ModuleReview | None = None

@@ -19,13 +19,16 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import ReasonKind
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.hints import Action, suggests
 
 if TYPE_CHECKING:
     from lockwarden.core.reports.model.edits import Edits
     from lockwarden.core.review.model.rule_comparison import RuleComparison
 
+NO_CONFIG_SENTENCE: Final = (
+    "`--no-config` skipped the configurations, and the bans and `lock_file = true` for roots without a lock file"
+)
 _STATUS_OF_ROOTS: Final = {
     Attention.FAILED: "fail",
     Attention.INCOMPLETE: "were not fully checked",
@@ -113,6 +116,7 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
         yield _describe_comparison(result.rules)
     if result.skipped_roots:
         yield f"Skipped {format_count(result.skipped_roots, 'root')} that the change does not affect"
+    yield from _describe_unread_inputs(result)
     if partly_read := [review for review in result.reviews if _list_incomplete(review)]:
         yield _describe_partly_read(partly_read, is_edited=result.edits is not None)
     if result.files and result.files[0].checked:  # A metadata audit puts its totals first.
@@ -126,6 +130,14 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
     if result.roots_below:
         roots = format_count(result.roots_below, "root in a subdirectory was", "roots in subdirectories were")
         yield f"{roots} not checked (add `-r`)"
+
+
+def _describe_unread_inputs(result: RunResult) -> Iterator[str]:
+    if submodules := [skipped.submodule for skipped in result.left_out if skipped.submodule]:
+        subject = format_count(len(submodules), "changed submodule was", "changed submodules were")
+        yield f"{subject} not checked ({summarize_names(submodules, 3)})"
+    if result.skips_configurations:
+        yield NO_CONFIG_SENTENCE
 
 
 def _is_about_change(result: RunResult) -> bool:

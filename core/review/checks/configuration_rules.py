@@ -38,6 +38,20 @@ LEFTOVER_DELETED: Final = Problem(
     hint="restore the lock file if you also run `init` in that directory",
 )
 
+DELETED_BY_STACK: Final = Problem(
+    code=ProblemCode.LOCK_FILE_BYPASSED,
+    severity=Severity.WARNING,
+    message="Terragrunt deletes this lock file when it generates the stack, because the unit is remote. `init` can "
+    "then install a release that is denied or was never checked",
+    hint="commit the lock file in the unit's own repository, and remove it from this one",
+)
+NO_CONFIGURATION: Final = Problem(
+    code=ProblemCode.REQUIREMENTS_INCOMPLETE,
+    severity=Severity.NOTE,
+    message="the lock file was not compared with any requirements, because its directory has no configuration",
+    hint="if a tool such as CDKTF generates the configuration, run that tool before the check",
+)
+
 
 def check_configuration(
     lock_file: LockFile,

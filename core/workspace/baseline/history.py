@@ -158,9 +158,15 @@ def iter_earlier_versions(
     baseline: Baseline, lock_file: LockFile, second_reader: SecondReader
 ) -> Iterator[tuple[str, LockFile]]:
     """Yield the file's versions in the base's history, newest first, each with a commit ID."""
+    return _iter_versions(baseline, lock_file.path, second_reader, current_data=lock_file.data, client=lock_file.client)
+
+
+def _iter_versions(
+    baseline: Baseline, path: str, second_reader: SecondReader, *, current_data: bytes, client: Client | None
+) -> Iterator[tuple[str, LockFile]]:
     try:
         history = baseline.repository.list_earlier_versions(
-            Path(lock_file.path), limit=MAX_STATES, current_data=lock_file.data, start=baseline.merge_base
+            Path(path), limit=MAX_STATES, current_data=current_data, start=baseline.merge_base
         )
     except GitError:
         return
@@ -169,10 +175,15 @@ def iter_earlier_versions(
             data = baseline.repository.read_regular_file(revision.revision, revision.path)
             if data is not None:
                 name = revision.revision.id
-                path, client = lock_file.path, lock_file.client
                 yield name, parse_base_lock_file(data, second_reader, path=path, name=name, client=client)
         except GitError:
             continue
+
+
+def find_last_readable(baseline: Baseline, path: Path, second_reader: SecondReader) -> LockFile | None:
+    """Return the file's newest valid version in the base's history, such as the one from before a bad merge."""
+    versions = _iter_versions(baseline, str(path), second_reader, current_data=b"", client=None)
+    return next((lock_file for _, lock_file in versions), None)
 
 
 def parse_base_lock_file(

@@ -16,6 +16,7 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.client_changes import check_client_change
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.registry_moves import find_registry_moves
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.baselines import Baseline
@@ -106,6 +107,24 @@ def build_unreadable_base_problem(side: BaseSide) -> Problem:
         hint="review every provider as if it were new, because the lock file could not be compared with the base "
         "revision",
     )
+
+
+def warn_writer_if_unreadable(context: ReviewContext, side: BaseSide | None) -> ReviewContext:
+    """Say what a write was not compared with. `side` comes from `ContextFinder.load_committed_side`."""
+    if side is None or not side.unreadable or side.in_removed_repository:
+        return context
+    comparison = "No readable version was found to compare signers and packages with"
+    if side.lock_file is not None:
+        comparison = "Only its last readable version was compared. After a bad merge, that leaves out the merged branch"
+    warning = Problem(
+        code=ProblemCode.BASE_UNREADABLE,
+        severity=Severity.WARNING,
+        message=f"the lock file is unreadable at {side.name}. {comparison}",
+        hint="before you commit, review each provider's version and signer as if it were new",
+    )
+    # With a base, the context has a warning that no comparison was made.
+    others = (problem for problem in context.problems if problem.code is not ProblemCode.BASE_UNREADABLE)
+    return replace(context, problems=(*others, warning))
 
 
 def check_file_changes(

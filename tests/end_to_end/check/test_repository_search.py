@@ -76,7 +76,7 @@ class TestOtherNames:
         assert (project.directory / self.INSTANCE).read_text() == project.render("new", constraints="1.1.0")
 
     def test_recursive_check_says_that_it_skipped_one(self, project: Project) -> None:
-        project.write({self.INSTANCE: project.render("old")})
+        project.write({f"old{LOCK_FILE}": project.render("old")})
         assert f"*{LOCK_FILE}" in project.check("-r").err
 
     def test_any_other_name_is_reported_as_not_compared(self, project: Project) -> None:
