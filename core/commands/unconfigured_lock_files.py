@@ -33,7 +33,7 @@ def load_unconfigured(affected: AffectedRoots, finder: ContextFinder) -> Iterato
             file = load_lock_file(str(path), finder.second_reader, client=finder.client)
             file = attach_context(file, replace(finder, configurations=None))
         except InputError:
-            continue  # The change has not made this root's policy invalid.
+            continue  # Approvals that were already invalid must not fail an unrelated change.
         if file.lock_file is not None and file.lock_file.providers:
             affected.include(path)
             change = replace(file.context.change, edits_only_rules=True)

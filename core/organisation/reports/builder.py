@@ -56,7 +56,7 @@ def build_organisation_report(tables: OrganisationTables, *, full: bool = False)
         context.append(format_configuration_line(result.run.configuration))
     totals = messages.format_totals(tables)
     if result.run.skips_configurations:
-        totals += f" {NO_CONFIG_SENTENCE}."
+        totals += f". {NO_CONFIG_SENTENCE}."
     return Report(
         overview=(Section("Repositories", flagged),) if flagged else (),
         diagnostics=tuple(_build_diagnostic(shared, names, full=full) for shared in tables.grouped_findings),

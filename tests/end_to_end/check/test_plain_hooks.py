@@ -8,8 +8,8 @@ import sys
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.checkouts import run_shell
-from end_to_end.fix_project import PLANTED_ZH, list_codes
-from end_to_end.rule_changes import POLICY, ROOT, Team
+from end_to_end.fix_project import PLANTED_ZH, list_codes, require_widget
+from end_to_end.rule_changes import BACKEND, POLICY, ROOT, Team
 
 HOOK = ("check", "--names-follow", "--base=HEAD", "--")
 FIX_HOOK = ("fix", "--names-follow", "--")
@@ -118,3 +118,29 @@ def test_program_in_the_checkout_is_named_and_not_run(planted: Team, inside: str
     run = planted.project.lockwarden.run
     assert str(own / inside) in run(*HOOK, folder=top, expected=2, PATH=f"{own}:{system}").err
     assert f"{inside} is not installed" in run(*HOOK, folder=top, expected=2, PATH=str(system)).err
+
+
+def test_half_an_upgrade_is_blocked_until_the_hint_is_followed(two_roots: Team) -> None:
+    two_roots.project.write({"dev/main.tf": require_widget("1.1.0") + BACKEND})
+    two_roots.git("add", "--all")
+    two_roots.run("fix")
+    two_roots.run(*FIX_HOOK, expected=1)
+    two_roots.run(*HOOK, "prod/app")
+
+    run_shell(two_roots, re.search("`(git add .*)`", two_roots.run(*HOOK, expected=1).err)[1])
+    assert not two_roots.run(*HOOK).err
+
+
+def test_lock_file_without_its_constraint_is_blocked(two_roots: Team) -> None:
+    two_roots.project.write({"dev/main.tf": require_widget("1.1.0") + BACKEND})
+    two_roots.run("fix")
+    two_roots.git("add", LOCK)
+    assert "git add -- dev/main.tf" in two_roots.run(*HOOK, expected=1).err
+
+
+@pytest.mark.parametrize("staged", ["README.md", "dev/outputs.tf", "prod/app/outputs.tf"])
+def test_unstaged_upgrade_does_not_block_other_work(two_roots: Team, staged: str) -> None:
+    two_roots.lock("dev", "new")
+    two_roots.project.write({staged: 'output "name" {\n  value = 1\n}\n'})
+    two_roots.git("add", staged)
+    assert not two_roots.run(*HOOK).err

@@ -1,10 +1,12 @@
 """Lock files that a Terragrunt stack generates, and those that `init -upgrade` ignores."""
 
 import shutil
+import subprocess
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.fix_project import Project, list_codes, require_widget
+from fakes.git_commands import git
 
 CHANGE = ("-r", "--affected-only", "--base", "HEAD")
 GENERATED = "live/.terragrunt-stack/app"
@@ -72,3 +74,70 @@ def test_deleted_lock_file_of_a_generated_unit(project: Project, copy: str, sett
     project.check(*CHANGE)
     project.write(stack | {f"units/app/{LOCK_FILE}": project.render("old")})
     project.check(*CHANGE)
+
+
+CATALOG = "git::https://git.example.test/catalog.git"
+
+
+def write_stack(project: Project, stack: str, directory: str = GENERATED) -> None:
+    project.write({"live/terragrunt.stack.hcl": stack, f"{directory}/{LOCK_FILE}": project.render("old")})
+
+
+def render_stack(source: str) -> str:
+    return STACK.replace("../units/app", source)
+
+
+REMOTE_STACK = render_stack(f"{CATALOG}//app?ref=v1")
+
+
+@pytest.mark.parametrize(
+    ("stack", "directory", "is_bypassed"),
+    [
+        (REMOTE_STACK, GENERATED, True),
+        (render_stack('git@git.example.test:catalog.git//app?ref=${run_cmd("tag")}'), GENERATED, True),
+        (REMOTE_STACK.replace("unit", "stack"), f"{GENERATED}/.terragrunt-stack/inner", True),
+        (REMOTE_STACK.replace("}", "no_dot_terragrunt_stack = true\n}"), "live/app", True),
+        (REMOTE_STACK, f"{GENERATED}-two", False),
+        (REMOTE_STACK.replace('= "app"', '= run_cmd("name")'), GENERATED, False),
+        (render_stack(f"{CATALOG}?ref=v1"), GENERATED, False),
+        (render_stack('${run_cmd("top")}//app'), GENERATED, False),
+    ],
+    ids=["unit", "computed ref", "stack", "no dot", "other", "computed path", "whole repository", "computed source"],
+)
+def test_lock_file_of_a_remote_unit(project: Project, stack: str, directory: str, *, is_bypassed: bool) -> None:
+    write_stack(project, stack, directory)
+    project.commit()
+    codes = list_codes(project.check("-r").out)
+    assert ("lock-file-bypassed" in codes, "lock-file-missing" in codes) == (is_bypassed, True)
+
+
+def test_remote_unit_gets_no_lock_file_and_may_lose_its_own(project: Project) -> None:
+    project.commit()
+    write_stack(project, REMOTE_STACK)
+    assert list_codes(project.check("-r").out) == ["lock-file-missing"], "the catalog may have brought an untracked one"
+
+    project.commit()
+    project.run("fix", "-r")
+    assert not git(project.directory, "status", "--short")
+
+    git(project.directory, "rm", "-r", GENERATED)
+    project.check(*CHANGE)
+
+
+@pytest.mark.needs("terragrunt")
+def test_warning_names_the_files_that_terragrunt_deletes(project: Project) -> None:
+    project.write({"units/app/terragrunt.hcl": ""})
+    project.commit()
+    sources = {"local": "../units/app", "remote": f"git::{project.directory.as_uri()}//units/app"}
+    stack = "".join(render_stack(source).replace('"app"', f'"{name}"') for name, source in sources.items())
+    for name in sources:
+        write_stack(project, stack, f"live/.terragrunt-stack/{name}")
+    project.commit()
+    files = project.check("-r", "--format=json").report["lock_files"]
+    warned = [file["path"] for file in files if "lock-file-bypassed" in str(file["problems"])]
+
+    command = [shutil.which("terragrunt"), "stack", "generate"]
+    subprocess.run(command, cwd=project.directory / "live", env=project.lockwarden.environment, check=True)
+
+    deleted = git(project.directory, "ls-files", "--deleted").split()
+    assert warned == deleted == [f"live/.terragrunt-stack/remote/{LOCK_FILE}"]

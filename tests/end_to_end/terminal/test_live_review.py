@@ -367,3 +367,16 @@ def test_removed_working_directory_is_reported_until_it_returns(repository: Live
 
     repository.add_root("storage")
     repository.open(scenario, directory="storage")
+
+
+def test_change_is_shown_without_a_verdict_if_head_lacks_the_named_policy(repository: LiveRepository) -> None:
+    repository.project.write({"company.hcl": ""})
+    repository.lock("billing", "new, other key")
+
+    async def scenario(d: Driver) -> None:
+        await d.until_shown("No verdict")
+        assert not d.view.overview.verdict.is_ready
+        assert "1.0.0 → 1.1.0" in d.text
+        assert d.codes == {"change-new-signer"}
+
+    repository.open(scenario, policy="company.hcl", size=(80, 24))

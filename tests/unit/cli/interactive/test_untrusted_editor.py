@@ -32,3 +32,10 @@ def test_editor_inside_working_tree_is_rejected(tmp_path: Path, monkeypatch: pyt
     assert LocalPrograms(editor=f"{trusted}/vi -n").build_editor_command(lock_file, 1)[1] == "-n", (
         "a setting counts first"
     )
+
+
+def test_editor_gets_no_path_into_the_working_tree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / ".git").mkdir()
+    monkeypatch.setenv("PATH", f"{tmp_path}/bin:bin:/usr/bin")
+    programs = LocalPrograms(UntrustedPaths.from_paths([str(tmp_path)]))
+    assert programs.run(["/bin/sh", "-c", 'test "$PATH" = /usr/bin']) == 0

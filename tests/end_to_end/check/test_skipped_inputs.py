@@ -1,0 +1,90 @@
+"""Inputs that a search could miss are either checked or named."""
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.checkouts import run_shell
+from end_to_end.fix_project import PLANTED_ZH, list_codes, require_widget
+from end_to_end.rule_changes import APPROVALS, BACKEND, Team
+
+INSTANCE = f"vpc/.dev-vpc{LOCK_FILE}"
+GENERATED = f"cdktf.out/{LOCK_FILE}"
+NOTE = "requirements-incomplete"
+
+
+def list_noted_files(report: dict) -> list[str]:
+    return [file["path"] for file in report["lock_files"] for problem in file["problems"] if problem["code"] == NOTE]
+
+
+class TestAtmos:
+    @pytest.fixture
+    def team(self, two_roots: Team) -> Team:
+        two_roots.merge({"vpc/main.tf": require_widget() + BACKEND, INSTANCE: two_roots.project.render("old")})
+        return two_roots
+
+    def test_planted_hash_fails_the_hook_and_ci(self, team: Team) -> None:
+        team.project.write({INSTANCE: team.project.render("old", PLANTED_ZH)})
+        team.git("add", "--all")
+        assert list_codes(team.run_hook(expected=1).out) == list_codes(team.review(expected=1).out) == ["disowned"]
+
+    def test_new_constraint_fails_the_hook(self, team: Team) -> None:
+        team.project.write({"vpc/main.tf": require_widget("1.1.0") + BACKEND})
+        team.git("add", "--all")
+        assert list_codes(team.run_hook(expected=1).out) == ["version-not-allowed"]
+
+    def test_only_a_tracked_file_stands_for_the_lock_file(self, team: Team) -> None:
+        assert not list_codes(team.run("fix", "-r").out)
+        assert not team.git("status", "--short")
+        team.git("rm", "--cached", INSTANCE)
+        assert list_codes(team.run("check").out) == ["lock-file-missing"]
+
+    def test_renaming_does_not_excuse_a_deleted_lock_file(self, team: Team) -> None:
+        team.git("mv", f"dev/{LOCK_FILE}", f"dev/.a-b{LOCK_FILE}")
+        assert "entry-removed" in list_codes(team.review(expected=1).out)
+
+    def test_backups_are_not_checked(self, team: Team) -> None:
+        team.merge({f"dev/{prefix}{LOCK_FILE}": "invalid" for prefix in (".old", "pre-upgrade")})
+        assert [item["count"] for item in team.run("check", "--format=json").report["left_out"]] == [2]
+
+
+class TestLockFileWithoutConfiguration:
+    def test_checks_note_it_but_hooks_and_writers_do_not(self, two_roots: Team) -> None:
+        two_roots.project.write({GENERATED: two_roots.project.render("old")})
+        two_roots.git("add", "--all")
+        assert list_noted_files(two_roots.run("check", "--format=json").report) == [GENERATED]
+        assert list_noted_files(two_roots.review("--format=json").report) == [GENERATED]
+        assert not list_noted_files(two_roots.run_hook("--format=json").report)
+        for writer in ("fix", "lock"):
+            assert NOTE not in two_roots.run(writer).out
+
+    def test_old_fault_does_not_fail_an_unrelated_change(self, two_roots: Team) -> None:
+        faulty = two_roots.project.render("old", PLANTED_ZH, "zh:short")
+        invalid = {f"a/{LOCK_FILE}": "invalid"}
+        two_roots.merge({GENERATED: faulty, f"empty/{LOCK_FILE}": "", **invalid})
+        two_roots.project.write({"cdktf.json": "{}"})
+        assert list_noted_files(two_roots.review("--format=json").report) == [GENERATED]
+        assert not two_roots.project.server.journal.requests
+
+        two_roots.merge({APPROVALS: "invalid {"})
+        two_roots.review()
+
+    def test_file_outside_a_repository_gets_no_note(self, two_roots: Team) -> None:
+        run_shell(two_roots, f"mkdir ../copy; cp dev/{LOCK_FILE} ../copy")
+        assert not list_noted_files(two_roots.run("check", "../copy", "--format=json").report)
+
+
+def test_submodule_is_named_only_if_it_has_moved_and_is_not_checked_out(two_roots: Team) -> None:
+    run_shell(two_roots, 'git submodule add "$PWD" payments; git submodule add "$PWD" unchanged')
+    two_roots.merge()
+    run_shell(two_roots, "git -C payments commit --allow-empty -m Move; git commit -am Move")
+    assert "payments" not in two_roots.review().out
+
+    run_shell(two_roots, "git submodule deinit --all")
+    assert "(payments)" in two_roots.review().out
+    assert "payments" in str(two_roots.review("--format=json").report["left_out"])
+    assert "payments" not in two_roots.review("prod").out
+
+
+@pytest.mark.parametrize("command", ["check", "organisation"])
+def test_result_line_says_what_no_config_skips(two_roots: Team, command: str) -> None:
+    assert "--no-config" in two_roots.run(command, ".", "--no-config").out
+    assert "--no-config" not in two_roots.run(command, ".").out
