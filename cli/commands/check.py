@@ -105,10 +105,10 @@ def run_check_command(
 
     staging_code = ExitCode.OK
     if is_hook:
-        from lockwarden.cli.shared.plain_hooks import report_staged_copies
+        from lockwarden.cli.shared.plain_hooks import report_partly_staged, report_staged_copies
         from lockwarden.core.commands.hooks import run_check_hook
 
-        staging_code = report_staged_copies(paths, options, runtime)
+        staging_code = report_staged_copies(paths, runtime.environ) or report_partly_staged(paths, options, runtime)
         result = run_check_hook(
             paths,
             options,

@@ -19,7 +19,7 @@ from lockwarden.cli.shared.output import (
     write_stderr,
     write_stdout,
 )
-from lockwarden.cli.shared.plain_hooks import report_staged_copies
+from lockwarden.cli.shared.plain_hooks import report_partly_staged, report_staged_copies
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.report_files import ReportFile, parse_report_option
@@ -79,7 +79,8 @@ def run_fix(
     runtime = build_command_runtime(options, paths, recursive=recursive, compares_commits=not is_hook)
     hook, checked = None, None
     is_plain = is_hook and is_plain_hook(paths, runtime.environ)
-    if is_hook and (staging_code := report_staged_copies(paths, options, runtime)):
+    report_staging = partial(report_partly_staged, paths, options, runtime)
+    if is_hook and (staging_code := report_staged_copies(paths, runtime.environ)):
         return int(staging_code)
     if is_hook:
         base = options.base or find_hook_base(paths).revision or ""
@@ -90,7 +91,7 @@ def run_fix(
         paths = hook.select_lock_files(checked)
         hook.warn_about_skipped_roots(print_hook_warnings)
         if not paths:
-            return int(_report_check(checked, output) or _report_missing_lock_files(hook))
+            return int(_report_check(checked, output) or _report_missing_lock_files(hook) or report_staging())
     with show_progress() as report:
         work = fix_lock_files(
             paths,
@@ -141,6 +142,8 @@ def run_fix(
     if is_plain and result.changed and not dry_run:
         print_diagnostic("the repaired lock files are not staged", hint="review and stage them, then commit again")
         exit_code = combine_exit_codes((exit_code, ExitCode.FINDINGS))
+    elif is_plain and exit_code is ExitCode.OK:
+        exit_code = report_staging()
     return int(exit_code)
 
 

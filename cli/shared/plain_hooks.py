@@ -1,6 +1,6 @@
 """Report what pre-commit would handle itself, if another program runs the hook."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from lockwarden.cli.shared.output import print_diagnostic
@@ -16,9 +16,9 @@ from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.shell_words import quote_word
 
 
-def report_staged_copies(names: Sequence[str], options: AuditOptions, runtime: Runtime) -> ExitCode:
+def report_staged_copies(names: Sequence[str], environ: Mapping[str, str]) -> ExitCode:
     """Only pre-commit hides the unstaged edits. Elsewhere, a repair that is not staged must not make the hook pass."""
-    directory, environ = Path.cwd(), runtime.environ
+    directory = Path.cwd()
     if not is_plain_hook(names, environ) or (repository := find_repository(directory, environ)) is None:
         return ExitCode.OK
     from lockwarden.core.workspace.staged_files import find_staged_copies
@@ -31,14 +31,23 @@ def report_staged_copies(names: Sequence[str], options: AuditOptions, runtime: R
             f"the staged copy of {path} was not checked, because it differs from the working tree",
             hint=f"run `git add -- {quote_word(path)}`, or unstage the file. Then commit again",
         )
-    left_out = list_unstaged_parts(names, repository, create_checking_loader(options, runtime))
-    if others := [path for path in left_out if path not in unchecked]:
-        print_diagnostic(
-            f"a root is only partly staged, so the commit was not checked. "
-            f"It leaves out your edits to {summarize_names(others, 3)}",
-            hint=f"run `git add -- {' '.join(map(quote_word, others))}`, or unstage the root's other files. "
-            "Then commit again",
-        )
-    if unchecked or others:
+    if unchecked:
         return ExitCode.FINDINGS
     return ExitCode.OK
+
+
+def report_partly_staged(names: Sequence[str], options: AuditOptions, runtime: Runtime) -> ExitCode:
+    """The hook reads the working tree, so it would pass a new constraint whose updated lock file is not staged."""
+    environ = runtime.environ
+    if not is_plain_hook(names, environ) or (repository := find_repository(Path.cwd(), environ)) is None:
+        return ExitCode.OK
+    left_out = list_unstaged_parts(names, repository, create_checking_loader(options, runtime))
+    if not left_out:
+        return ExitCode.OK
+    command = " ".join(["git add --", *map(quote_word, left_out)])
+    print_diagnostic(
+        "the commit was not checked, because a root is only partly staged. "
+        f"Your edits to {summarize_names(left_out, 3)} are not staged",
+        hint=f"run `{command}`, or stash those edits. Then commit again",
+    )
+    return ExitCode.FINDINGS

@@ -35,6 +35,7 @@ from lockwarden.core.review.model.constraint_conflicts import RootConstraints
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.side_rules import relax_inherited
 from lockwarden.core.tfconfig.downloads import UnreadCause
+from lockwarden.core.tfconfig.names import GENERATED_STACK_DIRECTORY
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall, merge_requirements
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProblemCode, ProviderAddress
@@ -160,7 +161,8 @@ class ConfigurationChecker:
         if use.caller is not None:
             yield report_leftover(format_path(use.caller))
             return
-        if self.model.is_deleted_by_stack(path):
+        # An untracked file may be the one that the remote unit brings.
+        if self.model.is_deleted_by_stack(path) and self.model.is_tracked(path):
             yield DELETED_BY_STACK
         client = self.model.get_client(lock_file)
         roots = {root: self.model.read(root, client) for root in use.roots}
@@ -305,6 +307,14 @@ class ConfigurationChecker:
             if has_other_host or before.client != current.client:
                 return True
         return False
+
+    def is_in_remote_unit(self, path: Path) -> bool:
+        """Return whether a change may delete a lock file because Terragrunt would delete it anyway."""
+        directory = self.model.files.resolve(path.parent)
+        # A change must not delete the lock file of a real root by adding a remote unit with that root's path.
+        is_local_unit = directory in self.model.get_index(directory).generated_units
+        is_generated = GENERATED_STACK_DIRECTORY in directory.parts
+        return is_generated and not is_local_unit and self.model.is_deleted_by_stack(path)
 
     def was_leftover(self, lock_file: LockFile, sides: Sequence[BaseSide], repository: "Repository") -> bool:
         """Return whether no root uses the lock file, now or at the base.

@@ -319,10 +319,10 @@ class RepositoryModel:
         return self.files.find_repository(directory) is not None and not self.files.is_untracked(directory / path.name)
 
     def is_deleted_by_stack(self, path: Path) -> bool:
-        """Return whether Terragrunt deletes a tracked lock file when it generates a stack."""
+        """Return whether Terragrunt deletes a lock file when it generates a stack."""
         directory = self.files.resolve(path.parent)
         replaced = self.get_index(directory).replaced_directories
-        return bool(replaced) and not replaced.isdisjoint((directory, *directory.parents)) and self.is_tracked(path)
+        return bool(replaced) and not replaced.isdisjoint((directory, *directory.parents))
 
     def lacks_configuration(self, path: Path) -> bool:
         """Return whether a repository has no configuration for a lock file, as when a tool has yet to generate it."""

@@ -8,6 +8,7 @@ import os
 from collections.abc import Collection, Iterable, Mapping
 from enum import Enum, auto
 from functools import partial
+from itertools import starmap
 from pathlib import Path
 from typing import NamedTuple
 
@@ -67,7 +68,7 @@ class StagedRoots:
         # 2. An unstaged edit matters only if it changes the lock file or what a root requires.
         real_path = resolve_path(lock_file)
         missing = list(filter(self._unstaged.needs_adding, [real_path]))
-        is_any_staged = self._staged.touches(real_path) or self._unstaged.is_untracked(real_path)
+        staged_roots = []
         for root in self._model.find_use(lock_file).roots:
             client = self._model.guess_client(root)
             on_disk = self._model.read(root, client)
@@ -75,12 +76,13 @@ class StagedRoots:
             in_index = self._read_root(root, client, hidden)
             if summarize_requirements(in_index) != summarize_requirements(on_disk):
                 missing += hidden
-            is_any_staged = is_any_staged or self._differs_from_head(root, client, in_index)
+            staged_roots.append((root, client, in_index))
         if not missing:
             return RootStaging(Staged.ALL)
 
         # 3. The index has the root as HEAD does, apart from its resources.
-        if not is_any_staged:
+        has_new_lock_file = self._staged.touches(real_path) or self._unstaged.is_untracked(real_path)
+        if not has_new_lock_file and not any(starmap(self._differs_from_head, staged_roots)):
             return RootStaging(Staged.NOTHING)
         return RootStaging(Staged.PART, tuple(dict.fromkeys(missing)))
 

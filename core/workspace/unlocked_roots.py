@@ -105,7 +105,19 @@ def _search(
         return finder.find_left_behind(directory) is not None or is_locked_on_some_side(directory, finder)
 
     select_ignored = partial(find_ignored, finder=finder)
-    return iter_unlocked_roots(tops, map(Path, lock_files), model, select_ignored, is_in_reach, had_lock_file)
+    usable = (path for path in map(Path, lock_files) if not _hides_deleted_lock_file(path, finder))
+    return iter_unlocked_roots(tops, usable, model, select_ignored, is_in_reach, had_lock_file)
+
+
+def _hides_deleted_lock_file(path: Path, finder: ContextFinder) -> bool:
+    """A file with an Atmos name does not stand for the usual lock file if that was committed too."""
+    if not is_atmos_lock_file_name(path.name):
+        return False
+    with suppress(GitError, ToolError):  # There may be no repository or no commit.
+        baseline = finder.resolve_baselines(path, finder.require_repository(path), finder.base or "HEAD")[-1]
+        usual_path = resolve_path(path.parent) / LOCK_FILE_NAME
+        return baseline.repository.get_entry_kind(baseline.merge_base, usual_path) is not None
+    return False
 
 
 def iter_unlocked_roots(

@@ -144,3 +144,11 @@ def test_unstaged_upgrade_does_not_block_other_work(two_roots: Team, staged: str
     two_roots.project.write({staged: 'output "name" {\n  value = 1\n}\n'})
     two_roots.git("add", staged)
     assert not two_roots.run(*HOOK).err
+
+
+def test_fix_hook_repairs_a_partly_staged_root(two_roots: Team) -> None:
+    two_roots.lock("dev", "old", PLANTED_ZH)
+    two_roots.project.write({"dev/main.tf": require_widget("1.1.0") + BACKEND})
+    two_roots.git("add", "dev/main.tf")
+    two_roots.run(*FIX_HOOK, expected=1)
+    assert two_roots.project.read_lock("dev") == two_roots.project.render("new", constraints="1.1.0")

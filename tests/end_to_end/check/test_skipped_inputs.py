@@ -40,6 +40,9 @@ class TestAtmos:
     def test_renaming_does_not_excuse_a_deleted_lock_file(self, team: Team) -> None:
         team.git("mv", f"dev/{LOCK_FILE}", f"dev/.a-b{LOCK_FILE}")
         assert "entry-removed" in list_codes(team.review(expected=1).out)
+        team.run("fix", "-r")
+        team.git("add", "--all")
+        team.review()
 
     def test_backups_are_not_checked(self, team: Team) -> None:
         team.merge({f"dev/{prefix}{LOCK_FILE}": "invalid" for prefix in (".old", "pre-upgrade")})

@@ -121,7 +121,20 @@ def test_remote_unit_gets_no_lock_file_and_may_lose_its_own(project: Project) ->
     assert not git(project.directory, "status", "--short")
 
     git(project.directory, "rm", "-r", GENERATED)
+    project.write({f"{GENERATED}/main.tf": require_widget(), f"{GENERATED}/.gitignore": "*"})
     project.check(*CHANGE)
+    assert list_codes(project.run("fix", "-r", "live").out) == ["lock-file-missing"]
+
+
+@pytest.mark.parametrize("directory", ["units/other", GENERATED])
+def test_remote_unit_does_not_excuse_deleting_a_used_lock_file(project: Project, directory: str) -> None:
+    write_stack(project, STACK, directory)
+    project.write({"units/app/terragrunt.hcl": "", "units/app/main.tf": require_widget()})
+    project.write({"units/other/main.tf": require_widget()})
+    project.commit()
+    project.write({"decoy/terragrunt.stack.hcl": REMOTE_STACK.replace('= "app"', f'= "../../{directory}"')})
+    git(project.directory, "rm", f"{directory}/{LOCK_FILE}")
+    assert "entry-removed" in list_codes(project.check(*CHANGE, expected=1).out)
 
 
 @pytest.mark.needs("terragrunt")
