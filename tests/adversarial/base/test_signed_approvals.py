@@ -146,7 +146,7 @@ def test_signature_without_approvals_file_is_ignored(repo: ReviewRepo) -> None:
     repo.commit({LOCK: repo.lock()})
     result = repo.check()
     assert result.code == 0, result.debug_output
-    assert {*file_problems(result)} == {"approvals-proposed", "proposed-standards"}
+    assert {*file_problems(result)} == {"approvals-proposed", "proposed-standards", "requirements-incomplete"}
     assert file_problems(repo.check(base="")) == {}
 
 

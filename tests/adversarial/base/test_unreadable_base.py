@@ -30,7 +30,10 @@ def test_unreadable_base_lock_file_gets_a_full_audit(
     sibling.write_text(render_demo_lock_file([entry(release)]))
     repaired = scene.run("check", ".", "beside", *BASE, "--format", "json")
     assert repaired.code == 0, repaired.debug_output
-    assert [problem["code"] for problem in repaired.report["lock_files"][1]["problems"]] == ["base-unreadable"]
+    assert [problem["code"] for problem in repaired.report["lock_files"][1]["problems"]] == [
+        "base-unreadable",
+        "requirements-incomplete",
+    ]
     (before,) = repaired.report["lock_files"][1]["base"]["sides"]
     assert (before["present"], bool(before["unreadable"])) == (True, True)
     for report_format in ("text", "markdown", "explain"):
@@ -86,7 +89,8 @@ def test_renamed_unreadable_lock_file_is_not_compared(scene: Scene, parties: Par
     assert result.code == 0, result.debug_output
     files = {file["path"]: file for file in result.report["lock_files"]}
     assert "before/.terraform.lock.hcl" not in files
-    (problem,) = files["after/.terraform.lock.hcl"]["problems"]
+    problem, note = files["after/.terraform.lock.hcl"]["problems"]
+    assert note["code"] == "requirements-incomplete"
     assert problem["code"] == "base-unreadable"
     assert "before/.terraform.lock.hcl at HEAD" in problem["message"]
     explained = scene.run("check", "after", *BASE, "--explain", "acme/widget").out
@@ -107,7 +111,8 @@ def test_external_symlink_in_base_does_not_fail_review(scene: Scene, parties: Pa
     sibling.write_text(render_demo_lock_file([entry(release)]))
     result = scene.run("check", ".", "beside", *BASE, "--format", "json")
     assert result.code == 0, result.debug_output
-    (problem,) = result.report["lock_files"][1]["problems"]
+    problem, note = result.report["lock_files"][1]["problems"]
+    assert note["code"] == "requirements-incomplete"
     assert (problem["code"], "outside the repository" in problem["message"]) == ("base-unreadable", True)
 
 

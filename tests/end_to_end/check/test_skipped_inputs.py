@@ -51,7 +51,7 @@ class TestAtmos:
 
 class TestLockFileWithoutConfiguration:
     def test_checks_note_it_but_hooks_and_writers_do_not(self, two_roots: Team) -> None:
-        two_roots.project.write({GENERATED: two_roots.project.render("old")})
+        two_roots.project.write({GENERATED: two_roots.project.render("old"), f"empty/{LOCK_FILE}": ""})
         two_roots.git("add", "--all")
         assert list_noted_files(two_roots.run("check", "--format=json").report) == [GENERATED]
         assert list_noted_files(two_roots.review("--format=json").report) == [GENERATED]

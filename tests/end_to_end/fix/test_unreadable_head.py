@@ -64,3 +64,13 @@ def test_constraints_that_fix_can_read_get_no_warning(project: Project) -> None:
     project.lock_file.write_text(project.render("old", constraints=">=1.0"))
     project.commit()
     assert not list_codes(project.run("fix").out)
+
+
+def test_readable_file_behind_a_symlink_is_still_compared(project: Project) -> None:
+    project.lock_file.rename(project.directory / "shared.hcl")
+    project.lock_file.symlink_to("shared.hcl")
+    project.commit()
+    project.lock_file.write_text("")
+    project.publish("old", "new, other key")
+    project.require("1.1.0")
+    assert list_codes(project.assert_unchanged("--client=terraform")) == ["fix-refused"]
