@@ -73,4 +73,4 @@ def test_readable_file_behind_a_symlink_is_still_compared(project: Project) -> N
     project.lock_file.write_text("")
     project.publish("old", "new, other key")
     project.require("1.1.0")
-    assert list_codes(project.assert_unchanged("--client=terraform")) == ["fix-refused"]
+    assert list_codes(project.assert_unchanged("--client=terraform")) == ["fix-refused", "provider-not-locked"]
