@@ -36,6 +36,8 @@ class KeyListing(Struct, frozen=True, kw_only=True, eq=False):
     others: Mapping[str, KeyItem] = {}
     all_keys: tuple[ListedKey, ...] = ()
     """Includes the keys that are not listed, since one of them may be a look-alike."""
+    pins: frozenset[str] = frozenset()
+    """The fingerprints that a policy in the working tree pins, for any provider."""
     is_early: bool = False
     """Whether `own` comes from an unfinished audit."""
 
@@ -52,6 +54,7 @@ class KeyListingBuilder:
         self._sessions: Mapping[Path, Session] | None = None
         self._early_audit: Audit | None = None
         self._items: dict[str, KeyItem] = {}
+        self._pins: frozenset[str] = frozenset()
         self._view: View | None = None
         self._listing = KeyListing()
 
@@ -73,7 +76,11 @@ class KeyListingBuilder:
         if not has_same_results:
             self._sessions, self._early_audit = view.files.sessions, early_audit
             self._items = collect_key_items([*iter_reviews(view.files), *early_reviews])
-        self._listing = replace(_arrange(self._items, view, provider), is_early=early_audit is not None)
+            policies = (other.context.rules.editable_policy for other in iter_reviews(view.files))
+            self._pins = frozenset(key.fingerprint for policy in policies for key in policy.keys)
+        self._listing = replace(
+            _arrange(self._items, view, provider), pins=self._pins, is_early=early_audit is not None
+        )
         return self._listing
 
 

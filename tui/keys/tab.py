@@ -10,6 +10,7 @@ from textual.containers import Vertical, VerticalScroll
 from textual.content import Content
 from textual.getters import query_one
 from textual.message import Message
+from textual.strip import Strip
 
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
@@ -76,6 +77,13 @@ class KeyList(LineList[str]):
         if inputs not in self._rows:
             self._rows[inputs] = self._render_row(key, width)
         return self._rows[inputs]
+
+    def render_line(self, y: int) -> Strip:
+        """Hide the heading on the last visible line, where it would seem to label the details below the list."""
+        is_heading = self.scroll_offset.y + y == len(self._listing.own)
+        if is_heading and y == self._body_height - 1:
+            return Strip.blank(self.line_width, self.get_visual_style("line-list--line").rich_style)
+        return super().render_line(y)
 
     def _render_row(self, key: str, width: int) -> Content:
         item, width = self._listing.find(key), width - 1
@@ -228,7 +236,9 @@ class KeyTab(Vertical):
             return []
         if self._is_early_key:
             return ["copy", "export"]
-        return ["copy", "unpin", "deny_key", "export"]
+        if item.use.key.fingerprint in self._listing.pins:
+            return ["copy", "unpin", "deny_key", "export"]
+        return ["copy", "deny_key", "export"]
 
     def can_pin(self) -> bool:
         """Return whether a pin of the selected key would change a result."""

@@ -59,6 +59,7 @@ KEYS: Final[Mapping[str, tuple[str, str]]] = MappingProxyType(
         "pin module": ("modules.pin", "p"),
         "with origin": ("review.with_origin", "O"),
         "compare mirror": ("sources.approve_mirror", "a"),
+        "run sources": ("sources.run", "r"),
         "approve mirror": ("mirror.approve", "a"),
         "select package": ("mirror.select", "space"),
         "select all packages": ("mirror.select_repackaged", "A"),

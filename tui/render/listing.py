@@ -161,6 +161,10 @@ class RowLayout:
         width = measure_width(scope)
         if scope and cells.above and text.startswith(" " * (width + GAP)):
             return ((scope + text[width:], style), *others), parts._replace(scope="")
+        # A release without a step leaves the step's column free.
+        free = available - measure_line(cells.line)
+        if scope and width + GAP <= free:
+            return (*cells.line, (" " * (free - width) + scope, "")), parts._replace(scope="")
         return cells.line, parts
 
     def _lay_out_name(

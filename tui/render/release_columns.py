@@ -110,7 +110,9 @@ def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, 
     start = max(0, columns.provider - cells.indent + GAP - _measure_overflow(cells, columns.version))
     # Above the pane, the list is wide and has few lines. There, a name with a host only shifts its own row.
     is_wide = available >= _WIDE_LIST
-    if not columns.provider or (is_wide and measure_line(name) >= start):
+    # A release without a step can also shift into the step's column, so that another row's upgrade costs it no line.
+    has_free_step = not _format_step(cells) and measure_line(name) + GAP <= start + columns.step
+    if not columns.provider or ((is_wide or has_free_step) and measure_line(name) >= start):
         start = measure_line(name) + GAP
     elif measure_line(name) >= start:
         name, above = (), ((shorten_middle(cells.provider, available), style),)

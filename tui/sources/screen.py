@@ -9,30 +9,33 @@ from textual.app import ComposeResult
 from textual.binding import BindingType
 from textual.containers import Horizontal, Vertical, VerticalScroll
 from textual.content import Content
+from textual.getters import query_one
 from textual.widgets import Button, Input, Label, OptionList, Static
-from textual.widgets.option_list import Option
 
-from lockwarden.core.audit.added_sources import add_saved_sources
 from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.errors import InputError
 from lockwarden.tui.mirrors.screen import MirrorScreen
-from lockwarden.tui.render.hints import render_hint_text
+from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.text import join_lines, join_spaced, render_plain
 from lockwarden.tui.screens.base_screen import BaseScreen
 from lockwarden.tui.screens.bindings import SOURCES_BINDINGS
 from lockwarden.tui.screens.choice import Alternative, ChoiceScreen
 from lockwarden.tui.screens.help import HelpScreen
+from lockwarden.tui.sources.render import measure_names, render_headings, render_source_title, render_title
 from lockwarden.tui.sources.repository_view import RepositoryView
-from lockwarden.tui.sources.source_lines import build_source_lines, render_source_line
+from lockwarden.tui.sources.summary import SourceKey, identify_source, summarize_sources
 from lockwarden.tui.sources.type_ahead import TypeAhead
+from lockwarden.tui.sources.widgets import ReleasePane, SourceList
 from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.source_choice import MIRROR_KINDS, PlatformMode, SourceChoice, list_platform_options
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.line_input import LineInput, split_nonblank_lines
 from lockwarden.tui.widgets.notice import Notice
-from lockwarden.tui.widgets.picker import Picker, VimList
+from lockwarden.tui.widgets.picker import Picker
+from lockwarden.tui.widgets.titles import retitle
 
 _SOURCE_EXAMPLES: Final = "direct, https://mirror/, oci://registry/{namespace}/{type} or a path"
 _RERUN: Final = Alternative("r", "Re-run audit")
@@ -40,30 +43,37 @@ _DISCARD: Final = Alternative("y", "Discard")
 
 
 class SourcesScreen(BaseScreen):
-    """Edits a draft that takes effect when the audit is re-run."""
+    """Shows the results of each source, and edits a draft that takes effect when the audit is re-run."""
 
     CSS_PATH = "screen.tcss"
     AUTO_FOCUS = "#sources"
     BINDINGS: ClassVar[list[BindingType]] = list(SOURCES_BINDINGS)
 
+    _list = query_one(SourceList)
+
     def __init__(self, choice: SourceChoice, selected: ProviderAddress | None = None) -> None:
-        """Each source shows whether it serves the `selected` provider."""
+        """A configured source shows whether it is used for the `selected` provider."""
         super().__init__()
         self._choice = self._in_use = choice
         self._selected = selected
+        self._added: set[SourceKey] = set()
+        """The new mirrors, on whose rows enter opens the comparison."""
         self._type_ahead = TypeAhead(self, self._append_input)
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="body", can_focus=False):
             with Vertical(id="source-box", classes="box"):
-                yield VimList(id="sources", markup=False, compact=True)
-                yield RepositoryView(
-                    self.lockwarden.setup.list_repositories, self._get_addresses, self.lockwarden.show_internal_error
-                )
+                yield Static(id="headings", markup=False)
+                yield SourceList()
                 with Horizontal(classes="line"):
                     yield Label("Add ")
                     yield LineInput(id="new-source", placeholder=_SOURCE_EXAMPLES, compact=True, select_on_focus=False)
                 yield Static(id="source-problem", classes="problem", markup=False)
+            with Vertical(id="release-box", classes="box"):
+                yield ReleasePane(self._selected)
+                yield RepositoryView(
+                    self.lockwarden.setup.list_repositories, self._get_addresses, self.lockwarden.show_internal_error
+                )
             with Vertical(id="platform-box", classes="box"):
                 yield Picker(id="mode", single=True)
                 yield Picker(id="ticks", single=False)
@@ -93,55 +103,64 @@ class SourcesScreen(BaseScreen):
     def on_mount(self) -> None:
         for field in self.query(Input):
             field.cursor_blink = False
-        self.query_one("#source-box").border_title = Content("Sources: registries and mirrors")
         self.query_one("#platform-box").border_title = Content("Platforms")
-        self.follow("session", lambda *_: self._draw_sources(), init=False)
+        self.follow("files", lambda *_: self._draw_sources(), init=False)
         self._draw_sources()
         self._draw_platforms()
 
     def on_resize(self) -> None:
         self._draw_sources()
 
-    def _draw_sources(self) -> None:
-        session = self.lockwarden.session
-        option_list = self.query_one("#sources", OptionList)
-        index = option_list.highlighted
-        width = max(20, self.app.size.width - 6)
-        listed = replace(self._choice, sources=self._append_saved(self._choice.sources))
-        rows = build_source_lines(listed, self._append_saved(session.sources), session.review, self._selected)
-        name = "" if self._selected is None else f"{self._selected.namespace}/{self._selected.type}"
-        option_list.set_options(Option(render_source_line(line, width, name)) for line in rows)
-        if option_list.option_count:
-            option_list.highlighted = min(index or 0, option_list.option_count - 1)
-        self._show_repositories()
+    @property
+    def _inner_width(self) -> int:
+        """The width inside a box, without its border, its padding and the scroll bars."""
+        return max(20, self.app.size.width - 6)
 
-    def _append_saved(self, sources: tuple[SourceSpec, ...]) -> tuple[SourceSpec, ...]:
-        """Append the sources that the policy adds to every audit."""
-        review = self.lockwarden.session.review
-        return (
-            sources if review is None else sources + add_saved_sources(sources, review.context.policy)[len(sources) :]
-        )
+    def _draw_sources(self) -> None:
+        files = self.lockwarden.files
+        summary = summarize_sources(files, self._choice.sources)
+        name_width = measure_names(summary.rows, self._inner_width)
+        retitle(self.query_one("#source-box"), render_title(summary, files), Content(""))
+        self.query_one("#headings", Static).update(render_headings(name_width), layout=False)
+        self._list.show(summary.rows, name_width)
+        self._draw_selection()
 
     def _get_addresses(self) -> tuple[ProviderAddress, ...]:
-        review = self.lockwarden.session.review
-        return () if review is None else tuple(provider.address for provider in review.providers)
+        reviews = iter_reviews(self.lockwarden.files)
+        return tuple(dict.fromkeys(provider.address for review in reviews for provider in review.providers))
 
     @property
     def _highlighted_source(self) -> SourceSpec | None:
-        index = self.query_one("#sources", OptionList).highlighted
-        sources = self._append_saved(self._choice.sources)
-        return sources[index] if index is not None and index < len(sources) else None
+        if (row := self._list.selected) is None:
+            return None
+        return row.specs[0]
 
     @on(OptionList.OptionHighlighted, "#sources")
-    def _show_repositories(self) -> None:
+    def _draw_selection(self) -> None:
         if not self.is_on_stack:
             return
+        row, title = self._list.selected, Content("")
+        if row is not None:
+            title = render_source_title(row, self._inner_width)
+        self._list.draw_rows()
+        retitle(self.query_one("#release-box"), title, Content(""))
+        self.query_one(ReleasePane).show(row)
         self.query_one(RepositoryView).show_source(self._highlighted_source)
         self.refresh_bindings()
 
     @on(OptionList.OptionSelected, "#sources")
     def _retry_listing(self) -> None:
         self.query_one(RepositoryView).retry()
+
+    @on(SourceList.Opened)
+    async def _open_source(self) -> None:
+        row = self._list.selected
+        if row is None or row.key not in self._added:
+            self._retry_listing()
+            return
+        if row.ref.kind is SourceKind.OCI_MIRROR:
+            self._added.remove(row.key)  # From now on, enter retries its listing.
+        await self.perform("approve_mirror")
 
     def _draw_platforms(self) -> None:
         self.query_one("#mode", Picker).show(self._iter_mode_options())
@@ -179,8 +198,17 @@ class SourcesScreen(BaseScreen):
         elif not event.value.strip():
             if self._is_mirror_highlighted:
                 await self.perform("approve_mirror")
-        elif self._add_source(event.input) and self._is_mirror_highlighted and self.lockwarden.setup.mirrors:
-            self.show_message("press enter to compare this mirror with the origin registry, or esc to skip")
+        elif self._add_source(event.input) and not event.input.value:  # A duplicate stays in the input.
+            self._focus_added_source()
+
+    def _focus_added_source(self) -> None:
+        self.set_focus(self._list)
+        row = self._list.selected
+        if row is not None and self._is_mirror_highlighted and self.lockwarden.setup.mirrors:
+            self._added.add(row.key)
+            self.show_message(
+                expand_keys("press ⟨run sources⟩ to run the audit, or enter to compare and approve this mirror")
+            )
 
     @property
     def _is_mirror_highlighted(self) -> bool:
@@ -199,7 +227,7 @@ class SourcesScreen(BaseScreen):
         self._show_problem("#source-problem", "this source is already listed" if is_duplicate else "")
         field.value = "" if not is_duplicate else field.value
         self._draw_sources()
-        self.query_one("#sources", OptionList).highlighted = self._choice.sources.index(spec)
+        self._list.select(identify_source(spec))
         return True
 
     def _add_platform(self, field: Input) -> bool:
@@ -257,7 +285,7 @@ class SourcesScreen(BaseScreen):
     def action_close(self) -> None:
         """Leave the focused input, or close the screen after prompting about unapplied changes."""
         if isinstance(self.focused, Input):
-            self.query_one("#sources", OptionList).focus()
+            self._list.focus()
         elif self._has_changes:
             text = "You changed sources or platforms but have not re-run the audit."
             self.app.push_screen(
@@ -317,7 +345,7 @@ class SourcesScreen(BaseScreen):
     def action_approve_mirror(self) -> None:
         """Open the guided approval, suggesting the selected mirror or else the first one."""
         access, reviews = self.lockwarden.setup.mirrors, tuple(iter_reviews(self.lockwarden.files))
-        sources = (self._highlighted_source, *self._append_saved(self._choice.sources))
+        sources = (self._highlighted_source, *(row.specs[0] for row in self._list.rows))
         suggested = next((source for source in sources if source and source.kind in MIRROR_KINDS), None)
         if access is not None and reviews:
             self.app.push_screen(MirrorScreen(access(), reviews, suggested, self._choice.choice, self.dismiss))
@@ -335,8 +363,14 @@ class SourcesScreen(BaseScreen):
         self.app.push_screen(HelpScreen(self))
 
     def action_remove(self) -> None:
-        if (source := self._highlighted_source) is not None:
-            if source.saved:
-                self.show_message("to remove this source, edit the `sources` block in the policy file")
-            self._choice = self._choice.without_source(source)
-            self._draw_sources()
+        """Remove the selected source from the draft, or say why the draft does not decide about it."""
+        row = self._list.selected
+        if row is None:
+            return
+        if any(spec.saved for spec in row.specs):
+            self.show_message("to remove this source, edit the `sources` block in the policy file")
+        elif row.specs[0] not in self._choice.sources:
+            self.show_message("this source cannot be removed here, because a root or its CLI configuration adds it")
+        for spec in row.specs:
+            self._choice = self._choice.without_source(spec)
+        self._draw_sources()

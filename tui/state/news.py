@@ -1,4 +1,4 @@
-"""Find the row that a reload has brought to the user's attention."""
+"""Find the row that a reload or new sources have brought to the user's attention."""
 
 from collections.abc import Hashable, Iterator
 from pathlib import Path
@@ -102,6 +102,30 @@ def _select_new_item(view: View, known: Known) -> ReviewState | None:
                 if not known.items.issuperset(iter_items(view, path, entry)):
                     return _select(view.state, row, path, entry)
     return None
+
+
+def list_errors(view: View) -> frozenset[Hashable]:
+    """Identify the errors of all roots, including those that the list hides."""
+    errors: set[Hashable] = set()
+    for path, root in view.overview.roots.items():
+        for entry in root.entries:
+            errors.update(_iter_errors(path, entry))
+    return frozenset(errors)
+
+
+def select_new_error(view: View, known: frozenset[Hashable]) -> ReviewState | None:
+    """Select the first error that is not `known`. Return None if there is none, or the cursor is on one."""
+    for row in sorted(view.listing.selectable, key=lambda row: row is not view.row):
+        for path, entry in _iter_members(view, row):
+            if entry is not None and not known.issuperset(_iter_errors(path, entry)):
+                return _select(replace(view.state, tab=Tab.HASHES), row, path, entry)
+    return None
+
+
+def _iter_errors(path: Path, entry: RootEntry) -> Iterator[Hashable]:
+    for concern in entry.summary.concerns:
+        if concern.attention is Attention.FAILED:
+            yield path, entry.key.address, concern.identity
 
 
 def select_approved(before: Files, view: View) -> ReviewState | None:

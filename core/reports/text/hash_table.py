@@ -11,6 +11,7 @@ from lockwarden.core.reports.text.keys import (
     summarize_key,
     summarize_other_signature,
 )
+from lockwarden.core.review.model.decisions import Decision
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rows import HashRow
 from lockwarden.core.review.review import Review
@@ -78,9 +79,16 @@ def _build_cells(review: Review, provider: ProviderReview, row: HashRow) -> tupl
         _format_signers(disposition) or indirect or _NO,
         _YES if disposition.reported_by_registry else _NO,
         _YES if disposition.verified_locally else _NO,
-        review.get_decision(provider, row).value,
+        _format_decision(review.get_decision(provider, row), row),
         _NO if row.line is None else str(row.line),
     )
+
+
+def _format_decision(decision: Decision, row: HashRow) -> str:
+    # An approval leaves nothing to decide, unless the hash is disowned.
+    if decision is Decision.UNDECIDED and row.approval is not None and not row.is_blocking:
+        return "approved"
+    return decision.value
 
 
 def _format_signers(disposition: HashDisposition) -> str:

@@ -1,0 +1,198 @@
+"""Render the table of sources, and the releases of the selected one."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
+
+from textual.content import Content
+
+from lockwarden.core.cli_config.describe_methods import describe_selection
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.values import Platform, ProviderAddress, Severity
+from lockwarden.core.values.amounts import format_count
+from lockwarden.core.values.platforms import by_popularity
+from lockwarden.tui.render.hints import expand_keys, render_hint_text
+from lockwarden.tui.render.prose import QUIET, wrap_hanging
+from lockwarden.tui.render.styles import ATTENTION, DASH, SEVERITIES, Indicator, render_glyph
+from lockwarden.tui.render.text import (
+    escape_and_limit,
+    join_spaced,
+    measure_width,
+    render_plain,
+    shorten,
+    shorten_middle,
+)
+from lockwarden.tui.sources.release_results import Comparison, ReleaseResult
+from lockwarden.tui.sources.summary import SourceRelease, SourceRow, SourceSummary
+from lockwarden.tui.state.files import Files, Freshness
+
+_GAP: Final = 2
+_HEADINGS: Final = (" " * _GAP).join(Comparison)
+_NEUTRAL: Final = SEVERITIES[Severity.NOTE]
+_MARKS_WIDTH: Final = 4
+"""The cursor and the symbol before a source's name."""
+_MIN_NAME_WIDTH: Final = 26
+_MAX_REASON_WIDTH: Final = 200
+_MAX_RELEASES_WIDTH: Final = 104
+"""On a wider screen, the number of roots would be too far from its release."""
+
+
+def render_title(summary: SourceSummary, files: Files) -> Content:
+    title = f"Sources: {format_count(summary.release_count, 'release')} in {format_count(summary.root_count, 'root')}"
+    if summary.unfinished_count and files.progress.running:
+        title += f", {summary.unfinished_count:,} still running"
+    elif summary.unfinished_count:
+        title += f", {summary.unfinished_count:,} not finished"
+    if files.freshness is not Freshness.CURRENT:
+        title += " (out of date)"
+    return Content(title)
+
+
+def measure_names(rows: Sequence[SourceRow], width: int) -> int:
+    """Return the width of the name column."""
+    wanted = max([_MIN_NAME_WIDTH, *(measure_width(row.ref.id) for row in rows)])
+    return max(1, min(wanted, width - _MARKS_WIDTH - _GAP - len(_HEADINGS)))
+
+
+def render_headings(name_width: int) -> Content:
+    return Content.styled(" " * (_MARKS_WIDTH + name_width + _GAP) + _HEADINGS, QUIET)
+
+
+def render_source(row: SourceRow, name_width: int, *, is_selected: bool) -> Content:
+    indicator = _NEUTRAL
+    if row.attention is not None:
+        indicator = ATTENTION[row.attention]
+    cursor = "  "
+    if is_selected:
+        cursor = "▸ "
+    name = _pad(Content.styled(shorten_middle(row.ref.id, name_width), "bold"), name_width + _GAP)
+
+    if row.is_draft:
+        counts = Content.styled("not queried yet", QUIET)
+    elif not row.releases:
+        counts = Content.styled("not used for any release", QUIET)
+    else:
+        counts = join_spaced(*(_render_count(row, comparison) for comparison in Comparison), gap=_GAP)
+    return Content.assemble(cursor, render_glyph(indicator), " ", name, counts)
+
+
+def _render_count(row: SourceRow, comparison: Comparison) -> Content:
+    width = len(comparison)
+    if row.ref.is_origin and comparison is Comparison.DIFFER:
+        return Content.styled(DASH.rjust(width), QUIET)  # The other sources are compared with this one.
+    results = [release.result for release in row.releases if release.result.comparison is comparison]
+    style = QUIET
+    if results:
+        style = "bold"
+        if results[0].attention.is_problem:
+            style += f" {ATTENTION[results[0].attention].style}"
+    return Content.styled(f"{len(results):>{width},}", style)
+
+
+def render_source_title(row: SourceRow, width: int) -> Content:
+    kind = f" ({row.ref.kind.label})"
+    return Content(shorten_middle(row.ref.display_location, width - len(kind)) + kind)
+
+
+def render_releases(row: SourceRow, selected: ProviderAddress | None, width: int) -> Iterator[Content]:
+    """Say where the source is configured, and list its releases. `selected` is the main screen's provider."""
+    if notes := "; ".join(dict.fromkeys(_iter_notes(row, selected))):
+        yield from wrap_hanging(Content(""), render_plain(notes, QUIET), width)
+    if row.is_draft:
+        advice = expand_keys("Press ⟨run sources⟩ to run the audit with this source.")
+        yield from wrap_hanging(Content(""), render_plain(advice), width)
+    elif not row.releases:
+        yield from wrap_hanging(Content(""), Content("The audit has not queried this source for any release."), width)
+    else:
+        yield from _render_release_table(row.releases, min(width, _MAX_RELEASES_WIDTH))
+
+
+def _iter_notes(row: SourceRow, selected: ProviderAddress | None) -> Iterator[str]:
+    for spec in row.specs:
+        if spec.method is not None:
+            yield f"{describe_selection(spec.method)}, {spec.method.origin}"
+        elif spec.saved:
+            yield "saved in the policy"
+    if selected is None or all(spec.method is None for spec in row.specs):
+        return
+    if any(release.address == selected for release in row.releases):
+        yield f"used for {selected.namespace}/{selected.type}"
+    else:
+        yield f"not used for {selected.namespace}/{selected.type}"
+
+
+def _render_release_table(releases: Sequence[SourceRelease], width: int) -> Iterator[Content]:
+    names = [_render_name(release) for release in releases]
+    # A shortened name can look like another, so a long one takes a line of its own.
+    name_width = max((name.cell_length for name in names if name.cell_length <= width // 2), default=0) + _GAP
+    most_roots = max(release.root_count for release in releases)
+    roots_width = _GAP + len(format_count(most_roots, "root"))
+    # The number of roots gives way to the platforms of the releases that match.
+    matches = (release.result for release in releases if release.result.comparison is Comparison.MATCH)
+    result_width = max((_render_result(result).cell_length for result in matches), default=width // 2)
+    if most_roots == 1 or name_width + result_width + roots_width > width:
+        roots_width = 0
+
+    for release, name in zip(releases, names, strict=True):
+        prefix = name
+        if name.cell_length + _GAP > name_width:
+            yield from wrap_hanging(Content(""), name, width)
+            prefix = Content("")
+        first, *others = wrap_hanging(_pad(prefix, name_width), _render_result(release.result), width - roots_width)
+        if roots_width:
+            roots = format_count(release.root_count, "root").rjust(roots_width)
+            first = _pad(first, width - roots_width) + Content.styled(roots, QUIET)
+        yield first
+        yield from others
+
+
+def _render_name(release: SourceRelease) -> Content:
+    style = ""
+    if release.result.attention is Attention.FAILED:
+        style = "bold"
+    name = render_plain(f"{release.name} {release.version}", style)
+    return Content.assemble(render_glyph(_choose_indicator(release.result)), " ", name)
+
+
+def _choose_indicator(result: ReleaseResult) -> Indicator:
+    if result.attention is Attention.PASSED and result.comparison is not Comparison.MATCH:
+        return _NEUTRAL
+    return ATTENTION[result.attention]
+
+
+def _render_result(result: ReleaseResult) -> Content:
+    style = ""
+    if result.attention.is_problem:
+        style = ATTENTION[result.attention].style
+    parts = [Content.styled(text, style) for text in _iter_findings(result)]
+    if result.matching:
+        parts.append(render_plain(f"matches on {_format_platforms(result.matching)}", QUIET))
+    return Content("; ").join(parts)
+
+
+def _iter_findings(result: ReleaseResult) -> Iterator[str]:
+    """Yield escaped text for everything except the matching platforms."""
+    if result.unapproved:
+        yield f"differs on {_format_platforms(result.unapproved)}"
+    if approved := result.differing - result.unapproved:
+        yield f"differs on {_format_platforms(approved)} (approved)"
+
+    reason = shorten(render_hint_text(result.reason), _MAX_REASON_WIDTH)
+    if reason and result.comparison is Comparison.DIFFER:
+        yield reason
+    elif reason:
+        yield f"{result.comparison}: {reason}"
+    elif result.comparison is Comparison.MISSING and not result.missing:
+        yield "missing"
+
+    if result.missing:
+        yield f"missing on {_format_platforms(result.missing)}"
+    if result.unconfirmed:
+        yield f"not compared on {_format_platforms(result.unconfirmed)}"
+
+
+def _format_platforms(platforms: Iterable[Platform]) -> str:
+    return escape_and_limit(", ".join(map(str, sorted(platforms, key=by_popularity))))
+
+
+def _pad(content: Content, width: int) -> Content:
+    return content + Content(" " * (width - content.cell_length))
