@@ -10,6 +10,7 @@ from itertools import product
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.audit.approved_hashes import ApprovedHashes, find_approved_hashes
 from lockwarden.core.audit.audit_log import log_file_problems
 from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.options import AuditOptions
@@ -297,6 +298,7 @@ def _plan_previous_versions(
     """Plan the releases of the base that the `current` ones are compared with."""
     releases = {(plan.address, plan.version) for plan in current}
     to_explain: dict[LockedRelease, frozenset[Hash]] = {}
+    approved: defaultdict[LockedRelease, ApprovedHashes] = defaultdict(ApprovedHashes)
     for lock_file, context in pairs:
         for side, entry in product(context.sides, lock_file.providers):
             if (entry.address, entry.version) not in releases:
@@ -307,8 +309,11 @@ def _plan_previous_versions(
                 # An evidence bundle has no packages of earlier versions.
                 if _needs_old_packages(before, entry) and not is_replayable:
                     to_explain[release] |= before.hash_set
+                    approved[release] |= find_approved_hashes(before, context)
     return [
-        ReleasePlan(address=address, version=old, locked=hashes, is_changed=True)
+        ReleasePlan(
+            address=address, version=old, locked=hashes, approved_hashes=approved[address, old], is_changed=True
+        )
         for (address, old), hashes in to_explain.items()
     ]
 
@@ -352,6 +357,7 @@ def plan_releases(
             is_changed = context.change.has_changed(entry)
             earlier = (old for _, old in iter_replaced_versions(entry, context))
             approved = find_expected_builds(entry, earlier, context)
+            approved_hashes = find_approved_hashes(entry, context)
             release = entry.address, entry.version
             installations[release] += (Installation(path, entry.hash_set) for path in initialised)
             if other := plans.get(release):
@@ -360,11 +366,13 @@ def plan_releases(
                 needs_date = needs_date or other.needs_date
                 is_changed = is_changed or other.is_changed
                 approved |= other.approved
+                approved_hashes |= other.approved_hashes
             plans[release] = ReleasePlan(
                 address=entry.address,
                 version=entry.version,
                 locked=locked,
                 approved=approved,
+                approved_hashes=approved_hashes,
                 registry_trust=trust,
                 needs_date=needs_date,
                 is_changed=is_changed,

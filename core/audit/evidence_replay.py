@@ -134,7 +134,12 @@ def _restore_mirrors(
 async def run_recorded(plan: AuditPlan, report: EventCallback, evidence: OpenedEvidence) -> tuple[Audit, ...]:
     """Call `run_audit` and attach the evidence bundle's details to each audit."""
     recorded = evidence.recorded
-    plan = replace(plan, sources=tuple(map(evidence.limit_source, plan.sources)))
+    mirrors = frozenset(source.ref.id for source in plan.sources if source.ref.kind.traits.is_mirror)
+    plan = replace(
+        plan,
+        sources=tuple(map(evidence.limit_source, plan.sources)),
+        recorded_mirrors=mirrors.difference(recorded.live_sources),
+    )
 
     def report_recorded(event: AuditEvent) -> None:
         if isinstance(event, ProviderAudited | ProviderPartlyAudited):

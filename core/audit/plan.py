@@ -8,7 +8,7 @@ from pathlib import Path
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.added_sources import declare_in_house
+from lockwarden.core.audit.added_sources import add_origin, declare_in_house
 from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
@@ -67,8 +67,14 @@ def apply_session_choice(
     options: AuditOptions, runtime: Runtime, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
 ) -> AuditOptions:
     """Apply the TUI's sources and platforms. Until the user edits the sources, each client keeps its own."""
-    is_edited = sources != runtime.resolve_sources(options)
-    return replace(options, edited_sources=sources if is_edited else (), platforms=platforms)
+    initial = runtime.resolve_sources(options)
+    options = replace(options, edited_sources=(), platforms=platforms)
+    if sources == initial:
+        return options
+    # An edited list would replace the other client's mirrors and each root's vendored one, so `O` must not make one.
+    if sources == add_origin(initial):
+        return replace(options, with_origin=True)
+    return replace(options, edited_sources=sources)
 
 
 def _avoid_id_clashes(specs: Sequence[SourceSpec], taken: Mapping[str, SourceRef]) -> tuple[SourceSpec, ...]:

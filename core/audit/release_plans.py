@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
 
+from lockwarden.core.audit.approved_hashes import ApprovedHashes
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.own_builds.locked_builds import (
     ApprovedBuilds,
@@ -65,6 +66,7 @@ class ReleasePlan(Struct, frozen=True, kw_only=True):
     version: Version
     locked: frozenset[Hash]
     approved: ApprovedBuilds = ApprovedBuilds()
+    approved_hashes: ApprovedHashes = ApprovedHashes()
     sources: frozenset[str] | None = None
     """IDs of the sources to query, or None for all."""
     chain: tuple[str, ...] = ()

@@ -158,6 +158,8 @@ class ComputedLocally(Struct, frozen=True, kw_only=True):
     """Why the package failed its source's authentication, if it did."""
     recorded: bool = False
     """Whether the hash was computed by the creator of an evidence bundle rather than locally."""
+    may_end_search: bool = False
+    """Whether the audit expected this `h1` on a mirror, because an approval lists it. That confirms nothing."""
 
     @property
     def vouches(self) -> bool:

@@ -5,6 +5,7 @@ from typing import NamedTuple, Self
 
 from msgspec.structs import replace
 
+from lockwarden.core.audit.approved_hashes import ApprovedHashes
 from lockwarden.core.audit.batch import LockedRelease, index_by_release
 from lockwarden.core.audit.configured_sources import select_hiding_mirrors, select_serving_sources
 from lockwarden.core.audit.evidence_search import Sources
@@ -38,6 +39,7 @@ class AuditRequest(NamedTuple):
     installed_providers: tuple[str, ...] = ()
     """The directories in which to look for a modified copy of the release."""
     approved: ApprovedBuilds = ApprovedBuilds()
+    approved_hashes: ApprovedHashes = ApprovedHashes()
 
     @classmethod
     def for_metadata(cls, entry: LockedProvider) -> Self:
@@ -59,6 +61,7 @@ class _Scope(NamedTuple):
     needs_date: bool = False
     installed_providers: frozenset[str] = frozenset()
     approved: ApprovedBuilds = ApprovedBuilds()
+    approved_hashes: ApprovedHashes = ApprovedHashes()
 
     def extend(self, request: AuditRequest) -> "_Scope":
         requested = self.choice.requested | request.choice.requested
@@ -74,7 +77,9 @@ class _Scope(NamedTuple):
         needs_date = self.needs_date or request.needs_date
         directories = self.installed_providers.union(request.installed_providers)
         approved = self.approved | request.approved
-        return _Scope(self.hashes | request.entry.hash_set, choice, trust, needs_date, directories, approved)
+        approved_hashes = self.approved_hashes | request.approved_hashes
+        hashes = self.hashes | request.entry.hash_set
+        return _Scope(hashes, choice, trust, needs_date, directories, approved, approved_hashes)
 
 
 class Releases:
@@ -101,6 +106,7 @@ class Releases:
                 version=version,
                 locked=scope.hashes,
                 approved=scope.approved,
+                approved_hashes=scope.approved_hashes,
                 platforms=scope.choice,
                 registry_trust=scope.trust or RegistryTrust.UNAVAILABLE,
                 needs_date=scope.needs_date,

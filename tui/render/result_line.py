@@ -131,6 +131,8 @@ def _state_readiness(overview: Overview) -> str:
 
 def _add_limits(results: Sequence[str], summary: Summary, overview: Overview) -> tuple[str, ...]:
     limits = list(summary.caveats)
+    if summary.has_partly_compared_mirror:
+        limits.append("mirror only partly compared")
     if overview.partly_read:
         limits.append("some modules not read")
     # A mirror confirms the hashes of an in-house provider, so no other limit mentions their approval.

@@ -5,6 +5,7 @@ from collections.abc import Hashable, Iterable, Iterator
 from msgspec import Struct
 from msgspec.structs import replace
 
+from lockwarden.core.reports.model.compared_platforms import has_partly_compared_mirror
 from lockwarden.core.reports.model.concerns import Attention, Concern, fold_concerns, list_phrases
 from lockwarden.core.reports.model.entry_concerns import list_entry_concerns
 from lockwarden.core.reports.model.findings import Finding
@@ -96,6 +97,8 @@ class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):
     """Whether only a mirror that the policy does not trust confirmed the hashes."""
     rests_on_proxy: bool = False
     """Whether the checksums and keys came from a proxy, and the origin registry was not contacted."""
+    has_partly_compared_mirror: bool = False
+    """Whether a mirror's package for a locked platform was not compared with the origin's."""
     inputs: Hashable = None
     """The inputs of the result that the other fields omit."""
 
@@ -139,6 +142,7 @@ def summarize_entry(
         is_fixable=bool(concerns) and _is_fixable(review, provider, concerns),
         rests_on_mirror=any(problem.code is ProblemCode.MIRROR_ONLY for problem in provider.problems),
         rests_on_proxy=any(problem.code is ProblemCode.REGISTRY_PROXIED for problem in provider.problems),
+        has_partly_compared_mirror=has_partly_compared_mirror(provider),
         inputs=(review.settings, rules, verdicts),
     )
 

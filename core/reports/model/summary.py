@@ -93,6 +93,7 @@ class Summary(Struct, frozen=True, kw_only=True):
     """Whether any entry is still being audited."""
     rests_on_mirror: bool = False
     rests_on_proxy: bool = False
+    has_partly_compared_mirror: bool = False
 
     @property
     def label(self) -> str:
@@ -202,6 +203,7 @@ def summarize(groups: Sequence[ReleaseGroup], roots: Sequence[RootProblems] = ()
         is_pending=any(variant.is_pending for variant in variants),
         rests_on_mirror=any(variant.summary.rests_on_mirror for variant in variants),
         rests_on_proxy=any(variant.summary.rests_on_proxy for variant in variants),
+        has_partly_compared_mirror=any(variant.summary.has_partly_compared_mirror for variant in variants),
     )
 
 

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Final
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
+from lockwarden.core.reports.model.compared_platforms import describe_compared_mirrors
 from lockwarden.core.reports.model.concerns import ATTENTION_BY_EXIT_CODE, Attention
 from lockwarden.core.reports.model.coverage_findings import iter_coverage_findings
 from lockwarden.core.reports.model.headline import describe_skipped_entries
@@ -93,6 +94,7 @@ def _iter_sentences(result: RunResult, summary: Summary) -> Iterator[str]:
     providers = [provider for review in result.reviews for provider in review.providers]
     if providers:
         yield from _describe_hashes(result, providers)
+        yield from describe_compared_mirrors(providers, is_replayed=result.evidence is not None)
         yield from _describe_missing_origins(providers)
         yield from _describe_dates(providers)
     elif any(review.skipped_in_merge for review in result.reviews):

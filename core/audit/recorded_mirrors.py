@@ -1,0 +1,35 @@
+"""Select the packages of an evidence bundle's mirror that a replay compares with the origin's.
+
+A bundle can have more packages than a live check downloads, because recording searches in full and in a fixed order.
+It has fewer if its mirror was compared only on the requested platforms. Neither may fail the replay.
+"""
+
+from lockwarden.core.audit.platform_search import find_matching_platforms
+from lockwarden.core.audit.release_plans import ReleasePlan
+from lockwarden.core.evidence.events import ignore_event
+from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.review.outages.unrecorded_guesses import is_recorded
+from lockwarden.core.sources.interface import Source
+from lockwarden.core.values import Platform
+
+
+async def select_recorded_platforms(
+    mirror: Source, candidates: frozenset[Platform], release: ReleasePlan, audit: Audit
+) -> list[Platform]:
+    """Return the locked or approved `candidates` for which the bundle has the mirror's package."""
+    if not candidates:
+        return []
+
+    # Open the release again, so that the packages that are not selected stay out of the audit. This sends no request.
+    recording = await mirror.open(release.address, release.version, platforms=sorted(candidates), report=ignore_event)
+    for platform in sorted(candidates):
+        await recording.check(platform)
+
+    used_platforms = release.approved.platforms | find_matching_platforms(audit, release.h1_hashes)
+    selected = []
+    for package in filter(is_recorded, recording.build_result().packages):
+        # A lock file may have only the `h1` of the mirror's own build, which matches no package of the origin.
+        mirror_hashes = package.hashes.union(recording.claimed.get(package.platform, ()))
+        if package.platform in used_platforms or mirror_hashes & release.h1_hashes:
+            selected.append(package.platform)
+    return selected

@@ -1,0 +1,86 @@
+"""Say on which platforms a mirror's packages were compared with the origin registry's.
+
+If the CLI configuration has both a mirror and `direct`, only the origin is searched for the other locked platforms.
+Every hash can then be confirmed, although the mirror serves a swapped package for one of those platforms.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+
+from msgspec import Struct
+
+from lockwarden.core.evidence.source_answers import Outcome
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.values import Platform
+
+
+class ComparedMirror(Struct, frozen=True, kw_only=True):
+    """One mirror's part in the audit of one entry."""
+
+    name: str
+    compared: frozenset[Platform]
+    skipped: frozenset[Platform]
+    """The mirror's platforms with a locked `h1` for which only the origin's package was hashed."""
+    is_configured_beside_origin: bool
+
+
+def iter_compared_mirrors(provider: ProviderReview) -> Iterator[ComparedMirror]:
+    """Yield each mirror that has the release, if the origin registry has it too."""
+    audit = provider.audit
+    if audit is None or audit.origin is None or audit.origin.outcome is not Outcome.ANSWERED:
+        return
+    origin = audit.origin
+    for result in audit.source_answers:
+        if not result.source.kind.traits.is_mirror or result.outcome is not Outcome.ANSWERED:
+            continue
+        locked = frozenset(package.platform for package in origin.packages if package.h1s & provider.entry.hash_set)
+        queried = {package.platform for package in result.packages}
+        hashed = frozenset(package.platform for package in result.packages if package.hashes)
+        yield ComparedMirror(
+            name=result.describe_source(provider.address),
+            compared=hashed.intersection(package.platform for package in origin.packages if package.hashes),
+            skipped=locked.intersection(result.platforms or ()) - queried,
+            is_configured_beside_origin=result.source.id in audit.chain and origin.source.id in audit.chain,
+        )
+
+
+def has_partly_compared_mirror(provider: ProviderReview) -> bool:
+    return any(mirror.skipped for mirror in iter_compared_mirrors(provider))
+
+
+def describe_compared_mirrors(providers: Iterable[ProviderReview], *, is_replayed: bool) -> Iterator[str]:
+    """Yield a sentence for each mirror that is configured beside `direct`, or was skipped on a locked platform."""
+    by_name: defaultdict[str, list[ComparedMirror]] = defaultdict(list)
+    for provider in providers:
+        for mirror in iter_compared_mirrors(provider):
+            by_name[mirror.name].append(mirror)
+
+    advice = "add `--with-origin` to compare every locked platform"
+    if is_replayed:
+        advice = "record the bundle with `--with-origin` to compare every locked platform"
+    for name, entries in by_name.items():
+        sentence = f"The mirror {name} {_describe_platforms(entries)}"
+        if any(entry.skipped for entry in entries):
+            yield f"{sentence} ({advice})"
+        elif any(entry.is_configured_beside_origin for entry in entries):
+            yield sentence
+
+
+def _describe_platforms(entries: Sequence[ComparedMirror]) -> str:
+    """An approved build or a missing package makes the platforms differ from release to release."""
+    for_all = frozenset.intersection(*(entry.compared for entry in entries))
+    for_some = frozenset.union(*(entry.compared for entry in entries)) - for_all
+    parts = []
+    if for_all:
+        parts.append(f"on {_join(for_all)}")
+    if for_some:
+        parts.append(f"on {_join(for_some)} for some releases")
+    if not parts:
+        return "was not compared on any platform"
+    if any(entry.skipped for entry in entries):
+        return f"was compared only {', and '.join(parts)}"
+    return f"was compared {', and '.join(parts)}"
+
+
+def _join(platforms: Iterable[Platform]) -> str:
+    return ", ".join(map(str, sorted(platforms)))
