@@ -1,4 +1,4 @@
-"""The main screen, a preview and the mirror review, with names as long as real ones."""
+"""The main screen, a preview, the sources and the mirror review, with names as long as real ones."""
 
 import os
 from datetime import UTC, datetime
@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, list_hashes, make_key, make_release, render_entry, render_header
 from fakes.driver import Driver
+from fakes.mirrored_roots import build_mirrored_app
 from fakes.real_names import build_real_names_app
 from fakes.repositories import lock_path
 from msgspec.structs import replace
@@ -45,6 +46,11 @@ def test_main_screen(snap_compare, size):
 def test_preview(snap_compare, size):
     app = build_real_names_app()
     assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "tab", "space", "w"))
+
+
+def test_sources(snap_compare, size):
+    app = build_mirrored_app()
+    assert snap_compare(app, terminal_size=size, run_before=press_keys(app, "s", "j"))
 
 
 def test_mirror_review(snap_compare, size, key_maker, tmp_path, monkeypatch):

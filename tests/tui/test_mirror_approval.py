@@ -158,7 +158,7 @@ def test_adding_the_origin_shows_the_mismatch_before_trusting(demo_world: DemoWo
         await driver.press("O")
         await driver.until(lambda: driver.review.exit_code == 1)
         await driver.press("s")
-        assert "✗ package mismatch: acme/ferry" in driver.text
+        await driver.until_shown("✗ acme/ferry", "differs on linux_amd64")
         await driver.press("t")
         await driver.until_shown("Package mismatch", "[ ]")
         assert "[x]" not in driver.text

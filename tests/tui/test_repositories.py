@@ -209,7 +209,7 @@ def test_listing_outcomes_and_retry() -> None:
     drive(make_app(registries, full, empty, no_catalog, hostile, down, bad), scenario, size=(120, 44))
 
 
-@pytest.mark.parametrize(("height", "rows"), [(24, 3), (40, 19)])
+@pytest.mark.parametrize(("height", "rows"), [(24, 3), (40, 9)])
 def test_long_list_is_truncated_with_count(height: int, rows: int) -> None:
     many = tuple(OciRepository("registry.example.test", f"providers/acme/p{number:05}") for number in range(20_000))
 
@@ -233,7 +233,7 @@ def test_added_mirror_is_selected_and_queried() -> None:
         await d.press("enter")
         await d.settle()
         assert "1 matching repository" in d.text
-        await d.press("shift+tab", "x")
+        await d.press("x")
         await d.settle()
         assert "matching repositor" not in d.text
 

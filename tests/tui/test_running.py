@@ -175,6 +175,7 @@ def test_added_source_is_validated_and_audited() -> None:
         await d.press("enter")
         assert "other.example.test" in d.text
         assert "not queried yet" in d.text
+        await d.press("i")
         await d.write("https://other.example.test/")
         await d.press("enter")
         assert "this source is already listed" in d.text
@@ -183,7 +184,7 @@ def test_added_source_is_validated_and_audited() -> None:
 
         await d.press("s", "i")
         await d.write("https://other.example.test/")
-        await d.press("enter", "shift+tab", "r")
+        await d.press("enter", "r")
         await d.settle()
         assert [spec.location for spec in audit.runs[-1][0]][-1] == "https://other.example.test/"
 

@@ -124,7 +124,9 @@ class RowLayout:
         margin = ((f"{indent}  ", ""),)
         style = "bold" if row.attention is Attention.FAILED else ""
         if row.key in self._cells:
-            cells = lay_out_cells(self._cells[row.key], self._columns, available, style)
+            cells = lay_out_cells(
+                self._cells[row.key], self._columns, available, style, wanted_after=GAP + self._count_width
+            )
         else:
             cells = AlignedCells(*self._lay_out_name(row, parts, root_names, column, available, style=style))
         if not cells.line:

@@ -103,7 +103,9 @@ def _format_step(cells: ReleaseCells) -> str:
     return f"  {cells.tag}".rstrip()
 
 
-def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, style: str) -> AlignedCells:
+def lay_out_cells(
+    cells: ReleaseCells, columns: ReleaseColumns, available: int, style: str, *, wanted_after: int = 0
+) -> AlignedCells:
     """`available` is the width after the row's indentation, and `style` is that of the provider."""
     name: Line = ((escape_and_limit(cells.provider), style),)
     above: Line = ()
@@ -111,7 +113,8 @@ def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, 
     # Above the pane, the list is wide and has few lines. There, a name with a host only shifts its own row.
     is_wide = available >= _WIDE_LIST
     # A release without a step can also shift into the step's column, so that another row's upgrade costs it no line.
-    has_free_step = not _format_step(cells) and measure_line(name) + GAP <= start + columns.step
+    unaligned_width = measure_line(name) + GAP + measure_width(cells.version + _format_step(cells))
+    has_free_step = bool(columns.step) and not cells.step and unaligned_width + wanted_after <= available
     if not columns.provider or ((is_wide or has_free_step) and measure_line(name) >= start):
         start = measure_line(name) + GAP
     elif measure_line(name) >= start:

@@ -40,6 +40,8 @@ class ReleaseResult(Struct, frozen=True, kw_only=True):
     """The differing platforms that no approval covers."""
     unconfirmed: frozenset[Platform] = frozenset()
     """The platforms that were hashed, but for which the origin has nothing to compare with."""
+    skipped: frozenset[Platform] = frozenset()
+    """The platforms with a locked `h1` whose packages a mirror lists, but that were not downloaded from it."""
     missing: frozenset[Platform] = frozenset()
 
     @property
@@ -58,9 +60,11 @@ def merge_results(results: Sequence[ReleaseResult]) -> ReleaseResult:
             differing=merged.differing | result.differing,
             unapproved=merged.unapproved | result.unapproved,
             unconfirmed=merged.unconfirmed | result.unconfirmed,
+            skipped=merged.skipped | result.skipped,
             missing=merged.missing | result.missing,
         )
-    return replace(merged, matching=merged.matching - merged.differing)
+    compared = merged.matching | merged.differing
+    return replace(merged, matching=merged.matching - merged.differing, skipped=merged.skipped - compared)
 
 
 def describe_unfinished(*, is_running: bool) -> ReleaseResult:
@@ -104,6 +108,8 @@ def rate_release(
     problems = _list_own_problems(provider, answer, evidence)
     attention, failure = _find_failure(answer, problems)
     result = replace(packages, attention=attention, reason=failure)
+    if result.matching or result.differing:
+        result = replace(result, skipped=_find_skipped_platforms(answer, provider))
 
     if result.differing:
         return _rate_difference(result, answer, evidence, problems, context)
@@ -115,13 +121,34 @@ def rate_release(
         return replace(result, reason=answer.detail or "the audit did not finish")
     if result.missing and not (result.matching or result.unconfirmed):
         return replace(result, comparison=Comparison.MISSING)
+    if _has_other_release(answer, evidence, provider):
+        reason = "its packages match no locked hash"
+        return ReleaseResult(comparison=Comparison.FAILED, attention=Attention.FAILED, reason=reason)
     if reason := _explain_missing_origin(evidence, provider):
-        return replace(result, reason=reason, matching=frozenset(), unconfirmed=frozenset())
+        return ReleaseResult(reason=reason, missing=result.missing)
     if result.unconfirmed:
         return result
     if not result.matching:
         return replace(result, reason="no package was hashed")
     return replace(result, comparison=Comparison.MATCH)
+
+
+def _find_skipped_platforms(answer: SourceResult, provider: ProviderReview) -> frozenset[Platform]:
+    if answer.source.is_origin or answer.platforms is None:
+        return frozenset()
+    locked = {platform for row in provider.rows if row.locked and row.hash.scheme == H1 for platform in row.platforms}
+    return (answer.platforms & locked) - {package.platform for package in answer.packages}
+
+
+def _has_other_release(answer: SourceResult, evidence: Evidence, provider: ProviderReview) -> bool:
+    """Return whether the entry fails because this source has none of its packages, as after a replaced release."""
+    decides = answer.source.is_origin or not evidence.origin_is_authority
+    if not decides or provider.is_pending or not any(row.is_blocking for row in provider.rows):
+        return False
+    served = {hash_ for hash_, observation in answer.observations if observation.platform is not None}
+    if answer.source.is_origin:
+        served.update(*evidence.origin_h1s.values())  # Some were computed from a mirror's identical copy.
+    return bool(served) and served.isdisjoint(provider.entry.hash_set)
 
 
 def _list_own_problems(provider: ProviderReview, answer: SourceResult, evidence: Evidence) -> list[Problem]:

@@ -32,8 +32,8 @@ _MARKS_WIDTH: Final = 4
 """The cursor and the symbol before a source's name."""
 _MIN_NAME_WIDTH: Final = 26
 _MAX_REASON_WIDTH: Final = 200
-_MAX_RELEASES_WIDTH: Final = 104
-"""On a wider screen, the number of roots would be too far from its release."""
+_MAX_VERSION_WIDTH: Final = 10
+_MIN_RESULT_WIDTH: Final = len("matches on linux_amd64, darwin_arm64")
 
 
 def render_title(summary: SourceSummary, files: Files) -> Content:
@@ -103,7 +103,7 @@ def render_releases(row: SourceRow, selected: ProviderAddress | None, width: int
     elif not row.releases:
         yield from wrap_hanging(Content(""), Content("The audit has not queried this source for any release."), width)
     else:
-        yield from _render_release_table(row.releases, min(width, _MAX_RELEASES_WIDTH))
+        yield from _render_release_table(row.releases, width)
 
 
 def _iter_notes(row: SourceRow, selected: ProviderAddress | None) -> Iterator[str]:
@@ -121,36 +121,51 @@ def _iter_notes(row: SourceRow, selected: ProviderAddress | None) -> Iterator[st
 
 
 def _render_release_table(releases: Sequence[SourceRelease], width: int) -> Iterator[Content]:
-    names = [_render_name(release) for release in releases]
-    # A shortened name can look like another, so a long one takes a line of its own.
-    name_width = max((name.cell_length for name in names if name.cell_length <= width // 2), default=0) + _GAP
-    most_roots = max(release.root_count for release in releases)
-    roots_width = _GAP + len(format_count(most_roots, "root"))
-    # The number of roots gives way to the platforms of the releases that match.
-    matches = (release.result for release in releases if release.result.comparison is Comparison.MATCH)
-    result_width = max((_render_result(result).cell_length for result in matches), default=width // 2)
-    if most_roots == 1 or name_width + result_width + roots_width > width:
-        roots_width = 0
+    provider_width = _find_widest((release.name for release in releases), width // 3 + _GAP)
+    version_width = _find_widest((str(release.version) for release in releases), _MAX_VERSION_WIDTH)
+    name_width = len("✓ ") + provider_width + _GAP + version_width + _GAP
+    roots_width = _measure_roots(releases, width - name_width)
+    indent = Content(" " * (name_width + roots_width))
 
-    for release, name in zip(releases, names, strict=True):
-        prefix = name
-        if name.cell_length + _GAP > name_width:
-            yield from wrap_hanging(Content(""), name, width)
+    for release in releases:
+        prefix = _render_name(release, provider_width)
+        # A shortened name can look like another, so a long one takes a line of its own.
+        if prefix.cell_length + _GAP > name_width:
+            yield from wrap_hanging(Content(""), prefix, width)
             prefix = Content("")
-        first, *others = wrap_hanging(_pad(prefix, name_width), _render_result(release.result), width - roots_width)
+        prefix = _pad(prefix, name_width)
         if roots_width:
-            roots = format_count(release.root_count, "root").rjust(roots_width)
-            first = _pad(first, width - roots_width) + Content.styled(roots, QUIET)
-        yield first
-        yield from others
+            prefix += Content.styled(format_count(release.root_count, "root").ljust(roots_width), QUIET)
+
+        parts = _render_result(release.result)
+        one_line = Content("; ").join(parts)
+        if prefix.cell_length + one_line.cell_length <= width:
+            parts = [one_line]
+        for part in parts:
+            yield from wrap_hanging(prefix, part, width)
+            prefix = indent
 
 
-def _render_name(release: SourceRelease) -> Content:
+def _find_widest(texts: Iterable[str], limit: int) -> int:
+    return max((width for width in map(measure_width, texts) if width <= limit), default=0)
+
+
+def _measure_roots(releases: Sequence[SourceRelease], available: int) -> int:
+    """Return the width of the column that counts the roots, or 0 if the platforms need the room."""
+    most_roots = max(release.root_count for release in releases)
+    width = len(format_count(most_roots, "root")) + _GAP
+    if most_roots == 1 or available - width < _MIN_RESULT_WIDTH:
+        return 0
+    return width
+
+
+def _render_name(release: SourceRelease, provider_width: int) -> Content:
     style = ""
     if release.result.attention is Attention.FAILED:
         style = "bold"
-    name = render_plain(f"{release.name} {release.version}", style)
-    return Content.assemble(render_glyph(_choose_indicator(release.result)), " ", name)
+    glyph = render_glyph(_choose_indicator(release.result))
+    provider = _pad(render_plain(release.name, style), provider_width)
+    return Content.assemble(glyph, " ", provider, " " * _GAP, render_plain(str(release.version)))
 
 
 def _choose_indicator(result: ReleaseResult) -> Indicator:
@@ -159,14 +174,14 @@ def _choose_indicator(result: ReleaseResult) -> Indicator:
     return ATTENTION[result.attention]
 
 
-def _render_result(result: ReleaseResult) -> Content:
+def _render_result(result: ReleaseResult) -> list[Content]:
     style = ""
     if result.attention.is_problem:
         style = ATTENTION[result.attention].style
     parts = [Content.styled(text, style) for text in _iter_findings(result)]
     if result.matching:
         parts.append(render_plain(f"matches on {_format_platforms(result.matching)}", QUIET))
-    return Content("; ").join(parts)
+    return parts
 
 
 def _iter_findings(result: ReleaseResult) -> Iterator[str]:
@@ -186,8 +201,8 @@ def _iter_findings(result: ReleaseResult) -> Iterator[str]:
 
     if result.missing:
         yield f"missing on {_format_platforms(result.missing)}"
-    if result.unconfirmed:
-        yield f"not compared on {_format_platforms(result.unconfirmed)}"
+    if not_compared := result.unconfirmed | result.skipped:
+        yield f"not compared on {_format_platforms(not_compared)}"
 
 
 def _format_platforms(platforms: Iterable[Platform]) -> str:

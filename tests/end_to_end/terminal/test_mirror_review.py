@@ -14,6 +14,7 @@ from fakes.driver import Driver
 from msgspec.structs import replace
 
 from lockwarden.tui.mirrors.package_list import PackageList
+from lockwarden.tui.mirrors.screen import MirrorScreen
 from lockwarden.tui.screens.approval import ApprovalScreen
 
 WITH_MIRROR = ("direct", MIRROR_URL)
@@ -176,7 +177,7 @@ def test_added_mirror_ends_with_commands_that_name_the_files(project: Project) -
     async def scenario(d: Driver) -> None:
         await d.press("s", "i")
         await d.fill(MIRROR_URL)
-        await d.press("enter", "escape", "r")
+        await d.press("enter", "r")
         await d.settle()
         await d.press("C")
         await approve(d, "A")
@@ -185,6 +186,21 @@ def test_added_mirror_ends_with_commands_that_name_the_files(project: Project) -
         assert finish.left_out == ("network/terraform.tfvars", "network/user.tftpl")
 
     repository.open(scenario)
+
+
+def test_enter_compares_an_added_mirror_but_a_click_does_not(project: Project) -> None:
+    async def scenario(d: Driver) -> None:
+        await d.press("s", "i")
+        await d.fill(MIRROR_URL)
+        await d.press("enter")
+        await d.click("#sources", offset=(6, 1))
+        assert not d.shows(MirrorScreen)
+        await d.press("enter")
+        await d.reach(MirrorScreen)
+        await d.settle()
+        assert MIRROR_URL in d.text
+
+    mirror_own_builds(project).open(scenario)
 
 
 def test_refused_provider_is_named_and_stays_compared(project: Project) -> None:

@@ -90,7 +90,7 @@ def test_unapplied_source_changes_prompt_on_close(submit_before_discard: bool, s
     async def scenario(d: Driver) -> None:
         await d.press("s", "i")
         await d.fill(MIRROR)
-        await d.press("enter", "escape") if submit_before_discard else await d.press("escape")
+        await d.press("enter") if submit_before_discard else await d.press("escape")
         await d.press("escape")
         assert d.shows(ChoiceScreen)
         for label in ("Keep editing (esc)", "Re-run audit (r)", "Discard (y)"):
@@ -102,7 +102,7 @@ def test_unapplied_source_changes_prompt_on_close(submit_before_discard: bool, s
         assert len(audit.runs) == 1
         await d.press("s", "i")
         await d.fill(MIRROR)
-        await d.press("enter", "escape") if submit_before_rerun else await d.press("escape")
+        await d.press("enter") if submit_before_rerun else await d.press("escape")
         await d.press("escape", "r")
         await d.settle()
         assert d.shows(ReviewScreen)

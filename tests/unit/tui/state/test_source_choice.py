@@ -9,14 +9,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.release_plans import PlatformChoice
 from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.cli_config.parser.settings import FilesystemMirror
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
-from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.values.provider_patterns import ProviderPattern
-from lockwarden.tui.sources.source_lines import build_source_lines
 from lockwarden.tui.state.source_choice import PlatformMode, SourceChoice, list_platform_options
 
 MAC = Platform("darwin", "arm64")
@@ -82,63 +78,3 @@ def test_platform_options_include_known_and_selected() -> None:
     assert list_platform_options(None, draft)[0] == LINUX
     assert list_platform_options(None, draft)[-1] == PLAN9
     assert MAC in list_platform_options(review(), SourceChoice.from_current(SOURCES, AUTO, LINUX))
-
-
-def test_each_source_shows_its_last_status() -> None:
-    draft = SourceChoice.from_current(SOURCES, AUTO, LINUX).with_source(FOLDER)
-    direct, mirror, folder = build_source_lines(draft, SOURCES, review())
-
-    assert direct.status == "has acme/null, acme/relay and 4 more"
-    assert (
-        mirror.status
-        == "package mismatch: corp/edge; providers: 3 available, 2 not found, 1 unavailable (the connection was reset)"
-    )
-    assert folder.status == "not queried yet"
-    assert {line.status for line in build_source_lines(draft, SOURCES, None)} == {"not queried yet"}
-
-
-def test_readded_source_keeps_status() -> None:
-    draft = SourceChoice.from_current(SOURCES, AUTO, LINUX).without_source(SOURCES[0]).with_source(SOURCES[0])
-
-    assert [line.status for line in build_source_lines(draft, SOURCES, review())][
-        1
-    ] == "has acme/null, acme/relay and 4 more"
-
-
-def test_unconfigured_sources_show_no_provider_scope() -> None:
-    lines = build_source_lines(
-        SourceChoice.from_current(SOURCES, AUTO, LINUX), SOURCES, review(), review().providers[0].address
-    )
-    assert {(line.configured, line.serves) for line in lines} == {("", None)}
-
-
-def test_configured_source_shows_providers_and_location() -> None:
-    address = review().providers[0].address
-    mirror = replace(
-        FOLDER,
-        method=FilesystemMirror(
-            origin=Origin.of_file("/home/me/.tofurc", 2),
-            path="/srv/mirror",
-            exclude=(ProviderPattern.parse(str(address)),),
-        ),
-    )
-    draft = SourceChoice.from_current((SOURCES[0], mirror), AUTO, LINUX)
-    direct, folder = build_source_lines(draft, (), None, address)
-    assert (direct.configured, direct.serves) == ("", True)
-    assert folder.configured == f"for all providers except {address}, /home/me/.tofurc:2"
-    assert folder.serves is False
-    other = review().providers[1].address
-    assert [line.serves for line in build_source_lines(draft, (), None, other)] == [True, True]
-    assert [line.serves for line in build_source_lines(draft, (), None, None)] == [None, None]
-
-
-def test_audit_result_takes_precedence_over_patterns() -> None:
-    mirror = replace(SOURCES[1], method=FilesystemMirror(origin=Origin.of_file("/home/me/.tofurc", 2), path="/m"))
-    audit = review().providers[0].audit
-    assert audit is not None
-    audited = replace(audit, source_answers=audit.source_answers[:1])
-    updated = review().with_audit(audited)
-    lines = build_source_lines(
-        SourceChoice.from_current((SOURCES[0], mirror), AUTO, LINUX), (SOURCES[0], mirror), updated, audited.address
-    )
-    assert [line.serves for line in lines] == [True, False]

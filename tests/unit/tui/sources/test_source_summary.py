@@ -1,0 +1,216 @@
+"""The sources screen counts each release once per source, and ticks only what was compared."""
+
+import pytest
+from fakes.audit_runner import SOURCES
+from fakes.lock_files import PLANTED, block
+from fakes.mirrored_roots import BOTH, beside_origin, render_approval, serve
+from fakes.releases import DIRECT, MIRROR, absent, audit, origin, release, silent
+from fakes.repositories import AMD, ARM, NEW_KEY, OLD, WIDGET, Root, audit_roots, entry, finish_audit, open_roots, pin
+from fakes.sessions import SETTINGS
+from msgspec.structs import replace
+
+from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.cli_config.parser.settings import FilesystemMirror
+from lockwarden.core.evidence.events import ProviderAudited, ProviderPartlyAudited
+from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceKind, SourceRef
+from lockwarden.core.reports.model.concerns import Attention
+from lockwarden.core.values import Platform
+from lockwarden.core.values.origins import Origin
+from lockwarden.core.values.provider_patterns import ProviderPattern
+from lockwarden.tui.sources.release_results import Comparison
+from lockwarden.tui.sources.render import render_releases
+from lockwarden.tui.sources.summary import identify_source, summarize_sources
+from lockwarden.tui.state.files import apply_events
+from lockwarden.tui.state.progress import Phase
+
+MATCH, DIFFER, MISSING, FAILED, NOT_COMPARED = Comparison
+LINUX, MAC = map(Platform.parse, BOTH)
+ROOT = Root(entry(WIDGET))
+TWO_VERSIONS = {"a": Root(entry(OLD)), "b": ROOT}
+HONEST, SWAPPED = serve(WIDGET), serve(WIDGET, rebuilt=[ARM])
+DIRECTORY = SourceSpec(kind=SourceKind.FILESYSTEM_MIRROR, location="/srv/mirror")
+
+
+def list_rows(roots, *audits, draft=SOURCES):
+    return summarize_sources(audit_roots(roots, audits), draft).rows
+
+
+def with_mac_package(outcome):
+    answer = serve(WIDGET, [AMD])
+    return replace(answer, packages=(*answer.packages, PackageFacts(platform=MAC, outcome=outcome)))
+
+
+def describe(row, selected=None, width=200):
+    return " ".join(" ".join(line.plain for line in render_releases(row, selected, width)).split())
+
+
+@pytest.mark.parametrize(
+    ("answer", "comparison", "attention"),
+    [
+        (HONEST, MATCH, Attention.PASSED),
+        (SWAPPED, DIFFER, Attention.FAILED),
+        (absent(MIRROR), MISSING, None),
+        (silent(MIRROR, "reset"), FAILED, Attention.INCOMPLETE),
+        (serve(WIDGET, []), NOT_COMPARED, None),
+        (with_mac_package(Outcome.NO_ANSWER), FAILED, Attention.INCOMPLETE),
+        (with_mac_package(Outcome.ANSWERED), FAILED, Attention.INCOMPLETE),
+        (with_mac_package(Outcome.NOT_THERE), FAILED, Attention.INCOMPLETE),
+        (with_mac_package(Outcome.NOT_ASKED), NOT_COMPARED, Attention.INCOMPLETE),
+        (replace(with_mac_package(Outcome.NOT_THERE), platforms=frozenset({LINUX})), MATCH, Attention.PASSED),
+    ],
+)
+def test_mirror_beside_the_origin(answer, comparison, attention):
+    direct, mirror = list_rows({"a": ROOT, "b": ROOT}, beside_origin(WIDGET, answer))
+    assert (mirror.counts, mirror.attention) == ({comparison: 1}, attention)
+    assert (direct.counts, direct.attention) == ({MATCH: 1}, Attention.PASSED)
+
+
+@pytest.mark.parametrize(
+    ("result", "at_origin", "reason"),
+    [
+        (audit(WIDGET, HONEST), {}, "not queried"),
+        (replace(audit(WIDGET, HONEST), is_in_house=True), {}, "not compared"),
+        (audit(WIDGET, absent(DIRECT), HONEST), {MISSING: 1}, "does not have"),
+        (audit(WIDGET, silent(DIRECT, "reset"), HONEST), {FAILED: 1}, "unavailable"),
+    ],
+)
+def test_nothing_matches_without_the_origin(result, at_origin, reason):
+    direct, mirror = list_rows({"a": ROOT}, result)
+    assert (mirror.counts, mirror.attention, direct.counts) == ({NOT_COMPARED: 1}, None, at_origin)
+    assert direct.attention is not Attention.PASSED
+    assert reason in describe(mirror)
+
+
+def test_proxy_is_not_the_origin():
+    public = release("registry.opentofu.org/acme/widget", "1.0.0", platforms=BOTH)
+    proxy = replace(origin(public, downloaded=BOTH), proxy="proxy.example.test")
+    rows = list_rows({"a": Root(entry(public))}, audit(public, proxy, serve(public)))
+    assert [(row.counts, row.attention) for row in rows] == [({NOT_COMPARED: 1}, None)] * 2
+
+
+def test_identical_copy_needs_no_download_from_the_origin():
+    rows = list_rows({"a": ROOT}, audit(WIDGET, origin(WIDGET), HONEST))
+    assert [row.releases[0].result.matching for row in rows] == [{LINUX, MAC}] * 2
+
+
+def test_publishers_package_for_another_platform_is_no_match():
+    linux = serve(WIDGET, [AMD])
+    as_mac = tuple((hash_, replace(observation, platform=MAC)) for hash_, observation in linux.observations)
+    answer = replace(linux, observations=linux.observations + as_mac)
+    assert list_rows({"a": ROOT}, beside_origin(WIDGET, answer))[1].counts == {DIFFER: 1}
+    assert list_rows({"a": ROOT}, audit(WIDGET, origin(WIDGET), answer))[1].counts == {NOT_COMPARED: 1}
+
+
+def test_locked_platform_that_was_skipped_is_named():
+    result = beside_origin(WIDGET, serve(WIDGET, [AMD]))
+    assert f"not compared on {ARM}; matches on {AMD}" in describe(list_rows({"a": ROOT}, result)[1])
+    assert ARM not in describe(list_rows({"a": Root(entry(WIDGET, h1=[AMD]))}, result)[1])
+
+
+@pytest.mark.parametrize(
+    ("root", "comparison", "attention"),
+    [
+        (Root(entry(WIDGET, PLANTED)), MATCH, Attention.PASSED),
+        (replace(ROOT, policy=pin(NEW_KEY.fingerprint)), FAILED, Attention.FAILED),
+        (Root(block(str(WIDGET.address), str(WIDGET.version), [OLD.zh(AMD)])), FAILED, Attention.FAILED),
+    ],
+    ids=["planted hash", "other key", "replaced release"],
+)
+def test_origin_fails_only_for_its_own_errors(root, comparison, attention):
+    direct, mirror = list_rows({"a": root}, beside_origin(WIDGET, HONEST))
+    assert (direct.counts, direct.attention, mirror.counts) == ({comparison: 1}, attention, {MATCH: 1})
+
+
+def test_worst_release_comes_first():
+    _, mirror = list_rows(TWO_VERSIONS, beside_origin(OLD, serve(OLD)), beside_origin(WIDGET, SWAPPED))
+    assert [item.version for item in mirror.releases] == [WIDGET.version, OLD.version]
+    assert (mirror.counts, mirror.attention) == ({MATCH: 1, DIFFER: 1}, Attention.FAILED)
+    assert f"differs on {ARM}; matches on {AMD}" in describe(mirror)
+
+
+def test_approval_must_apply_in_every_root():
+    approved = Root(entry(WIDGET, WIDGET.h1(ARM, build="own")), approvals=render_approval(WIDGET, ARM))
+    _, mirror = list_rows({"a": approved}, beside_origin(WIDGET, SWAPPED))
+    assert (mirror.counts, mirror.attention) == ({DIFFER: 1}, Attention.WARNING)
+    assert f"differs on {ARM} (approved); matches" in describe(mirror)
+
+    _, mirror = list_rows({"a": approved, "b": ROOT}, beside_origin(WIDGET, SWAPPED))
+    assert (mirror.counts, mirror.attention) == ({DIFFER: 1}, Attention.FAILED)
+    assert "approved" not in describe(mirror)
+
+
+def test_approved_build_for_an_unpublished_platform_differs():
+    extra = "linux_arm64"
+    root = Root(entry(WIDGET, WIDGET.h1(extra, build="own")), approvals=render_approval(WIDGET, extra))
+    published = origin(WIDGET, downloaded=BOTH)
+    lacking = PackageFacts(platform=Platform.parse(extra), outcome=Outcome.NOT_THERE)
+    published = replace(published, packages=(*published.packages, lacking))
+    _, mirror = list_rows({"a": root}, audit(WIDGET, published, serve(WIDGET, [*BOTH, extra], rebuilt=[extra])))
+    assert (mirror.counts, mirror.attention) == ({DIFFER: 1}, Attention.WARNING)
+
+
+def test_trusted_mirror_still_differs():
+    policy = f'mirror "{MIRROR.location}" {{\n trusted = true\n providers = ["{WIDGET.address}"]\n}}\n'
+    _, mirror = list_rows({"a": replace(ROOT, policy=policy.encode())}, beside_origin(WIDGET, SWAPPED))
+    assert (mirror.counts, mirror.attention) == ({DIFFER: 1}, Attention.WARNING)
+    assert "trusts" in describe(mirror)
+
+
+def test_unfinished_audit_gives_no_tick_but_shows_its_errors():
+    def rate(files):
+        return [(row.attention, row.counts) for row in summarize_sources(files, SOURCES).rows]
+
+    half = {MATCH: 1, NOT_COMPARED: 1}
+    files = apply_events(open_roots(TWO_VERSIONS), SETTINGS, [ProviderAudited(audit=beside_origin(OLD, serve(OLD)))])
+    assert rate(files) == [(Attention.PENDING, half)] * 2
+    assert rate(finish_audit(files, (), Phase.CANCELLED)) == [(Attention.INCOMPLETE, half)] * 2
+
+    files = apply_events(files, SETTINGS, [ProviderPartlyAudited(audit=beside_origin(WIDGET, SWAPPED))])
+    assert rate(files) == [(Attention.PENDING, half), (Attention.FAILED, {MATCH: 1, DIFFER: 1})]
+
+
+def test_sources_of_other_roots_are_identified_by_location():
+    renamed = replace(MIRROR, id=MIRROR.location)
+    namesake = SourceRef(id=MIRROR.id, kind=DIRECTORY.kind, location=DIRECTORY.location)
+    second = beside_origin(WIDGET, serve(WIDGET, source=renamed), serve(WIDGET, rebuilt=[AMD], source=namesake))
+    _, mirror, directory = list_rows(TWO_VERSIONS, beside_origin(OLD, serve(OLD)), second)
+    assert (mirror.counts, directory.counts, directory.is_draft) == ({MATCH: 2}, {DIFFER: 1}, False)
+
+
+def test_both_spellings_of_an_oci_template_are_one_source():
+    typed = SourceSpec(kind=SourceKind.OCI_MIRROR, location="oci://r.example.test/{namespace}/{type}")
+    assert identify_source(typed) == identify_source(replace(typed, location=typed.location.replace("{", "${")))
+
+
+def test_draft_decides_the_rows_but_not_the_results():
+    added, direct = list_rows({"a": ROOT}, beside_origin(WIDGET, HONEST), draft=(DIRECTORY, SOURCES[0]))
+    assert (added.is_draft, added.releases, added.attention) == (True, (), None)
+    assert (direct.is_draft, direct.counts) == (False, {MATCH: 1})
+
+
+def test_mirror_that_another_roots_policy_saves_has_a_row():
+    policy = b'sources {\n providers = ["example.test/other/*"]\n mirrors = ["https://saved.example.test/"]\n}\n'
+    *_, saved = list_rows({"a": ROOT, "b": replace(ROOT, policy=policy)}, beside_origin(WIDGET, HONEST))
+    assert (saved.ref.id, saved.is_draft, saved.attention) == ("saved.example.test", False, None)
+    assert "saved in the policy" in describe(saved)
+
+
+def test_configured_source_shows_its_rules_and_whether_the_audit_used_it():
+    excluded = (ProviderPattern.parse("example.test/other/*"),)
+    method = FilesystemMirror(origin=Origin.of_file("/home/me/.tofurc", 2), path="/m", exclude=excluded)
+    draft = (SOURCES[0], replace(SOURCES[1], method=method))
+    direct, used = list_rows({"a": ROOT}, beside_origin(WIDGET, HONEST), draft=draft)
+    _, unused = list_rows({"a": ROOT}, beside_origin(WIDGET), draft=draft)
+    assert "except example.test/other/*, /home/me/.tofurc:2; used for acme/widget" in describe(used, WIDGET.address)
+    assert "not used for acme/widget" in describe(unused, WIDGET.address)
+    assert "used for" not in describe(direct, WIDGET.address)
+
+
+@pytest.mark.parametrize("width", [36, 55, 75, 135])
+def test_long_name_and_outside_text_fit(width):
+    item = release("registry.opentofu.org/launchdarkly/launchdarkly", "1.0.0-beta.20260101", platforms=BOTH)
+    root = Root(entry(item))
+    _, mirror = list_rows({"a": root, "b": root}, beside_origin(item, silent(MIRROR, "[red]\x1b " * 9)))
+    assert max(line.cell_length for line in render_releases(mirror, None, width)) <= width
+    assert "launchdarkly/launchdarkly 1.0.0-beta.20260101" in describe(mirror, width=width)
+    assert "[red]<U+001B>" in describe(mirror, width=width)
