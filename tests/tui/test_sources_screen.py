@@ -8,7 +8,9 @@ from fakes.many_files import files_app, join_entries, line_with
 from fakes.mirrored_roots import beside_origin, build_mirrored_app, serve
 from fakes.repositories import ARM, OTHERS, WIDGET, entry, lock_path
 
+from lockwarden.core.evidence.events import ProviderAudited
 from lockwarden.tui.sources.widgets import SourceList
+from lockwarden.tui.state.files import apply_events
 from lockwarden.tui.theme import ANSI_DARK, DARK
 
 GAUGE, RELAY = OTHERS
@@ -67,6 +69,18 @@ def test_only_the_focused_row_looks_selected(theme) -> None:
     app = files_app(FILES, audit=PreparedAudit(HONEST))
     app.theme = theme
     drive(app, scenario)
+
+
+def test_counts_follow_a_running_audit() -> None:
+    audit = PreparedAudit(SWAPPED, held=True)
+
+    async def scenario(d: Driver) -> None:
+        await d.until_held(audit)
+        await d.press("s")
+        d.app.show(apply_events(d.app.files, d.review.settings, [ProviderAudited(audit=SWAPPED[-1])]))
+        await d.until_shown("2 still running", "✗ mirror.example.test", "… direct")
+
+    drive(files_app(FILES, audit=audit), scenario, settled=False)
 
 
 def test_long_list_scrolls_and_starts_at_the_worst_release() -> None:

@@ -26,10 +26,10 @@ from lockwarden.tui.screens.choice import Alternative, ChoiceScreen
 from lockwarden.tui.screens.help import HelpScreen
 from lockwarden.tui.sources.render import measure_names, render_headings, render_source_title, render_title
 from lockwarden.tui.sources.repository_view import RepositoryView
-from lockwarden.tui.sources.summary import SourceKey, identify_source, summarize_sources
+from lockwarden.tui.sources.summary import SourceKey, SourceSummary, identify_source, summarize_sources
 from lockwarden.tui.sources.type_ahead import TypeAhead
 from lockwarden.tui.sources.widgets import ReleasePane, SourceList
-from lockwarden.tui.state.files import iter_reviews
+from lockwarden.tui.state.files import Files, iter_reviews
 from lockwarden.tui.state.source_choice import MIRROR_KINDS, PlatformMode, SourceChoice, list_platform_options
 from lockwarden.tui.widgets.footer import KeyFooter
 from lockwarden.tui.widgets.line_input import LineInput, split_nonblank_lines
@@ -38,6 +38,7 @@ from lockwarden.tui.widgets.picker import Picker
 from lockwarden.tui.widgets.titles import retitle
 
 _SOURCE_EXAMPLES: Final = "direct, https://mirror/, oci://registry/{namespace}/{type} or a path"
+_RECOUNT_SECONDS: Final = 1.0
 _RERUN: Final = Alternative("r", "Re-run audit")
 _DISCARD: Final = Alternative("y", "Discard")
 
@@ -56,6 +57,8 @@ class SourcesScreen(BaseScreen):
         super().__init__()
         self._choice = self._in_use = choice
         self._selected = selected
+        self._summary = SourceSummary()
+        self._is_recount_scheduled = False
         self._added: set[SourceKey] = set()
         """The new mirrors, on whose rows enter opens the comparison."""
         self._type_ahead = TypeAhead(self, self._append_input)
@@ -104,12 +107,26 @@ class SourcesScreen(BaseScreen):
         for field in self.query(Input):
             field.cursor_blink = False
         self.query_one("#platform-box").border_title = Content("Platforms")
-        self.follow("files", lambda *_: self._draw_sources(), init=False)
-        self._draw_sources()
+        self.follow("files", self._handle_files_change, init=False)
+        self._update_sources()
         self._draw_platforms()
 
     def on_resize(self) -> None:
         self._draw_sources()
+
+    def _handle_files_change(self, before: Files, files: Files) -> None:
+        """With hundreds of roots, counting after each event of a running audit would delay the keys."""
+        if not (before.progress.running and files.progress.running):
+            self._update_sources()
+        elif not self._is_recount_scheduled:
+            self._is_recount_scheduled = True
+            self.set_timer(_RECOUNT_SECONDS, self._update_sources)
+
+    def _update_sources(self) -> None:
+        self._is_recount_scheduled = False
+        if self.is_on_stack:
+            self._summary = summarize_sources(self.lockwarden.files, self._choice.sources)
+            self._draw_sources()
 
     @property
     def _inner_width(self) -> int:
@@ -117,8 +134,7 @@ class SourcesScreen(BaseScreen):
         return max(20, self.app.size.width - 6)
 
     def _draw_sources(self) -> None:
-        files = self.lockwarden.files
-        summary = summarize_sources(files, self._choice.sources)
+        files, summary = self.lockwarden.files, self._summary
         name_width = measure_names(summary.rows, self._inner_width)
         retitle(self.query_one("#source-box"), render_title(summary, files), Content(""))
         self.query_one("#headings", Static).update(render_headings(name_width), layout=False)
@@ -226,7 +242,7 @@ class SourcesScreen(BaseScreen):
         self._choice = self._choice.with_source(spec)
         self._show_problem("#source-problem", "this source is already listed" if is_duplicate else "")
         field.value = "" if not is_duplicate else field.value
-        self._draw_sources()
+        self._update_sources()
         self._list.select(identify_source(spec))
         return True
 
@@ -373,4 +389,4 @@ class SourcesScreen(BaseScreen):
             self.show_message("this source cannot be removed here, because a root or its CLI configuration adds it")
         for spec in row.specs:
             self._choice = self._choice.without_source(spec)
-        self._draw_sources()
+        self._update_sources()

@@ -2,6 +2,7 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache
 from typing import NamedTuple
 
 from msgspec import Struct
@@ -69,6 +70,7 @@ class SourceSummary(Struct, frozen=True, kw_only=True):
     unfinished_count: int = 0
 
 
+@lru_cache(maxsize=256)
 def identify_source(source: SourceRef | SourceSpec) -> SourceKey:
     """An ID cannot identify a source, because it depends on the other sources of a root."""
     if source.kind is SourceKind.DIRECT:
@@ -147,6 +149,7 @@ class _Collector:
 
     def _add_root(self, review: Review, sources: Sequence[SourceSpec], progress: Progress) -> None:
         self.reviews.append(review)
+        specs = declare_in_house(add_saved_sources(sources, review.context.policy), review.context)
         for provider in review.providers:
             release = (provider.address, provider.entry.version)
             self.releases.add(release)
@@ -155,7 +158,8 @@ class _Collector:
 
             audit = provider.audit or find_early_audit(review, provider, progress)
             if audit is None:
-                results = dict.fromkeys(_predict_sources(review, sources, provider.address), self._unfinished_result)
+                expected = (identify_source(spec) for spec in specs if _may_serve(spec, provider.address))
+                results = dict.fromkeys(expected, self._unfinished_result)
             else:
                 results = dict(self._rate_answers(audit, provider, review))
             for key, result in results.items():
@@ -202,9 +206,3 @@ class _Collector:
         if worst is Attention.PASSED and not has_match:
             return None
         return worst
-
-
-def _predict_sources(review: Review, sources: Sequence[SourceSpec], address: ProviderAddress) -> list[SourceKey]:
-    """Return the sources that an audit without any result yet is expected to query."""
-    specs = declare_in_house(add_saved_sources(sources, review.context.policy), review.context)
-    return [identify_source(spec) for spec in specs if _may_serve(spec, address)]

@@ -79,12 +79,12 @@ def _build_cells(review: Review, provider: ProviderReview, row: HashRow) -> tupl
         _format_signers(disposition) or indirect or _NO,
         _YES if disposition.reported_by_registry else _NO,
         _YES if disposition.verified_locally else _NO,
-        _format_decision(review.get_decision(provider, row), row),
+        format_decision(review.get_decision(provider, row), row),
         _NO if row.line is None else str(row.line),
     )
 
 
-def _format_decision(decision: Decision, row: HashRow) -> str:
+def format_decision(decision: Decision, row: HashRow) -> str:
     # An approval leaves nothing to decide, unless the hash is disowned.
     if decision is Decision.UNDECIDED and row.approval is not None and not row.is_blocking:
         return "approved"
