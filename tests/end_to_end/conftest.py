@@ -12,6 +12,7 @@ from builders.document_signing import ed25519
 from builders.three_providers import ThreeProviders
 from end_to_end.cli_config_helpers import OCI_HOST, MakeLockFile
 from end_to_end.company import OPENTOFU_HOST, Company, make_public_releases
+from end_to_end.compared_mirror import ComparedMirror, make_wide_releases
 from end_to_end.fix_project import Project, make_releases
 from end_to_end.oci_mirrors import create_locked_project, push_providers
 from end_to_end.registry_runs import RegistryRun, registry_run
@@ -197,6 +198,16 @@ def tofu_company(project: Project, opentofu_releases, monkeypatch) -> Company:
     for module in ("company", "company_review"):
         monkeypatch.setattr(f"end_to_end.{module}.HOST", OPENTOFU_HOST)
     return Company(project, opentofu_releases)
+
+
+@pytest.fixture(scope="session")
+def wide_releases(key_maker: KeyMaker) -> dict[str, Release]:
+    return make_wide_releases(key_maker)
+
+
+@pytest.fixture
+def compared_mirror(project: Project, wide_releases) -> ComparedMirror:
+    return ComparedMirror(project, wide_releases)
 
 
 @pytest.fixture

@@ -1,0 +1,231 @@
+"""Which of a mirror's packages are downloaded and compared, and what the result says about the others."""
+
+import shutil
+
+import pytest
+from builders.versioned_releases import DARWIN, LINUX, WINDOWS
+from end_to_end.company import NEW, OCI, OLD, PACKED, POLICY, UNPACKED, find_codes
+from end_to_end.company_review import open_review
+from end_to_end.compared_mirror import DIRECT, LISTED, PLATFORMS, UNLISTED, Downloads
+from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, render_rule
+from end_to_end.live_review import follow_disk
+
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.demo.world import Response
+
+CHECK = ("check", "--with-origin", "--format=json")
+TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")
+
+
+@pytest.fixture
+def mirror(compared_mirror):
+    compared_mirror.configure(compared_mirror.method)
+    return compared_mirror
+
+
+def list_mirror_hashes(mirror):
+    """Return what `providers lock` records behind a trusted mirror."""
+    packages = mirror.packages[OLD]
+    return [packages[LINUX].h1, packages[DARWIN].h1, *(package.zh for package in packages.values())]
+
+
+@pytest.mark.parametrize("kind", [LISTED, UNLISTED, OCI])
+def test_approved_build_costs_one_more_download_per_version(mirror, kind):
+    mirror.kind = kind
+    mirror.configure(mirror.method)
+    mirror.patch(LINUX)
+    mirror.patch(LINUX, version=NEW)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX))
+    new_hashes = mirror.approve(LINUX, version=NEW)
+    mirror.project.commit()
+    mirror.run(*CHECK, expected=0)
+    assert mirror.downloads == Downloads(origin=1, mirror=2)
+
+    mirror.clear_cache()
+    mirror.run("upgrade", "widget", "--with-origin", expected=0)
+    assert mirror.downloads == Downloads(origin=2, mirror=4)
+    assert all(hash_ in mirror.project.read_lock(".") for hash_ in new_hashes)
+
+
+def test_upgrade_downloads_each_package_once_and_the_next_run_sees_a_swap(mirror):
+    mirror.kind = UNLISTED
+    mirror.serve()
+    mirror.project.commit()
+    mirror.run("upgrade", "widget", "--with-origin", expected=0)
+    assert mirror.downloads == Downloads(origin=0, mirror=4)
+    mirror.patch(DARWIN, version=NEW)
+    mirror.serve()
+    assert find_codes(mirror.run(*CHECK, expected=1)) == {"other-bytes"}
+
+
+def test_unused_platforms_do_not_fail_an_approved_build(mirror):
+    mirror.kind = UNLISTED
+    for version in (OLD, NEW):
+        mirror.patch(*PLATFORMS, version=version)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX, WINDOWS), platforms=(LINUX, WINDOWS))
+    mirror.run(*CHECK, expected=0)
+    assert mirror.downloads == Downloads(origin=2, mirror=2)
+
+    mirror.approve(LINUX, WINDOWS, version=NEW)
+    mirror.run("upgrade", "widget", "--with-origin", expected=0)
+    mirror.patch(WINDOWS, version=NEW, label="swapped")
+    mirror.serve()
+    assert "other-bytes" in find_codes(mirror.run(*CHECK, expected=1))
+
+
+def test_half_approved_build_fails_on_a_named_mirror(mirror):
+    mirror.patch(LINUX, DARWIN)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX))
+    result = mirror.run("check", "--source=direct", f"--source={MIRROR_URL}", "--format=json", expected=1)
+    assert find_codes(result) == {"other-bytes"}
+
+
+def test_planted_hash_beside_an_approved_build_is_searched_in_full(mirror):
+    mirror.patch(LINUX)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX), PLANTED_H1)
+    assert mirror.run(*CHECK, expected=1).verdicts("widget")[PLANTED_H1] == "unexplained"
+    assert mirror.downloads.mirror == len(PLATFORMS)
+
+
+def test_expired_approval_fails_without_a_full_search(mirror):
+    mirror.patch(LINUX)
+    mirror.serve()
+    (h1,) = mirror.approve(LINUX, age_days=400)
+    mirror.lock(h1)
+    assert mirror.run(*CHECK, expected=1).verdicts("widget")[h1] == "unexplained"
+    assert mirror.downloads == Downloads(origin=1, mirror=2)
+
+
+def test_approved_hash_stays_unchecked_without_the_origins_package(mirror):
+    mirror.patch(LINUX)
+    mirror.serve()
+    release = mirror.releases[OLD]
+    outage = {release.package_path(LINUX): Response.from_status(503)}
+    mirror.served = mirror.served.with_responses(release.files_host, outage)
+    (h1,) = mirror.approve(LINUX)
+    mirror.lock(h1, platforms=[DARWIN])
+    assert mirror.run(*CHECK, expected=3).verdicts("widget")[h1] == "unchecked"
+
+
+def test_root_that_trusts_the_mirror_keeps_the_full_search_in_a_shared_audit(mirror):
+    mirror.patch(*PLATFORMS)
+    mirror.serve()
+    mirror.approve(*PLATFORMS)
+    mirror.lock(*list_mirror_hashes(mirror), root="trusting")
+    mirror.project.write({f"trusting/{POLICY}": TRUST})
+    mirror.project.commit()
+    mirror.run(*CHECK, "trusting", ".", expected=0)
+    assert mirror.downloads.mirror == len(PLATFORMS)
+
+
+def test_tui_searches_again_after_an_approval_or_new_trust(mirror):
+    mirror.patch(*PLATFORMS)
+    mirror.serve()
+    mirror.lock(*(mirror.packages[OLD][platform].h1 for platform in (LINUX, DARWIN)))
+
+    async def scenario(d):
+        assert d.review.exit_code is ExitCode.FINDINGS
+        mirror.approve(LINUX, DARWIN)
+        await follow_disk(d)
+        assert d.review.exit_code is ExitCode.OK
+
+        mirror.downloading_hosts.clear()
+        mirror.project.write({POLICY: TRUST})
+        await follow_disk(d)
+        assert mirror.downloads.mirror == len(PLATFORMS)
+
+    open_review(mirror, scenario, with_origin=True)
+
+
+@pytest.mark.parametrize("names_platform", [True, False])
+def test_replay_ignores_the_unused_platforms_that_were_recorded(mirror, bundle, names_platform):
+    mirror.kind = UNLISTED
+    mirror.patch(*PLATFORMS)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX, WINDOWS, names_platform=names_platform), platforms=[LINUX])
+    replay = mirror.record(bundle, "--with-origin")
+    assert mirror.downloads.origin == len(PLATFORMS)
+    mirror.run("check", *replay, expected=0)
+
+
+def test_replay_finds_a_swapped_build_whose_platform_only_the_approval_names(mirror, bundle):
+    mirror.patch(DARWIN)
+    mirror.lock(*mirror.approve(DARWIN), platforms=[LINUX])
+    mirror.patch(DARWIN, label="swapped")
+    mirror.serve()
+    result = mirror.run("check", "--format=json", *mirror.record(bundle, "--with-origin"), expected=1)
+    assert "other-bytes" in find_codes(result)
+
+
+def test_replay_finds_the_package_of_an_unapproved_hash(mirror, bundle):
+    mirror.kind = UNLISTED
+    mirror.patch(DARWIN)
+    mirror.serve()
+    mirror.lock(mirror.packages[OLD][DARWIN].h1, platforms=[LINUX])
+    result = mirror.run("check", "--format=json", *mirror.record(bundle, "--with-origin"), expected=1)
+    assert "other-bytes" in find_codes(result)
+
+
+def test_live_mirror_beside_a_bundle_is_not_compared_on_unused_platforms(mirror, bundle):
+    mirror.patch(*PLATFORMS)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX, DARWIN))
+    replay = mirror.record(bundle, "--with-origin")
+    assert mirror.downloads.origin == len(PLATFORMS)
+    mirror.run("check", *replay, f"--source={MIRROR_URL}", expected=0)
+
+
+def test_unrecorded_copy_is_named_and_matters_only_if_requested(mirror, bundle):
+    mirror.kind = UNPACKED
+    mirror.serve()
+    mirror.configure(mirror.method, DIRECT)
+    replay = mirror.record(bundle)
+    assert f"compared only on {LINUX} (record" in mirror.run("check", *replay, expected=0).out
+    result = mirror.run("check", *replay, f"--platform=auto,{DARWIN}", "--format=json", expected=3)
+    assert "not-in-evidence" in find_codes(result, "warning")
+
+
+def test_plain_check_names_the_compared_platforms(mirror):
+    mirror.serve()
+    mirror.configure(mirror.method, DIRECT)
+    assert f"compared only on {LINUX} (add `--with-origin`" in mirror.run("check", expected=0).out
+    assert f"compared on {DARWIN}, {LINUX}." in mirror.run("check", "--with-origin", expected=0).out
+    del mirror.packages[OLD][LINUX]
+    mirror.serve()
+    assert "not compared on any platform" in mirror.run("check").out
+
+
+def test_origin_key_compares_a_roots_vendored_mirror(compared_mirror):
+    mirror = compared_mirror
+    mirror.kind = PACKED
+    mirror.patch(DARWIN)
+    mirror.serve()
+    mirror.lock(root="app")
+    shutil.copytree(mirror.source, mirror.project.directory / "app/terraform.d/plugins")
+
+    async def scenario(d):
+        assert "mirror only partly compared" in d.text
+        await d.press("O")
+        await d.settle()
+        assert "other-bytes" in d.codes
+
+    open_review(mirror, scenario, "app")
+
+
+def test_named_platform_limits_a_named_mirror(mirror):
+    mirror.patch(DARWIN)
+    mirror.serve()
+    result = mirror.run("check", "--source=direct", f"--source={MIRROR_URL}", f"--platform={LINUX}", "--format=json")
+    assert not find_codes(result)
+    assert mirror.downloads == Downloads(origin=1, mirror=1)
+
+
+def test_second_mirror_gets_no_more_downloads_without_the_origin(mirror):
+    mirror.kind = PACKED
+    mirror.serve()
+    mirror.run("check", f"--source={mirror.source}", f"--source={MIRROR_URL}")
+    assert mirror.downloads == Downloads(origin=0, mirror=1)
