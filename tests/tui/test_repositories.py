@@ -209,7 +209,7 @@ def test_listing_outcomes_and_retry() -> None:
     drive(make_app(registries, full, empty, no_catalog, hostile, down, bad), scenario, size=(120, 44))
 
 
-@pytest.mark.parametrize(("height", "rows"), [(24, 3), (40, 9)])
+@pytest.mark.parametrize(("height", "rows"), [(24, 3), (40, 19)])
 def test_long_list_is_truncated_with_count(height: int, rows: int) -> None:
     many = tuple(OciRepository("registry.example.test", f"providers/acme/p{number:05}") for number in range(20_000))
 

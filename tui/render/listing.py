@@ -19,6 +19,7 @@ from lockwarden.tui.render.release_columns import (
     ReleaseCells,
     ReleaseColumns,
     Segment,
+    append_right,
     choose_columns,
     is_major_step,
     lay_out_cells,
@@ -164,9 +165,8 @@ class RowLayout:
         if scope and cells.above and text.startswith(" " * (width + GAP)):
             return ((scope + text[width:], style), *others), parts._replace(scope="")
         # A release without a step leaves the step's column free.
-        free = available - measure_line(cells.line)
-        if scope and width + GAP <= free:
-            return (*cells.line, (" " * (free - width) + scope, "")), parts._replace(scope="")
+        if scope and (line := append_right(cells.line, scope, available)):
+            return line, parts._replace(scope="")
         return cells.line, parts
 
     def _lay_out_name(

@@ -133,6 +133,20 @@ def lay_out_cells(
     return AlignedCells(line, max(0, sum(columns) - cells.indent - measure_line(line)), above, tag)
 
 
+def append_right(line: Line, text: str, available: int) -> Line | None:
+    """End the line with escaped `text`, narrowing its gaps to one cell if necessary. Return None if it cannot fit."""
+    excess = measure_line(line) + 1 + measure_width(text) - available
+    segments = []
+    for segment, style in line:
+        gap = len(segment) - len(segment.lstrip(" "))
+        removed = max(0, min(excess, gap - 1))
+        segments.append((segment[removed:], style))
+        excess -= removed
+    if excess > 0:
+        return None
+    return *segments, (" " * (1 - excess) + text, "")
+
+
 def _append_at(line: Line, start: int, text: str, style: str) -> Line:
     return *line, (" " * (start - measure_line(line)), ""), (escape_and_limit(text), style)
 

@@ -35,6 +35,8 @@ class ReleaseResult(Struct, frozen=True, kw_only=True):
     attention: Attention = Attention.PASSED
     reason: str = ""
     matching: frozenset[Platform] = frozenset()
+    copied: frozenset[Platform] = frozenset()
+    """The origin's matching platforms for which only a mirror's identical copy was downloaded."""
     differing: frozenset[Platform] = frozenset()
     unapproved: frozenset[Platform] = frozenset()
     """The differing platforms that no approval covers."""
@@ -45,9 +47,9 @@ class ReleaseResult(Struct, frozen=True, kw_only=True):
     missing: frozenset[Platform] = frozenset()
 
     @property
-    def rank(self) -> tuple[Attention, int]:
+    def rank(self) -> tuple[Attention, int, bool]:
         """Sorts the worst result first."""
-        return self.attention, _WORST_FIRST.index(self.comparison)
+        return self.attention, _WORST_FIRST.index(self.comparison), not (self.skipped or self.missing)
 
 
 def merge_results(results: Sequence[ReleaseResult]) -> ReleaseResult:
@@ -57,6 +59,7 @@ def merge_results(results: Sequence[ReleaseResult]) -> ReleaseResult:
         merged = replace(
             merged,
             matching=merged.matching | result.matching,
+            copied=merged.copied | result.copied,
             differing=merged.differing | result.differing,
             unapproved=merged.unapproved | result.unapproved,
             unconfirmed=merged.unconfirmed | result.unconfirmed,
@@ -79,7 +82,9 @@ def compare_packages(evidence: Evidence, answer: SourceResult) -> ReleaseResult:
     confirmed = {platform for platform, hashes in evidence.origin_h1s.items() if all(map(evidence.confirms, hashes))}
     # The origin's package is not downloaded if a mirror has an identical copy.
     if answer.source.is_origin:
-        return ReleaseResult(matching=frozenset(confirmed), missing=missing)
+        failed = {package.platform for package in answer.packages if not package.hashes}
+        copied = confirmed - {package.platform for package in answer.packages}
+        return ReleaseResult(matching=frozenset(confirmed - failed), copied=frozenset(copied), missing=missing)
 
     hashed, matching, differing = set(), set(), set()
     for hash_, observation in answer.observations:
@@ -109,18 +114,19 @@ def rate_release(
     attention, failure = _find_failure(answer, problems)
     result = replace(packages, attention=attention, reason=failure)
     if result.matching or result.differing:
-        result = replace(result, skipped=_find_skipped_platforms(answer, provider))
+        result = _add_locked_platforms(result, answer, provider)
 
     if result.differing:
         return _rate_difference(result, answer, evidence, problems, context)
     if answer.outcome is Outcome.NOT_THERE:
-        return replace(result, comparison=Comparison.MISSING)
+        attention = min(attention, Attention.WARNING)
+        return replace(result, comparison=Comparison.MISSING, attention=attention, reason=failure or answer.detail)
     if failure:
         return replace(result, comparison=Comparison.FAILED)
     if attention is Attention.INCOMPLETE:
         return replace(result, reason=answer.detail or "the audit did not finish")
-    if result.missing and not (result.matching or result.unconfirmed):
-        return replace(result, comparison=Comparison.MISSING)
+    if _lacks_requested_package(packages, evidence):
+        return replace(result, comparison=Comparison.MISSING, attention=Attention.WARNING)
     if _has_other_release(answer, evidence, provider):
         reason = "its packages match no locked hash"
         return ReleaseResult(comparison=Comparison.FAILED, attention=Attention.FAILED, reason=reason)
@@ -133,11 +139,21 @@ def rate_release(
     return replace(result, comparison=Comparison.MATCH)
 
 
-def _find_skipped_platforms(answer: SourceResult, provider: ProviderReview) -> frozenset[Platform]:
+def _lacks_requested_package(packages: ReleaseResult, evidence: Evidence) -> bool:
+    if not (packages.matching or packages.unconfirmed):
+        return bool(packages.missing)
+    # No source is expected to have a platform that the publisher does not build.
+    return not all(map(evidence.audit.is_unpublished, packages.missing))
+
+
+def _add_locked_platforms(result: ReleaseResult, answer: SourceResult, provider: ProviderReview) -> ReleaseResult:
+    """Name the platforms with a locked `h1` for which the audit has not queried a mirror."""
     if answer.source.is_origin or answer.platforms is None:
-        return frozenset()
+        return result
     locked = {platform for row in provider.rows if row.locked and row.hash.scheme == H1 for platform in row.platforms}
-    return (answer.platforms & locked) - {package.platform for package in answer.packages}
+    unqueried = locked - {package.platform for package in answer.packages}
+    unlisted = unqueried - answer.platforms
+    return replace(result, skipped=answer.platforms & unqueried, missing=result.missing | unlisted)
 
 
 def _has_other_release(answer: SourceResult, evidence: Evidence, provider: ProviderReview) -> bool:
@@ -199,6 +215,8 @@ def _rate_difference(
             reason = "the approval is not merged yet"
     elif not reason and not all(problem.is_approved for problem in mismatches):
         reason = "the policy trusts this mirror"
+    elif not reason and unapproved:
+        reason = "it may be the publisher's package for another platform"
 
     # An accepted package is still not the publisher's, even if no problem reports it.
     attention = min(result.attention, Attention.WARNING)

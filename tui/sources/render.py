@@ -6,13 +6,14 @@ from typing import Final
 from textual.content import Content
 
 from lockwarden.core.cli_config.describe_methods import describe_selection
+from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values import Platform, ProviderAddress, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
-from lockwarden.tui.render.styles import ATTENTION, DASH, SEVERITIES, Indicator, render_glyph
+from lockwarden.tui.render.styles import ATTENTION, DASH, OUTCOMES, SEVERITIES, Indicator, render_glyph
 from lockwarden.tui.render.text import (
     escape_and_limit,
     join_spaced,
@@ -28,6 +29,7 @@ from lockwarden.tui.state.files import Files, Freshness
 _GAP: Final = 2
 _HEADINGS: Final = (" " * _GAP).join(Comparison)
 _NEUTRAL: Final = SEVERITIES[Severity.NOTE]
+_VENDORED_SUFFIX: Final = "/terraform.d/plugins"
 _MARKS_WIDTH: Final = 4
 """The cursor and the symbol before a source's name."""
 _MIN_NAME_WIDTH: Final = 26
@@ -37,7 +39,10 @@ _MIN_RESULT_WIDTH: Final = len("matches on linux_amd64, darwin_arm64")
 
 
 def render_title(summary: SourceSummary, files: Files) -> Content:
-    title = f"Sources: {format_count(summary.release_count, 'release')} in {format_count(summary.root_count, 'root')}"
+    roots = format_count(files.root_count, "root")
+    if summary.root_count < files.root_count:  # The others have no readable lock file.
+        roots = f"{summary.root_count:,} of {roots}"
+    title = f"Sources: {format_count(summary.release_count, 'release')} in {roots}"
     if summary.unfinished_count and files.progress.running:
         title += f", {summary.unfinished_count:,} still running"
     elif summary.unfinished_count:
@@ -59,12 +64,14 @@ def render_headings(name_width: int) -> Content:
 
 def render_source(row: SourceRow, name_width: int, *, is_selected: bool) -> Content:
     indicator = _NEUTRAL
-    if row.attention is not None:
+    if row.attention is Attention.WARNING:
+        indicator = _choose_indicator(row.releases[0].result)
+    elif row.attention is not None:
         indicator = ATTENTION[row.attention]
     cursor = "  "
     if is_selected:
         cursor = "▸ "
-    name = _pad(Content.styled(shorten_middle(row.ref.id, name_width), "bold"), name_width + _GAP)
+    name = _pad(Content.styled(_shorten_name(row.ref.id, name_width), "bold"), name_width + _GAP)
 
     if row.is_draft:
         counts = Content.styled("not queried yet", QUIET)
@@ -73,6 +80,13 @@ def render_source(row: SourceRow, name_width: int, *, is_selected: bool) -> Cont
     else:
         counts = join_spaced(*(_render_count(row, comparison) for comparison in Comparison), gap=_GAP)
     return Content.assemble(cursor, render_glyph(indicator), " ", name, counts)
+
+
+def _shorten_name(name: str, width: int) -> str:
+    # Only the root distinguishes one vendored directory from another.
+    if measure_width(name) > width and name.endswith(_VENDORED_SUFFIX):
+        name = name.removesuffix(_VENDORED_SUFFIX) + "/…"
+    return shorten_middle(name, width)
 
 
 def _render_count(row: SourceRow, comparison: Comparison) -> Content:
@@ -97,6 +111,8 @@ def render_releases(row: SourceRow, selected: ProviderAddress | None, width: int
     """Say where the source is configured, and list its releases. `selected` is the main screen's provider."""
     if notes := "; ".join(dict.fromkeys(_iter_notes(row, selected))):
         yield from wrap_hanging(Content(""), render_plain(notes, QUIET), width)
+    if limit := _describe_limit(row):
+        yield from wrap_hanging(Content(""), render_plain(limit), width)
     if row.is_draft:
         advice = expand_keys("Press ⟨run sources⟩ to run the audit with this source.")
         yield from wrap_hanging(Content(""), render_plain(advice), width)
@@ -104,6 +120,14 @@ def render_releases(row: SourceRow, selected: ProviderAddress | None, width: int
         yield from wrap_hanging(Content(""), Content("The audit has not queried this source for any release."), width)
     else:
         yield from _render_release_table(row.releases, width)
+
+
+def _describe_limit(row: SourceRow) -> str:
+    if any(release.result.copied for release in row.releases):
+        return "“confirms” means that only a mirror's identical copy was downloaded."
+    if any(release.result.skipped for release in row.releases):
+        return "Only partly compared. To compare the other platforms, choose them below."
+    return ""
 
 
 def _iter_notes(row: SourceRow, selected: ProviderAddress | None) -> Iterator[str]:
@@ -169,7 +193,10 @@ def _render_name(release: SourceRelease, provider_width: int) -> Content:
 
 
 def _choose_indicator(result: ReleaseResult) -> Indicator:
-    if result.attention is Attention.PASSED and result.comparison is not Comparison.MATCH:
+    if result.attention is Attention.WARNING and result.comparison is Comparison.MISSING:
+        return OUTCOMES[Outcome.NOT_THERE]
+    is_fully_compared = result.comparison is Comparison.MATCH and not result.skipped
+    if result.attention is Attention.PASSED and not is_fully_compared:
         return _NEUTRAL
     return ATTENTION[result.attention]
 
@@ -179,8 +206,10 @@ def _render_result(result: ReleaseResult) -> list[Content]:
     if result.attention.is_problem:
         style = ATTENTION[result.attention].style
     parts = [Content.styled(text, style) for text in _iter_findings(result)]
-    if result.matching:
-        parts.append(render_plain(f"matches on {_format_platforms(result.matching)}", QUIET))
+    if downloaded := result.matching - result.copied:
+        parts.append(render_plain(f"matches on {_format_platforms(downloaded)}", QUIET))
+    if result.copied:
+        parts.append(render_plain(f"confirms {_format_platforms(result.copied)}", QUIET))
     return parts
 
 

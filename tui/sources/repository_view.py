@@ -162,8 +162,7 @@ class RepositoryView(ProseView):
             listing = self._listings.get(self._source) or build_pending_listing(
                 get_registry_host(self._source.location)
             )
-            # The mirror's releases get the other half of the free lines.
-            limit = max(_MIN_REPOSITORIES, (self.screen.size.height - _RESERVED_LINES) // 2)
+            limit = max(_MIN_REPOSITORIES, self.screen.size.height - _RESERVED_LINES)
             self.show(lambda width: join_lines(*render_repositories(listing, width, limit=limit)))
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:

@@ -73,10 +73,10 @@ class SourcesScreen(BaseScreen):
                     yield LineInput(id="new-source", placeholder=_SOURCE_EXAMPLES, compact=True, select_on_focus=False)
                 yield Static(id="source-problem", classes="problem", markup=False)
             with Vertical(id="release-box", classes="box"):
-                yield ReleasePane(self._selected)
-                yield RepositoryView(
+                repositories = RepositoryView(
                     self.lockwarden.setup.list_repositories, self._get_addresses, self.lockwarden.show_internal_error
                 )
+                yield ReleasePane(self._selected, repositories)
             with Vertical(id="platform-box", classes="box"):
                 yield Picker(id="mode", single=True)
                 yield Picker(id="ticks", single=False)

@@ -50,7 +50,7 @@ class SourceRow(Struct, frozen=True, kw_only=True):
     releases: tuple[SourceRelease, ...]
     """Worst first."""
     attention: Attention | None
-    """None if the source has neither a problem nor a matching release."""
+    """None if the source has no problem, but was not compared enough for a tick."""
     is_draft: bool
     """Whether the user has added the source since the last audit."""
 
@@ -94,9 +94,10 @@ def summarize_sources(files: Files, draft: Sequence[SourceSpec]) -> SourceSummar
     for spec in (*draft, *_list_saved_sources(draft, collector.reviews)):
         specs[identify_source(spec)].append(spec)
     # The other client's configuration and a root's vendored directory appear only in the audits.
-    for key, ref in sorted(collector.refs.items()):
+    # There can be more of them than the list has lines, so the worst comes first.
+    for key in sorted(collector.refs, key=lambda key: (collector.list_releases(key)[0].result.rank, key)):
         if key not in specs and key not in in_use:
-            specs[key].append(_rebuild_spec(ref))
+            specs[key].append(_rebuild_spec(collector.refs[key]))
 
     rows = []
     refs = name_sources([same[0] for same in specs.values()])
@@ -203,6 +204,7 @@ class _Collector:
             results.append(self._unfinished_result)
         worst = min((result.attention for result in results), default=None)
         has_match = any(result.comparison is Comparison.MATCH for result in results)
-        if worst is Attention.PASSED and not has_match:
+        is_partly_compared = any(result.skipped for result in results)
+        if worst is Attention.PASSED and (is_partly_compared or not has_match):
             return None
         return worst

@@ -3,7 +3,6 @@
 from collections.abc import Sequence
 from typing import ClassVar
 
-from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 from textual.containers import VerticalScroll
 from textual.message import Message
@@ -11,6 +10,7 @@ from textual.widgets.option_list import Option
 
 from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.sources.render import render_releases, render_source
+from lockwarden.tui.sources.repository_view import RepositoryView
 from lockwarden.tui.sources.summary import SourceKey, SourceRow
 from lockwarden.tui.widgets.picker import VimList
 from lockwarden.tui.widgets.prose_view import ProseView
@@ -70,25 +70,22 @@ class ReleasePane(VerticalScroll):
         Binding("k", "scroll_up", "Up", show=False),
     ]
 
-    def __init__(self, provider: ProviderAddress | None) -> None:
+    def __init__(self, provider: ProviderAddress | None, repositories: RepositoryView) -> None:
         """A configured source says whether it is used for `provider`."""
-        super().__init__(id="releases")
+        self._view = ProseView()
+        super().__init__(self._view, repositories, id="releases")
         self._provider = provider
         self._source: SourceKey | None = None
-
-    def compose(self) -> ComposeResult:
-        yield ProseView()
 
     def allow_focus(self) -> bool:
         """The tab key stops here only if there is something to scroll."""
         return self.max_scroll_y > 0
 
     def show(self, row: SourceRow | None) -> None:
-        view = self.query_one(ProseView)
         if row is None:
-            view.show(lambda _: ())
+            self._view.show(lambda _: ())
             return
-        view.show(lambda width: tuple(render_releases(row, self._provider, width)))
+        self._view.show(lambda width: tuple(render_releases(row, self._provider, width)))
         if row.key != self._source:
             self._source = row.key
             self.scroll_home(animate=False)

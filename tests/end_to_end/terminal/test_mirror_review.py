@@ -63,9 +63,9 @@ def test_five_of_six_packages_need_one_reason_and_one_write(project: Project) ->
         provider = d.provider.address.type
         await d.press("C")
         await d.settle()
-        assert list_selected(d) == {(provider, LINUX)}
+        assert list_selected(d) == {(provider, LINUX), (provider, DARWIN)}
         assert "6 have another executable" in d.text
-        await d.press("A", "end", "space", "A")
+        await d.press("A", "end", "up", "space", "A")
         await d.until_shown("needs its own decision", "5 of 6 selected")
         await d.press("a")
         await d.reach(ApprovalScreen)
@@ -77,9 +77,9 @@ def test_five_of_six_packages_need_one_reason_and_one_write(project: Project) ->
 
     repository.open(scenario, source=WITH_MIRROR, size=(80, 24))
     widget, gadget = (project.releases[name].packages for name in ("own widget", "own gadget"))
-    approved = [widget[LINUX], widget[DARWIN], *gadget.values()]
+    approved = [widget[LINUX], widget[WINDOWS], *gadget.values()]
     assert read_approved(project) == {hash_ for package in approved for hash_ in (package.h1, package.zh)}
-    assert project.read_lock("network") == project.render("old", widget[LINUX].h1, widget[DARWIN].h1)
+    assert project.read_lock("network") == project.render("old", widget[LINUX].h1, widget[WINDOWS].h1)
     assert gadget[WINDOWS].h1 in project.read_lock("billing")
 
 
@@ -117,7 +117,7 @@ def test_problem_can_be_approved_while_the_other_packages_download(project: Proj
         await confirm(d)
 
     repository.open(scenario, source=WITH_MIRROR)
-    assert len(read_approved(project)) == 2
+    assert len(read_approved(project)) == 4
 
 
 def test_all_also_selects_the_packages_that_are_still_downloading(project: Project) -> None:
@@ -132,7 +132,7 @@ def test_all_also_selects_the_packages_that_are_still_downloading(project: Proje
         gate.set()
         await d.settle()
         assert len(list_selected(d)) == 5
-        assert first.isdisjoint(list_selected(d))
+        assert first - list_selected(d) == {("gadget", LINUX)}
 
     mirror_own_builds(project).open(scenario, source=WITH_MIRROR)
 
@@ -362,7 +362,7 @@ def test_verdict_counts_every_provider_with_a_refused_package(project: Project) 
     async def scenario(d: Driver) -> None:
         await d.press("C")
         await d.settle()
-        await approve(d, "A", "home", "space", "end", "space")
+        await approve(d, "A", "home", "space", "end", "up", "space")
         assert "acme/gadget and 1 more" in d.lines[0]
 
     mirror_own_builds(project).open(scenario, source=WITH_MIRROR, size=(100, 24))

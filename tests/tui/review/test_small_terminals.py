@@ -13,16 +13,17 @@ from fakes.store import MemoryStore
 from lockwarden.tui.keys.tab import KeyList, KeyTab
 
 HEADING = "Other keys in this review"
+LONG_NAMES = ("datadog/datadog", "mongodb/mongodbatlas", "pagerduty/pagerduty")
 
 
 @pytest.mark.parametrize(
-    "names",
-    [("datadog/datadog", "mongodb/mongodbatlas", "pagerduty/pagerduty"), ("a/b", "a/c", "a/d", "datadog/datadog")],
+    ("names", "count"),
+    [(LONG_NAMES, 2), (LONG_NAMES, 12), (LONG_NAMES, 120), (("a/b", "a/c", "a/d", "datadog/datadog"), 2)],
 )
-def test_upgrade_costs_the_other_releases_no_line(names) -> None:
+def test_upgrade_costs_the_other_releases_no_line(names, count) -> None:
     others = [release(f"{HOST}/{name}", "3.15.3", platforms=BOTH) for name in names]
     old, new = (release(f"{HOST}/cloudflare/cloudflare", version, platforms=BOTH) for version in ("4.49.1", "4.52.0"))
-    paths = (lock_path("a"), lock_path("b"))
+    paths = [lock_path(f"r{number}") for number in range(count)]
     before, after = (dict.fromkeys(paths, join_entries(*map(entry, (item, *others)))) for item in (old, new))
     audits = tuple(map(beside_origin, (old, new, *others)))
 
@@ -31,7 +32,7 @@ def test_upgrade_costs_the_other_releases_no_line(names) -> None:
             await d.press("v")
         rows = [" ".join(line.split("││")[0].split()) for line in d.lines]
         for name in names:
-            assert any(f"{name} 3.15.3 2 roots" in row for row in rows), d.text
+            assert any(f"{name} 3.15.3 {count} roots" in row for row in rows), d.text
 
     app = files_app(after, audit=PreparedAudit(audits, earlier=audits), keeper=PerPathStore(before), base="main")
     drive(app, scenario, size=(120, 30))

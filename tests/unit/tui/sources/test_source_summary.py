@@ -18,7 +18,7 @@ from lockwarden.core.values import Platform
 from lockwarden.core.values.origins import Origin
 from lockwarden.core.values.provider_patterns import ProviderPattern
 from lockwarden.tui.sources.release_results import Comparison
-from lockwarden.tui.sources.render import render_releases
+from lockwarden.tui.sources.render import render_releases, render_source, render_title
 from lockwarden.tui.sources.summary import identify_source, summarize_sources
 from lockwarden.tui.state.files import apply_events
 from lockwarden.tui.state.progress import Phase
@@ -49,14 +49,15 @@ def describe(row, selected=None, width=200):
     [
         (HONEST, MATCH, Attention.PASSED),
         (SWAPPED, DIFFER, Attention.FAILED),
-        (absent(MIRROR), MISSING, None),
+        (absent(MIRROR), MISSING, Attention.WARNING),
         (silent(MIRROR, "reset"), FAILED, Attention.INCOMPLETE),
         (serve(WIDGET, []), NOT_COMPARED, None),
         (with_mac_package(Outcome.NO_ANSWER), FAILED, Attention.INCOMPLETE),
         (with_mac_package(Outcome.ANSWERED), FAILED, Attention.INCOMPLETE),
         (with_mac_package(Outcome.NOT_THERE), FAILED, Attention.INCOMPLETE),
         (with_mac_package(Outcome.NOT_ASKED), NOT_COMPARED, Attention.INCOMPLETE),
-        (replace(with_mac_package(Outcome.NOT_THERE), platforms=frozenset({LINUX})), MATCH, Attention.PASSED),
+        (replace(with_mac_package(Outcome.NOT_THERE), platforms=frozenset({LINUX})), MISSING, Attention.WARNING),
+        (serve(WIDGET, [AMD]), MATCH, None),
     ],
 )
 def test_mirror_beside_the_origin(answer, comparison, attention):
@@ -91,6 +92,36 @@ def test_proxy_is_not_the_origin():
 def test_identical_copy_needs_no_download_from_the_origin():
     rows = list_rows({"a": ROOT}, audit(WIDGET, origin(WIDGET), HONEST))
     assert [row.releases[0].result.matching for row in rows] == [{LINUX, MAC}] * 2
+    assert "matches" not in describe(rows[0])
+
+    direct, _ = list_rows({"a": ROOT}, audit(WIDGET, origin(WIDGET, failed=[AMD]), HONEST))
+    assert (direct.counts, direct.releases[0].result.matching) == ({FAILED: 1}, {MAC})
+
+
+def test_source_that_lacks_one_release_gets_no_tick_and_says_why():
+    rows = list_rows(TWO_VERSIONS, beside_origin(OLD, serve(OLD)), audit(WIDGET, absent(DIRECT), absent(MIRROR)))
+    assert [(row.counts, row.attention) for row in rows] == [({MATCH: 1, MISSING: 1}, Attention.WARNING)] * 2
+    assert absent(MIRROR).detail in describe(rows[1])
+
+
+def test_locked_platform_that_the_mirror_does_not_list_is_named():
+    answer = replace(serve(WIDGET, [AMD]), platforms=frozenset({LINUX}))
+    _, mirror = list_rows({"a": ROOT}, beside_origin(WIDGET, answer))
+    assert (mirror.counts, mirror.releases[0].result.missing) == ({MATCH: 1}, {MAC})
+
+
+def test_vendored_directories_are_listed_worst_first_and_named_by_root():
+    names = (f"envs/{root}/terraform.d/plugins" for root in ("dev", "prod"))
+    good, bad = (SourceRef(id=name, kind=DIRECTORY.kind, location=f"/{name}") for name in names)
+    audits = beside_origin(OLD, serve(OLD, source=good)), beside_origin(WIDGET, serve(WIDGET, rebuilt=BOTH, source=bad))
+    _, *rows = list_rows(TWO_VERSIONS, *audits, draft=SOURCES[:1])
+    lines = [render_source(row, 24, is_selected=False).plain.split()[:2] for row in rows]
+    assert lines == [["✗", "envs/prod/…"], ["✓", "envs/dev/…"]]
+
+
+def test_title_says_that_an_unreadable_root_is_left_out():
+    files = audit_roots({"a": ROOT, "b": Root("provider {")})
+    assert "1 of 2 roots" in render_title(summarize_sources(files, SOURCES), files).plain
 
 
 def test_publishers_package_for_another_platform_is_no_match():
