@@ -12,7 +12,7 @@ from lockwarden.core.evidence.observations import ComputedLocally, Observation
 from lockwarden.core.evidence.source_answers import SourceResult
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.model.context import ReviewContext
-from lockwarden.core.values import Hash
+from lockwarden.core.values import Hash, Platform
 from lockwarden.core.values.hashes import H1
 
 
@@ -20,11 +20,16 @@ class ApprovedHashes(Struct, frozen=True, kw_only=True):
     """The approvals of one release, in all the roots that share its audit."""
 
     h1s: frozenset[Hash] = frozenset()
+    platforms: frozenset[Platform] = frozenset()
+    """The platforms of the valid approvals, whether or not their hashes are locked yet."""
     has_trusted_mirror: bool = False
 
     def __or__(self, other: ApprovedHashes) -> ApprovedHashes:
-        has_trusted_mirror = self.has_trusted_mirror or other.has_trusted_mirror
-        return ApprovedHashes(h1s=self.h1s | other.h1s, has_trusted_mirror=has_trusted_mirror)
+        return ApprovedHashes(
+            h1s=self.h1s | other.h1s,
+            platforms=self.platforms | other.platforms,
+            has_trusted_mirror=self.has_trusted_mirror or other.has_trusted_mirror,
+        )
 
     def may_end_search(self, hash_: Hash) -> bool:
         # Only the full search confirms a trusted mirror's `zh` hashes for the other platforms.
@@ -47,8 +52,13 @@ def find_approved_hashes(entry: LockedProvider, context: ReviewContext) -> Appro
     """An expired or unmerged approval lets no hash pass, but it still says where the hash came from."""
     records = context.approvals.list_for(entry.address, entry.version)
     h1s = frozenset(hash_ for record in records for hash_ in record.hashes if hash_.scheme == H1)
+    platforms = frozenset(
+        record.platform for record in records if record.platform and record.is_valid_on(context.today)
+    )
     mirrors = (mirror for policy in context.deciding_policies for mirror in policy.mirrors_for(entry.address))
-    approved = ApprovedHashes(h1s=h1s, has_trusted_mirror=any(mirror.trusted for mirror in mirrors))
+    approved = ApprovedHashes(
+        h1s=h1s, platforms=platforms, has_trusted_mirror=any(mirror.trusted for mirror in mirrors)
+    )
     if context.proposed is not None:
         approved |= find_approved_hashes(entry, context.proposed)
     return approved

@@ -6,18 +6,23 @@ Every hash can then be confirmed, although the mirror serves a swapped package f
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
 
 from msgspec import Struct
 
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import Platform
+from lockwarden.core.values.amounts import summarize_names
+
+_MAX_NAMED_MIRRORS: Final = 2
 
 
 class ComparedMirror(Struct, frozen=True, kw_only=True):
     """One mirror's part in the audit of one entry."""
 
     name: str
+    served: frozenset[Platform]
     compared: frozenset[Platform]
     skipped: frozenset[Platform]
     """The mirror's platforms with a locked `h1` for which only the origin's package was hashed."""
@@ -34,12 +39,14 @@ def iter_compared_mirrors(provider: ProviderReview) -> Iterator[ComparedMirror]:
         if not result.source.kind.traits.is_mirror or result.outcome is not Outcome.ANSWERED:
             continue
         locked = frozenset(package.platform for package in origin.packages if package.h1s & provider.entry.hash_set)
+        served = result.platforms or frozenset()
         queried = {package.platform for package in result.packages}
         hashed = frozenset(package.platform for package in result.packages if package.hashes)
         yield ComparedMirror(
             name=result.describe_source(provider.address),
+            served=served,
             compared=hashed.intersection(package.platform for package in origin.packages if package.hashes),
-            skipped=locked.intersection(result.platforms or ()) - queried,
+            skipped=(locked & served) - queried,
             is_configured_beside_origin=result.source.id in audit.chain and origin.source.id in audit.chain,
         )
 
@@ -49,7 +56,7 @@ def has_partly_compared_mirror(provider: ProviderReview) -> bool:
 
 
 def describe_compared_mirrors(providers: Iterable[ProviderReview], *, is_replayed: bool) -> Iterator[str]:
-    """Yield a sentence for each mirror that is configured beside `direct`, or was skipped on a locked platform."""
+    """Describe the mirrors that are configured beside `direct`, or were skipped on a locked platform."""
     by_name: defaultdict[str, list[ComparedMirror]] = defaultdict(list)
     for provider in providers:
         for mirror in iter_compared_mirrors(provider):
@@ -58,12 +65,16 @@ def describe_compared_mirrors(providers: Iterable[ProviderReview], *, is_replaye
     advice = "add `--with-origin` to compare every locked platform"
     if is_replayed:
         advice = "record the bundle with `--with-origin` to compare every locked platform"
+
+    # Each root can have a vendored mirror of its own, so mirrors with the same result share a sentence.
+    names_by_scope: defaultdict[str, list[str]] = defaultdict(list)
     for name, entries in by_name.items():
-        sentence = f"The mirror {name} {_describe_platforms(entries)}"
         if any(entry.skipped for entry in entries):
-            yield f"{sentence} ({advice})"
+            names_by_scope[f"{_describe_platforms(entries)} ({advice})"].append(name)
         elif any(entry.is_configured_beside_origin for entry in entries):
-            yield sentence
+            names_by_scope[_describe_platforms(entries)].append(name)
+    for scope, names in names_by_scope.items():
+        yield f"The packages of {summarize_names(names, _MAX_NAMED_MIRRORS)} were {scope}"
 
 
 def _describe_platforms(entries: Sequence[ComparedMirror]) -> str:
@@ -76,10 +87,10 @@ def _describe_platforms(entries: Sequence[ComparedMirror]) -> str:
     if for_some:
         parts.append(f"on {_join(for_some)} for some releases")
     if not parts:
-        return "was not compared on any platform"
-    if any(entry.skipped for entry in entries):
-        return f"was compared only {', and '.join(parts)}"
-    return f"was compared {', and '.join(parts)}"
+        return "not compared on any platform"
+    if any(entry.served - entry.compared for entry in entries):
+        return f"compared only {', and '.join(parts)}"
+    return f"compared {', and '.join(parts)}"
 
 
 def _join(platforms: Iterable[Platform]) -> str:

@@ -75,6 +75,38 @@ def test_unused_platforms_do_not_fail_an_approved_build(mirror):
     assert "other-bytes" in find_codes(mirror.run(*CHECK, expected=1))
 
 
+def test_two_hashes_of_one_platform_cause_no_extra_guess(mirror):
+    mirror.patch(*PLATFORMS)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX, DARWIN, names_platform=False))
+    mirror.run(*CHECK, expected=0)
+    assert mirror.downloads == Downloads(origin=2, mirror=2)
+
+
+def test_approved_platform_is_guessed_first_before_its_build_is_locked(mirror):
+    mirror.kind = UNLISTED
+    mirror.patch(*PLATFORMS)
+    mirror.serve()
+    mirror.approve(LINUX, WINDOWS)
+    mirror.approve(DARWIN, age_days=400)
+    mirror.lock(platforms=(LINUX, WINDOWS))
+    mirror.run(*CHECK, expected=0)
+    assert mirror.downloads == Downloads(origin=2, mirror=2)
+
+
+@pytest.mark.parametrize(
+    ("approved", "platforms", "code"),
+    [((LINUX, DARWIN), "auto", 0), ((LINUX, DARWIN), "all", 1), ((LINUX,), "auto", 1)],
+)
+def test_recording_is_judged_only_on_the_platforms_in_use(mirror, bundle, approved, platforms, code):
+    mirror.patch(*PLATFORMS)
+    mirror.absent = mirror.packages[OLD][WINDOWS].archive
+    mirror.serve()
+    mirror.lock(*mirror.approve(*approved))
+    result = mirror.run("bundle", "-o", bundle, "--with-origin", f"--platform={platforms}", expected=0)
+    assert f"audit result: exit code {code}," in result.out
+
+
 def test_half_approved_build_fails_on_a_named_mirror(mirror):
     mirror.patch(LINUX, DARWIN)
     mirror.serve()
@@ -193,7 +225,7 @@ def test_plain_check_names_the_compared_platforms(mirror):
     mirror.serve()
     mirror.configure(mirror.method, DIRECT)
     assert f"compared only on {LINUX} (add `--with-origin`" in mirror.run("check", expected=0).out
-    assert f"compared on {DARWIN}, {LINUX}." in mirror.run("check", "--with-origin", expected=0).out
+    assert f"compared only on {DARWIN}, {LINUX}." in mirror.run("check", "--with-origin", expected=0).out
     del mirror.packages[OLD][LINUX]
     mirror.serve()
     assert "not compared on any platform" in mirror.run("check").out

@@ -81,10 +81,10 @@ def rotated_key(project: Project) -> None:
 
 @covers("approve package")
 def locked_hash_of_a_mirror(project: Project) -> None:
-    repository = open_repository(project, "old", mirrored=["all replaced"])
-    rebuilt = project.releases["all replaced"].packages[WINDOWS]
+    repository = open_repository(project, "old", mirrored=["windows replaced"])
+    rebuilt = project.releases["windows replaced"].packages[WINDOWS]
     repository.lock("network", "old", rebuilt.h1)
-    before = [project.read_lock(root) for root in ("network", "billing")]
+    before = project.read_lock("network")
 
     async def scenario(d: Driver) -> None:
         await d.select(d.provider.address, Path("network", LOCK_FILE))
@@ -92,9 +92,8 @@ def locked_hash_of_a_mirror(project: Project) -> None:
         await approve(d)
 
     repository.open(scenario, source=("direct", MIRROR_URL))
-    # The mirror's other packages differ too, but the problem was not about them.
     assert read_approved(project) == {rebuilt.h1, rebuilt.zh}
-    assert [project.read_lock(root) for root in ("network", "billing")] == before
+    assert project.read_lock("network") == before
 
 
 @covers(LockVersion, "versions")
