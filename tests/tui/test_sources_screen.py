@@ -45,11 +45,12 @@ def test_cursor_goes_to_an_error_that_new_sources_reveal(results, meanwhile, exp
         await d.settle()
         if meanwhile == "s":
             assert "✗" in line_with(d, "mirror.example.test")
+            assert d.state.provider == RELAY.address
             await d.press("escape")
         assert d.state.provider == expected.address
         assert len(audit.runs) == 2
 
-    drive(files_app(FILES, audit=audit), scenario)
+    drive(files_app(FILES, audit=audit, missing=(lock_path("c"),)), scenario)
 
 
 @pytest.mark.parametrize("theme", [DARK.name, ANSI_DARK.name])

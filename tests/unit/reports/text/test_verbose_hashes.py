@@ -32,3 +32,9 @@ def test_refused_claim_about_a_signed_archive_names_no_signer():
 def test_only_the_approved_hash_reads_approved():
     decisions = read_column("Decision", [OWN, PLANTED, WIDGET.h1(AMD)], approvals=render_approval(WIDGET, ARM))
     assert decisions == ["approved", "undecided", "keep"]
+
+
+def test_archive_that_was_never_hashed_lends_no_signer_to_a_real_download():
+    claim = replace(dict(REBUILT.observations)[OWN], package_zh=WIDGET.manifest, refused="the bundle is not trusted")
+    mirror = replace(REBUILT, observations=(*REBUILT.observations, (OWN, claim)))
+    assert read_column("Signed by", [OWN], mirror) == ["-"]

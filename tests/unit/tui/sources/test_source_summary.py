@@ -245,3 +245,23 @@ def test_long_name_and_outside_text_fit(width):
     assert max(line.cell_length for line in render_releases(mirror, None, width)) <= width
     assert "launchdarkly/launchdarkly 1.0.0-beta.20260101" in describe(mirror, width=width)
     assert "[red]<U+001B>" in describe(mirror, width=width)
+
+
+def test_half_approved_build_names_each_platform_and_claims_no_trust():
+    root = replace(ROOT, approvals=render_approval(WIDGET, ARM))
+    _, mirror = list_rows({"a": root}, beside_origin(WIDGET, serve(WIDGET, rebuilt=BOTH)))
+    assert mirror.attention is Attention.FAILED
+    assert describe(mirror).endswith(f"differs on {AMD}; differs on {ARM} (approved)")
+
+
+def test_failed_download_says_why():
+    answer = origin(WIDGET, failed=[AMD])
+    assert answer.packages[0].detail in describe(list_rows({"a": ROOT}, audit(WIDGET, answer))[0])
+
+
+@pytest.mark.parametrize(("downloaded", "comparison"), [((), MISSING), (BOTH, MATCH)])
+def test_unpublished_platform_is_missing_only_if_nothing_else_was_hashed(downloaded, comparison):
+    answer = origin(WIDGET, downloaded=downloaded)
+    lacking = PackageFacts(platform=Platform.parse("linux_arm64"), outcome=Outcome.NOT_THERE)
+    direct, _ = list_rows({"a": ROOT}, audit(WIDGET, replace(answer, packages=(*answer.packages, lacking))))
+    assert direct.counts == {comparison: 1}
