@@ -62,7 +62,7 @@ _STORY: Final[_Shots] = (
     ("coverage", (100, 20), ("j", "c")),
     ("keys", (120, 34), ("j", "j", "K")),
     ("key-change", (100, 30), ("j", "j", "j", "K")),
-    ("sources-100x30", (100, 30), ("s", "j")),
+    ("sources-100x30", (100, 30), ("s",)),
     ("approve-mirror", (100, 30), ("s", "a", "enter")),
 )
 _SIGNED: Final[_Shots] = (("signers", (110, 30), ("K",)),)

@@ -35,8 +35,6 @@ class ReleaseResult(Struct, frozen=True, kw_only=True):
     attention: Attention = Attention.PASSED
     reason: str = ""
     matching: frozenset[Platform] = frozenset()
-    copied: frozenset[Platform] = frozenset()
-    """The origin's matching platforms for which only a mirror's identical copy was downloaded."""
     differing: frozenset[Platform] = frozenset()
     unapproved: frozenset[Platform] = frozenset()
     """The differing platforms that no approval covers."""
@@ -59,7 +57,6 @@ def merge_results(results: Sequence[ReleaseResult]) -> ReleaseResult:
         merged = replace(
             merged,
             matching=merged.matching | result.matching,
-            copied=merged.copied | result.copied,
             differing=merged.differing | result.differing,
             unapproved=merged.unapproved | result.unapproved,
             unconfirmed=merged.unconfirmed | result.unconfirmed,
@@ -83,8 +80,7 @@ def compare_packages(evidence: Evidence, answer: SourceResult) -> ReleaseResult:
     # The origin's package is not downloaded if a mirror has an identical copy.
     if answer.source.is_origin:
         failed = {package.platform for package in answer.packages if not package.hashes}
-        copied = confirmed - {package.platform for package in answer.packages}
-        return ReleaseResult(matching=frozenset(confirmed - failed), copied=frozenset(copied), missing=missing)
+        return ReleaseResult(matching=frozenset(confirmed - failed), missing=missing)
 
     hashed, matching, differing = set(), set(), set()
     for hash_, observation in answer.observations:

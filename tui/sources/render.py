@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
+from msgspec.structs import replace
 from textual.content import Content
 
 from lockwarden.core.cli_config.describe_methods import describe_selection
@@ -112,7 +113,7 @@ def render_releases(row: SourceRow, selected: ProviderAddress | None, width: int
     if notes := "; ".join(dict.fromkeys(_iter_notes(row, selected))):
         yield from wrap_hanging(Content(""), render_plain(notes, QUIET), width)
     if limit := _describe_limit(row):
-        yield from wrap_hanging(Content(""), render_plain(limit), width)
+        yield from wrap_hanging(Content(""), render_plain(limit, QUIET), width)
     if row.is_draft:
         advice = expand_keys("Press ⟨run sources⟩ to run the audit with this source.")
         yield from wrap_hanging(Content(""), render_plain(advice), width)
@@ -123,8 +124,8 @@ def render_releases(row: SourceRow, selected: ProviderAddress | None, width: int
 
 
 def _describe_limit(row: SourceRow) -> str:
-    if any(release.result.copied for release in row.releases):
-        return "“confirms” means that only a mirror's identical copy was downloaded."
+    if row.ref.is_origin and row.counts[Comparison.MATCH]:
+        return "A package that matches its checksums can come from the cache or a mirror."
     if any(release.result.skipped for release in row.releases):
         return "Only partly compared. To compare the other platforms, choose them below."
     return ""
@@ -151,7 +152,7 @@ def _render_release_table(releases: Sequence[SourceRelease], width: int) -> Iter
     roots_width = _measure_roots(releases, width - name_width)
     indent = Content(" " * (name_width + roots_width))
 
-    for release in releases:
+    for release in _explain_only_first_missing(releases):
         prefix = _render_name(release, provider_width)
         # A shortened name can look like another, so a long one takes a line of its own.
         if prefix.cell_length + _GAP > name_width:
@@ -168,6 +169,18 @@ def _render_release_table(releases: Sequence[SourceRelease], width: int) -> Iter
         for part in parts:
             yield from wrap_hanging(prefix, part, width)
             prefix = indent
+
+
+def _explain_only_first_missing(releases: Iterable[SourceRelease]) -> Iterator[SourceRelease]:
+    """A partial mirror would otherwise fill the list with nearly the same response."""
+    is_explained = False
+    for release in releases:
+        result = release.result
+        if result.comparison is Comparison.MISSING and result.attention is Attention.WARNING and result.reason:
+            if is_explained:
+                result = replace(result, reason="")
+            is_explained = True
+        yield release._replace(result=result)
 
 
 def _find_widest(texts: Iterable[str], limit: int) -> int:
@@ -206,10 +219,8 @@ def _render_result(result: ReleaseResult) -> list[Content]:
     if result.attention.is_problem:
         style = ATTENTION[result.attention].style
     parts = [Content.styled(text, style) for text in _iter_findings(result)]
-    if downloaded := result.matching - result.copied:
-        parts.append(render_plain(f"matches on {_format_platforms(downloaded)}", QUIET))
-    if result.copied:
-        parts.append(render_plain(f"confirms {_format_platforms(result.copied)}", QUIET))
+    if result.matching:
+        parts.append(render_plain(f"matches on {_format_platforms(result.matching)}", QUIET))
     return parts
 
 

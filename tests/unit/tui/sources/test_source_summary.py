@@ -92,7 +92,7 @@ def test_proxy_is_not_the_origin():
 def test_identical_copy_needs_no_download_from_the_origin():
     rows = list_rows({"a": ROOT}, audit(WIDGET, origin(WIDGET), HONEST))
     assert [row.releases[0].result.matching for row in rows] == [{LINUX, MAC}] * 2
-    assert "matches" not in describe(rows[0])
+    assert "from the cache or a mirror" in describe(rows[0])
 
     direct, _ = list_rows({"a": ROOT}, audit(WIDGET, origin(WIDGET, failed=[AMD]), HONEST))
     assert (direct.counts, direct.releases[0].result.matching) == ({FAILED: 1}, {MAC})
@@ -102,6 +102,9 @@ def test_source_that_lacks_one_release_gets_no_tick_and_says_why():
     rows = list_rows(TWO_VERSIONS, beside_origin(OLD, serve(OLD)), audit(WIDGET, absent(DIRECT), absent(MIRROR)))
     assert [(row.counts, row.attention) for row in rows] == [({MATCH: 1, MISSING: 1}, Attention.WARNING)] * 2
     assert absent(MIRROR).detail in describe(rows[1])
+
+    _, mirror = list_rows(TWO_VERSIONS, *(beside_origin(item, absent(MIRROR)) for item in (OLD, WIDGET)))
+    assert (describe(mirror).count("missing"), describe(mirror).count(absent(MIRROR).detail)) == (2, 1)
 
 
 def test_locked_platform_that_the_mirror_does_not_list_is_named():
