@@ -233,7 +233,7 @@ def test_added_mirror_is_selected_and_queried() -> None:
         await d.press("enter")
         await d.settle()
         assert "1 matching repository" in d.text
-        await d.press("shift+tab", "x")
+        await d.press("x")
         await d.settle()
         assert "matching repositor" not in d.text
 

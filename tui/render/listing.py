@@ -19,6 +19,7 @@ from lockwarden.tui.render.release_columns import (
     ReleaseCells,
     ReleaseColumns,
     Segment,
+    append_right,
     choose_columns,
     is_major_step,
     lay_out_cells,
@@ -124,7 +125,9 @@ class RowLayout:
         margin = ((f"{indent}  ", ""),)
         style = "bold" if row.attention is Attention.FAILED else ""
         if row.key in self._cells:
-            cells = lay_out_cells(self._cells[row.key], self._columns, available, style)
+            cells = lay_out_cells(
+                self._cells[row.key], self._columns, available, style, wanted_after=GAP + self._count_width
+            )
         else:
             cells = AlignedCells(*self._lay_out_name(row, parts, root_names, column, available, style=style))
         if not cells.line:
@@ -161,6 +164,9 @@ class RowLayout:
         width = measure_width(scope)
         if scope and cells.above and text.startswith(" " * (width + GAP)):
             return ((scope + text[width:], style), *others), parts._replace(scope="")
+        # A release without a step leaves the step's column free.
+        if scope and (line := append_right(cells.line, scope, available)):
+            return line, parts._replace(scope="")
         return cells.line, parts
 
     def _lay_out_name(

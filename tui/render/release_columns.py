@@ -103,14 +103,19 @@ def _format_step(cells: ReleaseCells) -> str:
     return f"  {cells.tag}".rstrip()
 
 
-def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, style: str) -> AlignedCells:
+def lay_out_cells(
+    cells: ReleaseCells, columns: ReleaseColumns, available: int, style: str, *, wanted_after: int = 0
+) -> AlignedCells:
     """`available` is the width after the row's indentation, and `style` is that of the provider."""
     name: Line = ((escape_and_limit(cells.provider), style),)
     above: Line = ()
     start = max(0, columns.provider - cells.indent + GAP - _measure_overflow(cells, columns.version))
     # Above the pane, the list is wide and has few lines. There, a name with a host only shifts its own row.
     is_wide = available >= _WIDE_LIST
-    if not columns.provider or (is_wide and measure_line(name) >= start):
+    # A release without a step can also shift into the step's column, so that another row's upgrade costs it no line.
+    unaligned_width = measure_line(name) + GAP + measure_width(cells.version + _format_step(cells))
+    has_free_step = bool(columns.step) and not cells.step and unaligned_width + wanted_after <= available
+    if not columns.provider or ((is_wide or has_free_step) and measure_line(name) >= start):
         start = measure_line(name) + GAP
     elif measure_line(name) >= start:
         name, above = (), ((shorten_middle(cells.provider, available), style),)
@@ -126,6 +131,20 @@ def lay_out_cells(cells: ReleaseCells, columns: ReleaseColumns, available: int, 
     if measure_line(line) > available:
         return AlignedCells(_compress(cells, available, style))
     return AlignedCells(line, max(0, sum(columns) - cells.indent - measure_line(line)), above, tag)
+
+
+def append_right(line: Line, text: str, available: int) -> Line | None:
+    """End the line with escaped `text`, narrowing its gaps to one cell if necessary. Return None if it cannot fit."""
+    excess = measure_line(line) + 1 + measure_width(text) - available
+    segments = []
+    for segment, style in line:
+        gap = len(segment) - len(segment.lstrip(" "))
+        removed = max(0, min(excess, gap - 1))
+        segments.append((segment[removed:], style))
+        excess -= removed
+    if excess > 0:
+        return None
+    return *segments, (" " * (1 - excess) + text, "")
 
 
 def _append_at(line: Line, start: int, text: str, style: str) -> Line:
