@@ -14,7 +14,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.configured_sources import VENDORED_MIRROR, list_configured_sources
+from lockwarden.core.audit.configured_sources import list_configured_sources
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.cli_config.base_guards import check_helper_path, remove_untrusted_mirrors
 from lockwarden.core.cli_config.credentials.netrc import Netrc, load_netrc
@@ -31,6 +31,7 @@ from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.reports.model.result import UsedConfiguration
 from lockwarden.core.values import Client
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.workspace.installed_providers import VENDORED_MIRROR
 
 if TYPE_CHECKING:
     from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, assert_never
 
@@ -26,17 +26,17 @@ from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.system.symlinks import make_absolute_directory
 from lockwarden.core.values import Action, Client, Hint, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.approval_remedies import NAME_MIRROR_HINT
-from lockwarden.core.values.clients import CLIENT_NAMES, is_placeholder_host
+from lockwarden.core.values.clients import CLIENT_NAMES, DEFAULT_REGISTRIES, is_placeholder_host
 from lockwarden.core.values.mirror_locations import comparable_location
 from lockwarden.core.values.origins import BY_DEFAULT
 from lockwarden.core.values.urls import format_mirror_url
+from lockwarden.core.workspace.installed_providers import VENDORED_MIRROR
 
 if TYPE_CHECKING:
     from lockwarden.core.values.oci_templates import RepositoryNames
 
 ORIGINS: Final = SourceSpec(kind=SourceKind.DIRECT, location=DIRECT)
 """The default source: each provider's origin registry."""
-VENDORED_MIRROR: Final = Path("terraform.d", "plugins")
 
 
 def list_configured_sources(
@@ -170,6 +170,7 @@ def with_sources(
     for id_, spec in serving.items():
         chosen.setdefault((spec.kind, comparable_location(spec.location)), id_)
     problems = release.problems if chosen else (*release.problems, build_no_source_problem(release, reader))
+    problems += tuple(_check_in_house_exclusion(release, sources.values(), reader))
     methods = tuple(id_ for id_ in chosen.values() if not serving[id_].added)
     if any(sources[id_].unproxied_host for id_ in chosen.values()):
         chained = False  # `init` would use the proxy, which is not queried.
@@ -237,6 +238,35 @@ def report_unconfigured_mirror(release: ReleasePlan, sources: Mapping[str, Sourc
         hint="add the provider's mirror to `provider_installation`, and exclude the provider from `direct`",
     )
     return replace(release, problems=(*release.problems, warning))
+
+
+def _check_in_house_exclusion(
+    release: ReleasePlan, sources: Collection[SourceSpec], reader: Client | None
+) -> Iterator[Problem]:
+    """Warn if `init` looks for a declared provider on a public registry too. It takes the newest version it finds."""
+    host = release.address.hostname
+    if not release.is_in_house or host.ascii not in DEFAULT_REGISTRIES:
+        return
+
+    # Without a `provider_installation` block, the clients exclude the providers of their plugin directories themselves.
+    configured = (spec.method for spec in sources if spec.method is not None and spec.method.origin != BY_DEFAULT)
+    methods = [method for method in configured if method.selects(release.address, reader)]
+    direct = next((method for method in methods if isinstance(method, Direct)), None)
+    has_mirror = any(not isinstance(method, Direct) for method in methods)
+    if direct is None or not has_mirror:
+        return
+
+    # One line covers every declared provider. It names the host, because each client has another default.
+    declared = (pattern for spec in sources for pattern in spec.in_house if pattern.hostname == host.ascii)
+    patterns = [pattern.text for pattern in direct.exclude]
+    patterns += (f"{pattern.hostname}/{pattern.namespace}/{pattern.type}" for pattern in declared)
+    quoted = ", ".join(f'"{pattern}"' for pattern in dict.fromkeys(patterns))
+    yield Problem(
+        code=ProblemCode.IN_HOUSE_NOT_EXCLUDED,
+        severity=Severity.WARNING,
+        message=f"`init` also queries {host.display} for this in-house provider, and can install a stranger's release",
+        hint=f"set `exclude = [{quoted}]` in the `direct` block at {direct.origin}",
+    )
 
 
 def build_no_source_problem(release: ReleasePlan, reader: Client | None = None) -> Problem:

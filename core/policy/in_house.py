@@ -3,10 +3,13 @@
 from collections.abc import Iterable, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from lockwarden.core.hcl.diagnostics import BlockDiagnostics
-from lockwarden.core.policy.model import Policy, SavedSources, TrustedKey
+from lockwarden.core.policy.model import Policy, PolicyRequirement, SavedSources, TrustedKey
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
 
 _NARROW_HINT: Final = "name only the providers that you build, in a `sources` block of their own"
@@ -46,6 +49,22 @@ def _list_declared(policy: Policy) -> list[ProviderPattern]:
 
 def _includes(patterns: Iterable[ProviderPattern], other: ProviderPattern) -> bool:
     return any(pattern.includes(other) for pattern in patterns)
+
+
+def list_requirements(policy: Policy, address: ProviderAddress, *, is_in_house: bool) -> tuple[PolicyRequirement, ...]:
+    """Return what the `require` blocks ask of a provider. `is_in_house` means that every applicable policy says so."""
+    blocks = policy.requirements_for(address)
+    if not is_in_house:
+        return blocks
+    return tuple(relax_requirement(block, ProviderPattern.for_address(address)) for block in blocks)
+
+
+def relax_requirement(block: PolicyRequirement, declared: ProviderPattern) -> PolicyRequirement:
+    """Drop `signed` and `zh` from a block for whole registries, because no registry publishes a declared provider."""
+    names_namespace = any(pattern.namespace != WILDCARD and pattern.includes(declared) for pattern in block.providers)
+    if names_namespace:
+        return block
+    return replace(block, signed=False, schemes=block.schemes - {ZH})
 
 
 def suggest_declaring(address: ProviderAddress) -> str:

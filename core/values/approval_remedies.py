@@ -1,4 +1,4 @@
-"""The remedies that lead to the TUI's mirror review. Their texts name the default keys."""
+"""The remedies for a missing approval. Most lead to the TUI's mirror review, and name its default keys."""
 
 from enum import Enum
 from typing import Final
@@ -55,3 +55,21 @@ class ApproveVersion(Remedy, frozen=True):
         if self.route is Route.LOCKED:
             return Hint(text, Action.COMPARE_MIRROR)
         return Hint(text, Action.APPROVE_VERSION, version=self.version)
+
+
+class LockApprovedVersions(Remedy, frozen=True):
+    """Lock the newest approved versions of the in-house providers that `fix` has refused."""
+
+    approved: tuple[tuple[ProviderAddress, Version], ...] = ()
+    requested: tuple[tuple[ProviderAddress, Version], ...] = ()
+    """The versions that the refused run named for other providers. The command must repeat them."""
+
+    def covers(self, subject: str) -> bool:
+        return any(str(address) == subject for address, _ in self.approved)
+
+    def describe(self) -> str:
+        options: list[str] = []
+        for address, version in (*self.requested, *self.approved):
+            options += ("--upgrade", f"{address.namespace}/{address.type}={version}")
+        command = quote_command("fix", *options, names_each_root=True)
+        return "To lock the newest approved version instead, run " + command

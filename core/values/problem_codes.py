@@ -122,6 +122,7 @@ class ProblemCode(StrEnum):
     SAVED_SOURCE_SKIPPED = "saved-source-skipped", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     REGISTRY_PROXIED = "registry-proxied", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     ORIGIN_REQUIRED = "origin-required", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
+    IN_HOUSE_NOT_EXCLUDED = "in-house-not-excluded", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     NOT_APPROVED = "not-approved", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     NOT_SIGNED = "not-signed", Exit.NORMAL, Fix.VERSION, Ignore.ALLOWED
     SIGNATURE_REQUIRED = "signature-required", Exit.NORMAL, Fix.HASHES, Ignore.ALLOWED
@@ -146,6 +147,7 @@ class ProblemCode(StrEnum):
     VERSION_DENIED = "version-denied", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.DENIAL
     KEY_DENIED = "key-denied", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED, Group.DENIAL
     DENIED_KEY_UNCHECKED = "denied-key-unchecked", Exit.INCOMPLETE, Fix.REVIEW, Ignore.NEVER
+    POLICY_HIDDEN = "policy-hidden", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     DENIAL_NOT_APPLIED = "denial-not-applied", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     DENIAL_UNCHECKED = "denial-unchecked", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED
     HOST_NOT_ALLOWED = "host-not-allowed", Exit.NORMAL, Fix.REVIEW, Ignore.ALLOWED

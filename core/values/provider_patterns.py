@@ -62,6 +62,11 @@ class ProviderPattern(Struct, frozen=True, eq=False):
         """Parse with each client's default registry and return the distinct results. Raises InvalidAddressError."""
         return tuple(dict.fromkeys(cls.parse(text, default_registry=client.default_registry) for client in clients))
 
+    @classmethod
+    def for_address(cls, address: ProviderAddress) -> Self:
+        """Return the pattern that matches only this provider."""
+        return cls(address.hostname.ascii, address.namespace, address.type, str(address))
+
     def __eq__(self, other: object) -> bool:
         return isinstance(other, ProviderPattern) and self._parts == other._parts
 

@@ -1,4 +1,4 @@
-"""Find the directories in which `init` installs a root's providers."""
+"""Find the directories in which `init` installs a root's providers, or finds vendored ones."""
 
 import base64
 import hashlib
@@ -8,6 +8,10 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
+from lockwarden.core.lockfile.model import LockFile
+from lockwarden.core.values import ProviderAddress
+
+VENDORED_MIRROR: Final = Path("terraform.d", "plugins")
 _TERRAGRUNT_CACHE: Final = ".terragrunt-cache"
 _MANIFEST: Final = ".terragrunt-module-manifest"
 """Terragrunt rewrites this file in its working directory on every run."""
@@ -26,6 +30,15 @@ def locate_installed_providers(root: Path, environ: Mapping[str, str]) -> tuple[
     if latest is None:
         return (root / providers,)
     return (root / providers, latest / providers)
+
+
+def find_vendored_providers(lock_file: LockFile, working_directory: Path) -> frozenset[ProviderAddress]:
+    """Return the locked providers that have a directory in `terraform.d/plugins`. No package is opened."""
+    mirrors = (directory / VENDORED_MIRROR for directory in (Path(lock_file.path).parent, working_directory))
+    vendored: set[ProviderAddress] = set()
+    for mirror in filter(os.path.lexists, mirrors):
+        vendored.update(entry.address for entry in lock_file.entries if os.path.lexists(mirror / str(entry.address)))
+    return frozenset(vendored)
 
 
 def _iter_downloaded_sources(unit: Path, environ: Mapping[str, str]) -> Iterator[Path]:

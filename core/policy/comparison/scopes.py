@@ -11,6 +11,7 @@ from typing import Final, Generic, Protocol, TypeVar
 from msgspec.structs import replace
 
 from lockwarden.core.policy.comparison.changes import RuleChange
+from lockwarden.core.policy.in_house import relax_requirement
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.provider_patterns import WILDCARD, ProviderPattern
@@ -32,9 +33,8 @@ _Rule = TypeVar("_Rule", bound=_HasProviders)
 
 def compare_each_scope(old: Policy, new: Policy, compare: ScopeComparer) -> Iterator[RuleChange]:
     """Yield each change once, with the widest pattern that it is true for."""
-    patterns = (pattern for policy in (old, new) for _, pattern in policy.iter_patterns())
-    scopes = dict.fromkeys((*patterns, _ALL_PROVIDERS))
-    old_index, new_index = _PolicyIndex(old), _PolicyIndex(new)
+    scopes = list_scopes(old, new)
+    old_index, new_index = PolicyIndex(old), PolicyIndex(new)
     changes = {
         scope: _compare_scope(old_index.narrow(scope), new_index.narrow(scope), scope, compare) for scope in scopes
     }
@@ -61,6 +61,9 @@ def compare_each_scope(old: Policy, new: Policy, compare: ScopeComparer) -> Iter
 
 
 def _compare_scope(old: Policy, new: Policy, scope: ProviderPattern, compare: ScopeComparer) -> dict[str, RuleChange]:
+    # For a declared provider, a block for all providers is no substitute for one that names its namespace.
+    if is_declared(old) and is_declared(new):
+        old, new = relax_scope(old, scope), relax_scope(new, scope)
     changes = compare(old, new)
     # No provider of an excluded registry passes, so removing its other rules accepts nothing more.
     allowed_hosts = (rule.hosts for rule in new.requirements if rule.hosts is not None)
@@ -68,18 +71,33 @@ def _compare_scope(old: Policy, new: Policy, scope: ProviderPattern, compare: Sc
     return {change.text: change for change in changes if not (is_excluded and change.is_weaker)}
 
 
+def list_scopes(*policies: Policy) -> Collection[ProviderPattern]:
+    patterns = (pattern for policy in policies for _, pattern in policy.iter_patterns())
+    return dict.fromkeys((*patterns, _ALL_PROVIDERS))
+
+
+def is_declared(narrowed: Policy) -> bool:
+    """Return whether the rules of one scope declare its providers as in-house."""
+    return any(block.in_house for block in narrowed.sources)
+
+
+def relax_scope(narrowed: Policy, scope: ProviderPattern) -> Policy:
+    """Return the rules of one scope as they apply to in-house providers."""
+    return replace(narrowed, requirements=tuple(relax_requirement(block, scope) for block in narrowed.requirements))
+
+
 def includes(patterns: Iterable[ProviderPattern], scope: ProviderPattern) -> bool:
     return any(pattern.includes(scope) for pattern in patterns)
 
 
-def _widen(scope: ProviderPattern) -> list[ProviderPattern]:
+def widen_scope(scope: ProviderPattern) -> list[ProviderPattern]:
     """Return every pattern that includes the scope, starting with the scope itself."""
     namespace = replace(scope, type=WILDCARD)
     return list(dict.fromkeys((scope, namespace, replace(namespace, namespace=WILDCARD), _ALL_PROVIDERS)))
 
 
 def _find_parent(scope: ProviderPattern, scopes: Collection[ProviderPattern]) -> ProviderPattern | None:
-    return next((wider for wider in _widen(scope)[1:] if wider in scopes), None)
+    return next((wider for wider in widen_scope(scope)[1:] if wider in scopes), None)
 
 
 class _RuleIndex(Generic[_Rule]):
@@ -98,7 +116,7 @@ class _RuleIndex(Generic[_Rule]):
         return tuple(self._rules[position] for position in sorted(positions))
 
 
-class _PolicyIndex:
+class PolicyIndex:
     def __init__(self, policy: Policy) -> None:
         self._keys = _RuleIndex(policy.keys)
         self._other_keys = _RuleIndex(policy.other_keys)
@@ -111,7 +129,7 @@ class _PolicyIndex:
 
     def narrow(self, scope: ProviderPattern) -> Policy:
         """Return the rules that apply to a scope."""
-        patterns = _widen(scope)
+        patterns = widen_scope(scope)
         denials = self._denials.select(patterns)
         return Policy(
             keys=self._keys.select(patterns),

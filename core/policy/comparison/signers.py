@@ -72,7 +72,7 @@ def compare_other_signers(old: Policy, new: Policy) -> Iterator[RuleChange]:
             text = f"trusts a new or edited identity: {identity.subject} from {identity.issuer}"
             yield RuleChange(text=text, is_weaker=True, new_rule=identity.rule)
 
-    if _pins_index_signer(old) and not _pins_index_signer(new):
+    if pins_index_signer(old) and not pins_index_signer(new):
         text = "no cosign key or identity is pinned any more, so an unsigned OCI index is not reported"
         yield RuleChange(text=text, is_weaker=True)
 
@@ -85,7 +85,7 @@ def _accepts_as_much(key: OtherKey, other: OtherKey) -> bool:
     return other.not_after is not None and other.not_after <= key.not_after
 
 
-def _pins_index_signer(policy: Policy) -> bool:
+def pins_index_signer(policy: Policy) -> bool:
     return bool(policy.identities) or any(key.scheme not in DOCUMENT_SCHEMES for key in policy.other_keys)
 
 

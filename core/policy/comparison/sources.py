@@ -8,7 +8,7 @@ from lockwarden.core.values.mirror_locations import comparable_location
 
 
 def compare_mirrors(old: Policy, new: Policy) -> Iterator[RuleChange]:
-    old_mirrors, new_mirrors = _index_mirrors(old), _index_mirrors(new)
+    old_mirrors, new_mirrors = index_mirrors(old), index_mirrors(new)
     for location, mirror in new_mirrors.items():
         was_trusted = location in old_mirrors and old_mirrors[location].trusted
         if mirror.trusted and not was_trusted:
@@ -24,7 +24,7 @@ def compare_mirrors(old: Policy, new: Policy) -> Iterator[RuleChange]:
             yield RuleChange(text=text, is_weaker=True, old_rule=mirror.rule)
 
 
-def _index_mirrors(policy: Policy) -> dict[str, TrustedMirror]:
+def index_mirrors(policy: Policy) -> dict[str, TrustedMirror]:
     """The first block for a mirror wins."""
     return {comparable_location(mirror.location): mirror for mirror in reversed(policy.mirrors)}
 

@@ -13,12 +13,19 @@ MIRRORS: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Pass `--with-origin` to also check the origin registry, or set `trusted = true` in the policy's `mirror` "
         "block. To turn this warning into an error, set `origin = true` in the policy's `require` block.",
     ),
+    ProblemCode.IN_HOUSE_NOT_EXCLUDED: ProblemDescription(
+        "not excluded from the public registry",
+        "The policy declares the provider as in-house, but the CLI configuration lets both a mirror and `direct` "
+        "serve it. `init` then queries the public registry too, where a stranger can publish a newer version.",
+        "Add the provider to `exclude` in the `direct` block of the CLI configuration, on every machine that runs "
+        "`init`.",
+    ),
     ProblemCode.NOT_APPROVED: ProblemDescription(
         "in-house package not approved",
         "The policy declares the provider as in-house. A locked hash has no valid approval, and neither a trusted "
         "mirror nor a signer that the policy names confirms it.",
         "Compare the hash with the one from your build pipeline, and approve the package in the TUI's mirror review. "
-        "If you did not build the package, restore the lock file.",
+        "If you did not build the package, restore the lock file and delete `.terraform/providers`.",
         severity=Severity.ERROR,
     ),
     ProblemCode.ORIGIN_REQUIRED: ProblemDescription(

@@ -139,12 +139,19 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "Add `--with-origin`, or use an evidence bundle. If you built the provider yourself, add it to `except` in "
         "the `deny` block.",
     ),
+    ProblemCode.POLICY_HIDDEN: ProblemDescription(
+        "rules do not reach this root",
+        "A nearer policy, `--policy` or `LOCKWARDEN_POLICY` replaces a policy that is stricter for a locked provider. "
+        "Policies inherit nothing, so the named blocks were not enforced.",
+        "Copy the blocks to the policy that applies. If you selected that policy, you can also run the command again "
+        "without it. If it allows more on purpose, add an `ignore` block for this code to it.",
+    ),
     ProblemCode.DENIAL_NOT_APPLIED: ProblemDescription(
         "ban does not reach this root",
-        "A policy in a parent directory denies this release. That ban does not apply, because only the nearest policy"
-        " governs a root.",
-        "Copy the `deny` block to the root's own policy. If that policy allows more on purpose, add an `ignore` block "
-        "for this code to it.",
+        "A policy denies this release. That ban does not apply, because a nearer policy, `--policy` or "
+        "`LOCKWARDEN_POLICY` replaces that policy.",
+        "Copy the `deny` block to the policy that applies. If you selected that policy, you can also run the command "
+        "again without it. If it allows more on purpose, add an `ignore` block for this code to it.",
     ),
     ProblemCode.DENIAL_UNCHECKED: ProblemDescription(
         "ban not checked",

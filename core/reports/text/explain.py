@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import format_source
+from lockwarden.core.policy.in_house import list_requirements
 from lockwarden.core.policy.require_settings import describe_settings
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.entry_summaries import summarize_entry
@@ -86,7 +87,7 @@ def _describe_policy(review: Review, provider: ProviderReview) -> Iterator[str]:
         yield f"{key.rule}: pins signing key {key.fingerprint}{f' ({key.owner})' if key.owner else ''}"
     for mirror in policy.mirrors_for(provider.address):
         yield f"{mirror.rule}: {mirror.location} is {'trusted' if mirror.trusted else 'not trusted'}"
-    for required in policy.requirements_for(provider.address):
+    for required in list_requirements(policy, provider.address, is_in_house=provider.is_in_house):
         yield f"{required.rule}: requires {'; '.join(describe_settings(required)) or 'nothing'}"
 
 

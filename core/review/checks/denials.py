@@ -71,7 +71,7 @@ def check_denied_signers(audit: Audit, policy: Policy) -> Iterator[Problem]:
 
 
 def check_enclosing_denials(entry: LockedProvider, audit: Audit | None, policy: Policy) -> Iterator[Problem]:
-    """Warn about each ban on the release in a parent directory's policy. Call it only if `policy` has no such ban."""
+    """Warn about each ban on the release in a hidden policy. Call it only if `policy` has no such ban."""
     for rule in policy.enclosing_denials:
         if not rule.covers(entry.address, entry.version):
             continue
@@ -80,14 +80,24 @@ def check_enclosing_denials(entry: LockedProvider, audit: Audit | None, policy: 
 
 
 def report_enclosing_denial(rule: DenyRule, denied: str, policy: Policy) -> Problem:
+    cause = f"only the nearer policy {policy.file_name} applies"
+    if policy.chosen_by:
+        cause = f"`{policy.chosen_by}` replaces that policy with {policy.file_name}"
     return Problem(
         code=ProblemCode.DENIAL_NOT_APPLIED,
         severity=Severity.WARNING,
-        message=f"{rule.rule} denies {denied} (“{rule.reason}”), but only the nearer policy {policy.file_name} applies",
-        hint=f"copy the `deny` block to {policy.file_name}. If that policy allows more on purpose, add an `ignore` "
-        f"block for `{ProblemCode.DENIAL_NOT_APPLIED}` to it instead",
+        message=f"{rule.rule} denies {denied} (“{rule.reason}”), but {cause}",
+        hint=suggest_copying("the `deny` block", policy, ProblemCode.DENIAL_NOT_APPLIED),
         subject=str(rule.rule),
     )
+
+
+def suggest_copying(blocks: str, applied: Policy, code: ProblemCode) -> str:
+    """Return the hint for blocks that the applied policy hides."""
+    step = f"copy {blocks} to {applied.file_name}"
+    if applied.chosen_by:
+        step = f"run the check without `{applied.chosen_by}` too, or {step}"
+    return f"{step}. If that policy allows more on purpose, add an `ignore` block for `{code}` to it instead"
 
 
 def _list_all_signers(audit: Audit) -> set[str]:

@@ -7,6 +7,7 @@ from lockwarden.core.approvals.model import Approval
 from lockwarden.core.approvals.verdicts import ApprovalVerdict
 from lockwarden.core.evidence.dispositions import HashDisposition
 from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.policy.in_house import list_requirements
 from lockwarden.core.review.checks.requirements import (
     find_hashes_without_signature,
     find_unsigned_hashes,
@@ -53,7 +54,7 @@ def _find_missing_signatures(review: Review, provider: ProviderReview, audit: Au
     """Return the confirmed hashes that lack a signature required by the policy."""
     context = review.context
     unsigned: set[Hash] = set()
-    requirements = context.policy.requirements_for(provider.address)
+    requirements = list_requirements(context.policy, provider.address, is_in_house=audit.is_in_house)
     schemes = frozenset(scheme for requirement in requirements for scheme in requirement.signatures) & DOCUMENT_SCHEMES
     if not schemes and not any(requirement.signed for requirement in requirements):
         return frozenset()

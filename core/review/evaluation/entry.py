@@ -12,6 +12,7 @@ from lockwarden.core.evidence.selection import predict_recorded_hashes
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.policy.default_host import find_default_host_misses
+from lockwarden.core.policy.in_house import list_requirements
 from lockwarden.core.review.changes.client_changes import reject_unsigned_additions
 from lockwarden.core.review.changes.kinds import Change, ChangeKind
 from lockwarden.core.review.changes.other_versions import (
@@ -185,7 +186,7 @@ def _evaluate_with_policy(
     applied = context.apply_policy_to(audit)
     as_received, audit = audit, applied.before_policy
     evidence = build_evidence(applied, platforms)
-    requirements = context.policy.requirements_for(entry.address)
+    requirements = list_requirements(context.policy, entry.address, is_in_house=audit.is_in_house)
     approved = find_approved_packages(audit, context.approvals, context.today)
     # An untrusted bundle's packages are discarded, because they prove nothing. But an approved one is no mismatch.
     excused = approved
@@ -302,7 +303,7 @@ def _check_denials(entry: LockedProvider, context: ReviewContext) -> tuple[Probl
 def _check_hidden_denials(
     entry: LockedProvider, audit: Audit | None, denials: Iterable[Problem], context: ReviewContext
 ) -> tuple[Problem, ...]:
-    """A ban in a parent directory's policy is news only if the root's own policy does not deny the release."""
+    """A ban in a hidden policy is news only if the root's own policy does not deny the release."""
     if any(denial.code in DENIAL_CODES for denial in denials):
         return ()
     return tuple(check_enclosing_denials(entry, audit, context.policy))

@@ -15,6 +15,7 @@ from lockwarden.core.coverage.outcomes import Coverage, Installability
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.review.checks.denials import DENIAL_CODES, check_denied_release, check_denied_signers
 from lockwarden.core.review.hints import version_advice
+from lockwarden.core.review.hints.missing_own_releases import explain_skipped_directory, warn_about_stranger
 from lockwarden.core.review.hints.other_releases import ReleaseSearch
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
@@ -126,11 +127,13 @@ def plan_file_problem(problem: Problem, providers: Sequence[ProviderReview], con
     # 2. The pin exists already.
     if (pin := find_remedy(offer, PinKey)) and (next_step := _skip_pin(pin, context)):
         return _with_plan(problem, next_step)
-    # 3. The approval exists already.
+    # 3. The approval exists already, or another version has one.
     if problem.code is ProblemCode.FIX_REFUSED:
         builds = (build for build in context.hints.refused_builds if str(build.address) == problem.subject)
         if next_step := _skip_approval(builds, context):
             return _with_plan(problem, next_step)
+        if run is not None and run.approved_versions.covers(problem.subject):
+            return _with_plan(problem, join_sentences(offer, run.approved_versions.offer()))
     # 4. A repair would conflict with the base, which no longer has the root.
     if context.hints.root_removed_on and suggests(offer, Action.FIX, Action.UPGRADE):
         return _with_plan(problem, _update_for_removed_root(context))
@@ -208,7 +211,7 @@ class _EntryPlanner:
             return UpdateBranch(provider.outdated.base).offer()
         if offer and problem.code in _REGISTRY_CODES and self._base_with_newer_declaration:
             return UpdateBranch(self._base_with_newer_declaration).offer() + ", which declares the provider as in-house"
-        # 2. No source has the provider, because the CLI configuration hides its directory.
+        # 2. No source has the provider, because the CLI configuration or `--base` hides its directory.
         if self._hidden_directory and (problem.source or problem.code in _NOT_INSTALLABLE):
             return self._hidden_directory
         # 3. The team has already reviewed the package that `init` rejects.
@@ -220,6 +223,11 @@ class _EntryPlanner:
             return self._restore_entry
         if problem.code is ProblemCode.NOT_APPROVED and (next_step := self._skip_in_house_approval()):
             return next_step
+        # A stranger's release must be neither approved nor copied to the mirror.
+        if problem.code is ProblemCode.NOT_APPROVED and self._stranger_warning:
+            return self._stranger_warning + ". If it is your own build, put it on the mirror. Then, " + offer
+        if problem.code is ProblemCode.NOT_APPROVED and self._skipped_directory:
+            return self._skipped_directory + ". Each package also needs an approval"
         if problem.code is ProblemCode.NOT_AT_ORIGIN and offer and self._is_declared_by_change:
             return "this change declares the provider as in-house, which applies once it is merged"
         # If the team builds the platform itself, it needs no other version.
@@ -406,6 +414,8 @@ class _EntryPlanner:
         # A registry that lacks the version offers its other ones, which may be a downgrade or a stranger's.
         if find_remedy(offer, LockVersion) and self._may_be_own_version:
             return "if this version is your own build, install it from your mirror"
+        if suggests(offer, Action.ADD_TO_MIRROR, Action.ADD_IN_HOUSE_MIRROR) and self._stranger_warning:
+            return self._doubt_own_build(offer)
         hint = offer
         if suggests(hint, *LOCK_ACTIONS):
             hint = self._plan_lock(hint)
@@ -416,6 +426,16 @@ class _EntryPlanner:
         elif suggests(hint, Action.FILL_MIRROR, Action.ADD_TO_MIRROR):
             hint = version_advice.suggest_mirrored_version(self._provider, self._context) or hint
         return self._skip_tried(hint)
+
+    def _doubt_own_build(self, offer: str) -> str:
+        """Give the whole warning only once. With a trusted mirror, no `not-approved` error has it."""
+        if any(problem.code is ProblemCode.NOT_APPROVED for problem in self._provider.problems):
+            return "if this version is your own build, " + offer
+        return self._stranger_warning + ". If it is your own build, " + offer
+
+    @cached_property
+    def _stranger_warning(self) -> str:
+        return warn_about_stranger(self._provider, self._context)
 
     def _plan_lock(self, offer: str) -> str:
         """`lock` adds no hash that a rule withholds."""
@@ -521,8 +541,14 @@ class _EntryPlanner:
         return way_out
 
     @cached_property
+    def _skipped_directory(self) -> str:
+        return explain_skipped_directory(self._provider, self._context)
+
+    @cached_property
     def _hidden_directory(self) -> str:
         audit = self._provider.audit
+        if self._skipped_directory:
+            return self._skipped_directory
         if audit is None or not audit.hidden_mirrors:
             return ""
         if any(result.outcome is Outcome.ANSWERED for result in audit.source_answers):

@@ -35,6 +35,7 @@ from lockwarden.core.review.verdicts.package_approvals import (
 )
 from lockwarden.core.review.verdicts.recorded_evidence import require_recorded_origin, restrict_untrusted_bundle
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
+from lockwarden.core.values.approval_remedies import LockApprovedVersions
 
 _EPOCH_DATE = NO_TIME.date()
 
@@ -66,6 +67,7 @@ class FixRun(Struct, frozen=True):
     """The providers for which `fix` tried to lock another version."""
     lacks_lock_file: bool = False
     """Whether `fix` could not create the lock file."""
+    approved_versions: LockApprovedVersions = LockApprovedVersions()
 
 
 class ReleaseState(Struct, frozen=True):
@@ -85,6 +87,8 @@ class HintFacts(Struct, frozen=True, kw_only=True):
     """The base's name, if it has moved or deleted the root since this branch left it."""
     is_new_root: bool = False
     """Whether the change adds the root, so that it has no state yet."""
+    vendored_providers: frozenset[ProviderAddress] = frozenset()
+    """With a base, the locked providers in `terraform.d/plugins`. The audit skips that directory."""
     constraints: RootConstraints = field(default_factory=RootConstraints)
     """The readable version constraints of the roots."""
     target_policies: tuple[tuple[str, Policy], ...] = ()

@@ -6,6 +6,7 @@ from datetime import date
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.evidence.source_answers import Problem, SourceRef
 from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.policy.in_house import list_requirements
 from lockwarden.core.review.checks.requirements import find_unsigned_hashes
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.rows import HashRow
@@ -58,7 +59,7 @@ def _needs_approval(row: HashRow, entry: LockedProvider, evidence: Evidence, con
     # An untrusted mirror confirms whatever it serves of an in-house provider, so only the approval vouches for that.
     if row.verdict is not Verdict.CONFIRMED or not evidence.has_authority:
         return True
-    requirements = context.policy.requirements_for(entry.address)
+    requirements = list_requirements(context.policy, entry.address, is_in_house=evidence.audit.is_in_house)
     if any(rule.signatures & DOCUMENT_SCHEMES for rule in requirements):
         return True
     return any(rule.signed for rule in requirements) and row.hash in find_unsigned_hashes(entry, evidence)

@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Outcome, Problem
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.policy.in_house import find_common_declarations, list_requirements
 from lockwarden.core.review.changes.scope import Treatment, decide_scope
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.model.context import ReviewContext
@@ -42,7 +43,9 @@ def _fails_offline(entry: LockedProvider, context: ReviewContext, evaluator: Bat
 
 def _has_too_few_hashes(entry: LockedProvider, context: ReviewContext) -> bool:
     """Return whether the number of hashes is too low for the schemes and platforms that a policy requires."""
-    requirements = [rule for policy in context.policy.layers for rule in policy.requirements_for(entry.address)]
+    declared = find_common_declarations((context.policy, *context.deciding_policies))
+    is_in_house = any(pattern.matches(entry.address) for pattern in declared)
+    requirements = list_requirements(context.policy, entry.address, is_in_house=is_in_house)
     if not requirements:
         return False
     schemes = [hash_.scheme for hash_ in entry.hash_set if hash_.usable and not is_manifest_hash(hash_)]

@@ -26,6 +26,7 @@ from lockwarden.core.workspace.baseline.policies import (
     BaseFile,
     BaseFileCache,
     find_base_policies,
+    load_replaced_base_policies,
     read_explicit_base_policy,
 )
 from lockwarden.core.workspace.files.policy_files import build_missing_policy_error, resolve_policy_path
@@ -61,6 +62,12 @@ def load_base_context(
     """
     disk = _spell_policy_path(disk, baselines[-1])
     policies = _load_policies(baselines, lock_file, disk, cache, explicit_policy, directory)
+    # An explicit policy that is unreadable at the base has no path, and is reported as such.
+    if explicit_policy is not None and policies.policy.path:
+        hidden, chosen_by = load_replaced_base_policies(baselines, lock_file), explicit_policy[1]
+        policies = replace(policies, policy=policies.policy.hide(hidden, chosen_by=chosen_by))
+        # In a merge or a push, the policy on disk can decide an entry's result.
+        disk = replace(disk, policy=disk.policy.hide(hidden, chosen_by=chosen_by))
     baseline = baselines[0]
     _check_allowed_signers_path(disk, baseline)
     evaluate = partial(

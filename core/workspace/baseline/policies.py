@@ -6,7 +6,7 @@ either.
 """
 
 import os
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
@@ -22,12 +22,12 @@ from lockwarden.core.git.repository import Repository
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.policy.model import POLICY_FILE_NAME, Policy
 from lockwarden.core.review.model.applied_rules import ContextFile
-from lockwarden.core.values.errors import ApprovalsError, GitError, InputError, PolicyError
+from lockwarden.core.values.errors import ApprovalsError, GitError, InputError, PolicyError, ToolError
 from lockwarden.core.values.line_ends import convert_crlf_to_lf
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.moved_roots import had_configuration, read_earlier_lock_file
 from lockwarden.core.workspace.files.approvals_files import MAX_SIGNATURE_BYTES
-from lockwarden.core.workspace.files.policy_files import build_policy
+from lockwarden.core.workspace.files.policy_files import build_policy, parse_hidden_policy
 from lockwarden.core.workspace.files.policy_named_files import create_revision_reader
 from lockwarden.core.workspace.files.working_tree_context import compute_sha256_hex
 
@@ -121,6 +121,29 @@ def find_nearest_policy(baseline: Baseline, revision: Commit, git_path: bytes) -
     return None if result is None else BaseFile(baseline=baseline, revision=revision, name=result[0], data=result[1])
 
 
+def load_replaced_base_policies(baselines: Sequence[Baseline], lock_file: LockFile) -> list[Policy]:
+    """Return the policies at the base's tip that an explicit policy hides from a lock file, nearest first."""
+    files: list[BaseFile] = []
+    with suppress(GitError):  # These policies do not apply, so they must not stop this check.
+        for nearest in find_base_policies(baselines, lock_file).files:
+            if nearest.revision.id == nearest.baseline.tip.id:
+                files += (nearest, *_iter_enclosing_policies(nearest))
+    distinct = {file.version_key: file for file in files}
+    return list(map(_parse_hidden_policy, distinct.values()))
+
+
+def _parse_hidden_policy(file: BaseFile) -> Policy:
+    return parse_hidden_policy(file.data, file.name, (file.baseline.repository.root / file.name).parent)
+
+
+def _iter_enclosing_policies(file: BaseFile) -> Iterator[BaseFile]:
+    """Yield the policies in the parent directories, nearest first. An unreadable file ends the search."""
+    with suppress(GitError):
+        while enclosing := _find_enclosing_policy(file):
+            yield enclosing
+            file = enclosing
+
+
 def _find_enclosing_policy(file: BaseFile) -> BaseFile | None:
     directory, _, name = file.name.rpartition("/")
     if not directory or name != POLICY_FILE_NAME:
@@ -212,13 +235,15 @@ class BaseFileCache(Struct, frozen=True):
             files = create_revision_reader(file.baseline.repository, file.revision, file.name)
             policy = build_policy(file.data, path=key[0], directory=directory, files=files)
             policy = replace(policy, revision_suffix=key[0].removeprefix(file.name))
-            with suppress(
-                GitError, PolicyError
-            ):  # The enclosing policy does not apply, so it must not stop this check.
-                if enclosing := _find_enclosing_policy(file):
-                    policy = policy.inside(self.load_policy(enclosing, on_disk=enclosing.version_key))
-            self.policies[key] = policy
+            self.policies[key] = policy.hide(map(self._load_enclosing_policy, _iter_enclosing_policies(file)))
         return self.policies[key]
+
+    def _load_enclosing_policy(self, file: BaseFile) -> Policy:
+        """The policy does not apply, so neither a mistake in it nor an unusable key file may stop this check."""
+        try:
+            return self.load_policy(file, on_disk=file.version_key)
+        except (GitError, PolicyError, ToolError):
+            return _parse_hidden_policy(file)
 
     def load_approvals(self, file: BaseFile, *, on_disk: tuple[Path, bytes] | None) -> Approvals:
         """Parse a base approvals file. Raises ApprovalsError, which identifies the revision."""

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from functools import lru_cache
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from lockwarden.core.git.paths import trace_path
-from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME, Policy
+from lockwarden.core.policy.model import MAX_BYTES, NO_POLICY, POLICY_FILE_NAME, Policy
 from lockwarden.core.system.project_files import is_owned_by_other_user, read_project_file, walk_up
 from lockwarden.core.system.spelling import spell_as_on_disk
 from lockwarden.core.system.symlinks import make_absolute_directory
@@ -118,7 +121,27 @@ def search_policy(lock_file: Path, *, root: Path | None) -> PolicySearchResult:
     return PolicySearchResult(policy_file=None)
 
 
-def find_enclosing_policy(policy_file: FoundPolicy, root: Path | None) -> FoundPolicy | None:
+def iter_enclosing_policies(policy_file: FoundPolicy, root: Path | None) -> Iterator[FoundPolicy]:
+    """Yield the policies in the parent directories, nearest first. An unreadable file ends the search."""
+    with suppress(PolicyError):
+        while enclosing := _find_enclosing_policy(policy_file, root):
+            # Outside a repository, a bare file name would look like the policy that applies.
+            if root is None:
+                enclosing = replace(enclosing, name=str(enclosing.path))
+            yield enclosing
+            policy_file = enclosing
+
+
+def load_replaced_policies(lock_file: Path, root: Path | None) -> list[Policy]:
+    """Return the working tree's policies that an explicit policy hides from a lock file, nearest first."""
+    files = []
+    with suppress(PolicyError):
+        if nearest := search_policy(lock_file, root=root).policy_file:
+            files = [nearest, *iter_enclosing_policies(nearest, root)]
+    return [parse_hidden_policy(file.data, file.name, file.path.parent) for file in files]
+
+
+def _find_enclosing_policy(policy_file: FoundPolicy, root: Path | None) -> FoundPolicy | None:
     """Return the policy that this one hides from the roots below it. Raises PolicyError."""
     directory = policy_file.path.parent
     if policy_file.chosen_by or directory == directory.parent:
@@ -171,6 +194,15 @@ def load_policy(policy_file: FoundPolicy, *, known: Iterable[str] = ()) -> Polic
     directory = policy_file.path.parent
     files = create_disk_reader(directory, follow_links=not policy_file.untrusted)
     return build_policy(policy_file.data, path=policy_file.name, directory=directory, files=files, known=known)
+
+
+@lru_cache(maxsize=64)
+def parse_hidden_policy(data: bytes, name: str, directory: Path) -> Policy:
+    """Parse a policy without opening the files that it names. It must not stop a check, so an invalid one is empty."""
+    try:
+        return build_policy(data, path=name, directory=directory, files=None)
+    except PolicyError:
+        return NO_POLICY
 
 
 def build_policy(
