@@ -105,8 +105,7 @@ _CLIENT: Final = click.option(
     help="Apply Terraform's or OpenTofu's installation rules. Default: detected from the lock file header.",
 )
 _POLICY_HELP: Final = (
-    "Policy file to enforce. It replaces the repository's own policy, including its bans. "
-    "Default: $LOCKWARDEN_POLICY or the nearest .lockwarden.hcl in the repository."
+    "Policy file that replaces the repository's policy. Default: $LOCKWARDEN_POLICY or the nearest .lockwarden.hcl."
 )
 _POLICY: Final = click.option("--policy", metavar="FILE", type=PATH_TYPE, help=_POLICY_HELP)
 _POLICY_WITH_BASE: Final = click.option(

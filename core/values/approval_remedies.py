@@ -69,7 +69,7 @@ class LockApprovedVersions(Remedy, frozen=True):
 
     def describe(self) -> str:
         options: list[str] = []
-        for address, version in (*self.requested, *self.approved):
+        for address, version in sorted((*self.requested, *self.approved), key=lambda release: str(release[0])):
             options += ("--upgrade", f"{address.namespace}/{address.type}={version}")
         command = quote_command("fix", *options, names_each_root=True)
         return "To lock the newest approved version instead, run " + command

@@ -3,7 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from builders.versioned_releases import DARWIN, LINUX
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE
 from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, POLICY, PROVIDERS, REZIPPED, Company, find_codes
 from end_to_end.fix_project import MIRROR_URL, Project, list_codes, render_rule
 
@@ -81,8 +81,30 @@ def test_approval_does_not_settle_a_failing_init(company: Company) -> None:
     company.serve()
     company.lock("dev", OLD)
     output = company.run_text("check", "dev").out
-    assert list_codes(output) == ["install-fails"]
+    assert list_codes(output) == ["install-fails", "not-at-origin"]
     assert output.startswith("▲")
+
+
+@pytest.mark.parametrize("names_platform", [True, False])
+def test_row_is_settled_only_if_the_root_locks_the_builds_that_it_needs(company: Company, names_platform: bool) -> None:
+    company.adopt(PATCHED, names_platform=names_platform)
+    company.cli_configuration.write_text("")
+    complete = company.project.read_lock("dev").splitlines(keepends=True)
+
+    def is_settled_without(platforms: list[str], *options: str) -> bool:
+        removed = [company.mirrored[PATCHED, OLD][platform].h1 for platform in platforms]
+        lines = (line for line in complete if not any(h1 in line for h1 in removed))
+        company.project.write({f"dev/{LOCK_FILE}": "".join(lines)})
+        return company.run_text("check", "dev", *options).out.startswith("✓")
+
+    assert not is_settled_without([LINUX, DARWIN])
+    assert not is_settled_without([LINUX])
+    assert is_settled_without([DARWIN])
+    assert not is_settled_without([DARWIN], f"--platform=auto,{DARWIN}")
+    assert not is_settled_without([DARWIN], "--platform=all")
+    with (company.project.directory / POLICY).open("a") as policy:
+        policy.write(render_rule("require", f'platforms = ["{DARWIN}"]'))
+    assert not is_settled_without([DARWIN])
 
 
 def test_failing_release_is_not_called_approved(company: Company) -> None:

@@ -3,11 +3,13 @@
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from lockwarden.core.policy.comparison.policies import compare_policies
-from lockwarden.core.policy.in_house import find_common_declarations
+from lockwarden.core.policy.in_house import find_common_declarations, list_requirements
 from lockwarden.core.policy.model import NO_POLICY, combine_policies
 from lockwarden.core.policy.read import read_policy
+from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import PolicyError
 
 
@@ -65,3 +67,33 @@ def test_stored_declaration_opens():
     data = (Path(__file__).parents[2] / "data/policies/0.10.0-in-house.hcl").read_bytes()
     [block] = read_policy(data, path="policy.hcl", folder=Path()).sources
     assert (block.in_house, block.mirrors) == (True, ("https://mirror.example.com/providers/",))
+
+
+def require_of_declared(patterns):
+    settings = 'signed = true\n schemes = ["h1", "zh"]\n signatures = ["gpg"]\n origin = true\n min_age_days = 7'
+    text = f"require {{\n providers = {patterns}\n {settings}\n lock_file = true\n}}\n"
+    return read_policy(declare("corp/*").data + text.encode(), path="policy.hcl", folder=Path())
+
+
+@pytest.mark.parametrize(
+    ("patterns", "is_relaxed"),
+    [
+        ('["*/*/*"]', True),
+        ('["registry.opentofu.org/*/*"]', True),
+        ('["*/*/*", "corp/other"]', True),
+        ('["*/*/*", "corp/*"]', False),
+        ('["corp/tool"]', False),
+    ],
+)
+def test_wildcard_namespace_asks_for_no_signature_and_no_zh(patterns, is_relaxed):
+    policy, address = require_of_declared(patterns), ProviderAddress.parse("registry.opentofu.org/corp/tool")
+    [expected] = policy.requirements
+    assert list_requirements(policy, address, is_in_house=False) == (expected,)
+    if is_relaxed:
+        expected = replace(expected, signed=False, schemes=frozenset({"h1"}))
+    assert list_requirements(policy, address, is_in_house=True) == (expected,)
+
+
+def test_widening_a_requirement_weakens_it_for_a_declared_provider():
+    changes = compare_policies(require_of_declared('["corp/*"]'), require_of_declared('["*/*/*"]'))
+    assert any(change.is_weaker for change in changes)

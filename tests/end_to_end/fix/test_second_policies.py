@@ -1,0 +1,84 @@
+"""A nested policy or `--policy` hides the rules of another policy."""
+
+import pytest
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.fix_project import list_codes, list_hints, render_rule, require_widget
+from end_to_end.incidents import POLICY, deny_versions
+from end_to_end.rule_changes import BACKEND
+
+from lockwarden.core.values.errors import ToolError
+
+HIDDEN, BAN_HIDDEN = "policy-hidden", "denial-not-applied"
+NESTED, SELECTED = f"prod/{POLICY}", "../selected.hcl"
+SIGNED = render_rule("require", "signed = true")
+IGNORE = render_rule("ignore", f'codes = ["{HIDDEN}"]', 'reason = "on purpose"')
+
+
+def test_each_pair_of_policies_is_one_problem(two_roots):
+    two_roots.lock("prod/db", "old")
+    two_roots.merge({POLICY: two_roots.render_pins("new, other key"), NESTED: SIGNED, f"prod/app/{POLICY}": ""})
+    two_roots.lock("prod/web", "old")
+    for options in ((), ("--base=HEAD",)):
+        assert list_codes(two_roots.run("check", "-r", "prod", *options).out) == [HIDDEN] * 3
+    assert HIDDEN not in two_roots.run("organisation", ".", "--format=json", expected=1).out
+
+
+def test_change_cannot_ignore_its_own_warning(two_roots):
+    two_roots.merge({POLICY: SIGNED, NESTED: ""})
+    two_roots.project.write({NESTED: IGNORE})
+    assert list_codes(two_roots.run("check", "prod/app").out) == []
+    assert HIDDEN in list_codes(two_roots.run("check", "prod/app", "--base=HEAD").out)
+
+
+def test_writers_warn_and_still_write(two_roots):
+    two_roots.merge({POLICY: SIGNED + deny_versions("1.1.0"), SELECTED: "", "new/main.tf": require_widget() + BACKEND})
+    for command in (("fix", "new"), ("upgrade", "acme/widget", "dev"), ("lock", "dev", "--platform=all")):
+        output = two_roots.run(*command, "--policy", SELECTED).out
+        assert list_codes(output) == [BAN_HIDDEN, HIDDEN]
+        assert all("without `--policy`" in hint for hint in list_hints(output))
+    assert all('"1.1.0"' in two_roots.project.read_lock(root) for root in ("new", "dev"))
+
+
+@pytest.mark.parametrize(("nested", "codes"), [("", [HIDDEN]), (IGNORE, [])], ids=["reported", "ignored"])
+def test_resolving_a_conflict(two_roots, nested, codes):
+    two_roots.merge({POLICY: SIGNED, NESTED: nested})
+    two_roots.git("checkout", "-b", "other")
+    two_roots.lock("prod/app", "new")
+    two_roots.project.commit()
+    two_roots.git("checkout", "-")
+    two_roots.git("merge", "--no-ff", "--no-commit", "other")
+    ours, theirs = map(two_roots.project.render, ("old", "new"))
+    two_roots.project.write({f"prod/app/{LOCK_FILE}": f"<<<<<<< HEAD\n{ours}=======\n{theirs}>>>>>>> other\n"})
+    assert list_codes(two_roots.run("resolve", "prod/app", "--take=theirs").out) == codes
+
+
+def test_replaced_policy_is_read_from_the_tip_of_the_base(two_roots):
+    two_roots.merge({POLICY: SIGNED, SELECTED: ""})
+    two_roots.merge({POLICY: deny_versions("1.0.0")})
+    two_roots.git("reset", "--hard", "HEAD~")
+    project = two_roots.project
+    result = project.lockwarden.run(
+        "check", "dev", "--base=origin/main", folder=project.directory, expected=0, LOCKWARDEN_POLICY=SELECTED
+    )
+    assert list_codes(result.out) == [BAN_HIDDEN]
+    assert "`LOCKWARDEN_POLICY` replaces" in result.out
+
+
+@pytest.mark.parametrize("base", [(), ("--base=HEAD",)], ids=["working tree", "base"])
+def test_unusable_hidden_policy_does_not_stop_the_check(two_roots, monkeypatch, base):
+    opened = []
+
+    def lack_gpg(data, *arguments, **options):
+        opened.append(data)
+        raise ToolError("gpg is not installed")
+
+    monkeypatch.setattr("lockwarden.core.workspace.files.policy_keys.read_gpg_key", lack_gpg)
+    with_key = render_rule(f'signing_key "{"A" * 40}"', 'public_key = "key.asc"')
+    two_roots.merge({POLICY: with_key, "key.asc": "key", NESTED: "deny {", f"prod/app/{POLICY}": "", SELECTED: ""})
+    assert list_codes(two_roots.run("check", "prod/app", "--policy", SELECTED, *base).out) == [HIDDEN]
+    assert not opened
+    assert list_codes(two_roots.run("check", "prod/app", *base).out) == [HIDDEN]
+
+    (two_roots.project.directory / POLICY).unlink()
+    two_roots.merge({f"{POLICY}/file": ""})
+    assert list_codes(two_roots.run("check", "-r", "--policy", SELECTED, *base).out) == []
