@@ -4,6 +4,7 @@ from collections.abc import Mapping
 
 from lockwarden.core.fix.jobs import FixJob
 from lockwarden.core.fix.model import Upgrade
+from lockwarden.core.fix.previous_entries import find_starting_version
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.model.constraint_conflicts import select_allowed
 from lockwarden.core.review.verdicts.package_approvals import list_downloaded_packages
@@ -38,6 +39,10 @@ async def _find_newest(refused: LockedProvider, job: FixJob) -> Version | None:
     needed = job.platforms.requested & {package.platform for package in packages}
 
     listed = await job.releases.list_versions(address)
+    # The state may already need the version that the root has used, so the hint must not advise a downgrade.
+    if start := find_starting_version(address, job.target):
+        listed = [version for version in listed if version >= start]
+
     for version in select_allowed(context.hints.constraints.locate(address), listed):
         records = context.approvals.list_for(address, version)
         platforms = {record.platform for record in records if record.is_valid_on(context.today)}

@@ -225,6 +225,8 @@ class _EntryPlanner:
             return next_step
         # A stranger's release must be neither approved nor copied to the mirror.
         if problem.code is ProblemCode.NOT_APPROVED and self._stranger_warning:
+            if self._skipped_directory:
+                return self._stranger_warning + ". If it is your own build, note that " + self._skipped_directory
             return self._stranger_warning + ". If it is your own build, put it on the mirror. Then, " + offer
         if problem.code is ProblemCode.NOT_APPROVED and self._skipped_directory:
             return self._skipped_directory + ". Each package also needs an approval"

@@ -159,6 +159,15 @@ def test_unusable_approved_version_is_not_offered(company, obstacle):
     assert not list_commands(company.run_text("fix", "new", f"--platform={LINUX}", expected=1).out)
 
 
+def test_existing_root_is_not_offered_a_downgrade(declared):
+    declared.publish(NEW)
+    declared.approve(NEW)
+    declared.lock("dev", NEW)
+    declared.publish(NEWEST)
+    add_rules(declared, render_rule("deny", f'versions = "{NEW}"', 'reason = "bad"'))
+    assert f"{IN_HOUSE}={OLD}" not in declared.run_text("fix", "dev", expected=1).out
+
+
 def test_hint_for_a_vendored_provider_names_the_skipped_directory(company):
     company.adopt(IN_HOUSE, layout=PACKED)
     company.project.write({POLICY: render_declaration()})
@@ -175,3 +184,7 @@ def test_hint_for_a_vendored_provider_names_the_skipped_directory(company):
     company.merge()
     assert "terraform.d/plugins" in list_hints(company.run_text("check", "dev", "--base=HEAD", expected=1).out)[0]
     assert "terraform.d/plugins" not in company.run(*with_copy, expected=1).out
+
+    # A change can create the directory, so that must not silence the warning about a stranger.
+    shutil.rmtree(f"{company.mirror}/{HOST}")
+    assert re.search("stranger.*terraform.d/plugins", company.run_text(*with_copy, expected=1).out)

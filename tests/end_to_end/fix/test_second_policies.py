@@ -30,6 +30,12 @@ def test_change_cannot_ignore_its_own_warning(two_roots):
     assert HIDDEN in list_codes(two_roots.run("check", "prod/app", "--base=HEAD").out)
 
 
+def test_change_that_copies_the_blocks_passes_without_a_warning(two_roots):
+    two_roots.merge({POLICY: SIGNED, NESTED: ""})
+    two_roots.project.write({NESTED: SIGNED})
+    assert HIDDEN not in two_roots.review("--format=json").out
+
+
 def test_writers_warn_and_still_write(two_roots):
     two_roots.merge({POLICY: SIGNED + deny_versions("1.1.0"), SELECTED: "", "new/main.tf": require_widget() + BACKEND})
     for command in (("fix", "new"), ("upgrade", "acme/widget", "dev"), ("lock", "dev", "--platform=all")):
