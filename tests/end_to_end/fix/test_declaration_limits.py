@@ -133,7 +133,7 @@ def test_requirement_applies_unless_every_policy_declares_the_provider(declared)
 def test_new_root_is_offered_the_newest_approved_versions(company):
     company.adopt(IN_HOUSE, PATCHED, rules=render_declaration() + render_declaration().replace("corp", "acme"))
     company.publish(NEW)
-    company.approve(NEW)
+    company.approve(NEW, names_platform=False)
     company.publish(NEWEST)
     add_rules(company, f'deny {{\n providers = ["{PATCHED}"]\n versions = "{NEW}"\n reason = "bad"\n}}\n')
     add_root(company)
