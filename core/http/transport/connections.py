@@ -74,7 +74,7 @@ class PooledTransport(httpx.AsyncBaseTransport):
             with _map_exceptions():
                 response = await _send(pool, core_request)
         except BaseException:
-            self._release(pool)
+            await self._discard(pool)
             raise
         body = _Body(response, on_close=partial(self._release, pool))
         return httpx.Response(response.status, headers=response.headers, stream=body, extensions=response.extensions)
@@ -95,6 +95,12 @@ class PooledTransport(httpx.AsyncBaseTransport):
     def _release(self, pool: httpcore.AsyncConnectionPool) -> None:
         self._idle[pool] = self._busy.pop(pool)
         self._slots.release()
+
+    async def _discard(self, pool: httpcore.AsyncConnectionPool) -> None:
+        """Close a connection whose request failed. httpcore never frees a proxy's tunnel after a failed handshake."""
+        del self._busy[pool]
+        self._slots.release()
+        await pool.aclose()
 
     async def aclose(self) -> None:
         for pool in (*self._idle, *self._busy):

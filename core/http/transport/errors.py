@@ -230,7 +230,8 @@ def _classify_system_error(error: BaseException, host: str) -> TransportFailure 
                 hint="check the hostname, your network and your proxy settings",
                 is_resolver_failure=error.errno in {socket.EAI_AGAIN, socket.EAI_FAIL},
             )
-        case ssl.SSLEOFError():
+        # Debian 12's Python reports a lost handshake as SSLZeroReturnError.
+        case ssl.SSLEOFError() | ssl.SSLZeroReturnError():
             return TransportFailure(
                 code=ProblemCode.TLS_FAILURE,
                 message=f"{host} closed the connection during the TLS handshake",
@@ -298,7 +299,7 @@ def _classify_httpx_error(
                 code=ProblemCode.PROXY_REFUSED,
                 message=f"the proxy failed to connect to {host}: {error}",
                 hint="check the proxy URL in `HTTPS_PROXY`, or add the host to `NO_PROXY` to connect directly",
-                retryable=False,
+                retryable=_is_proxy_server_error(error),
             )
         case httpx.LocalProtocolError() | httpx.UnsupportedProtocol():
             return TransportFailure(
@@ -318,3 +319,9 @@ def _classify_httpx_error(
         message=f"cannot connect to {host}",
         hint="check your network or VPN connection, and the `HTTPS_PROXY` and `NO_PROXY` variables",
     )
+
+
+def _is_proxy_server_error(error: httpx.ProxyError) -> bool:
+    """Check for a 5xx response to CONNECT. httpcore exposes the status only as the first word of its exception."""
+    status = str(error).partition(" ")[0]
+    return status.isdecimal() and httpx.codes.is_server_error(int(status))

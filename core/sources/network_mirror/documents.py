@@ -149,11 +149,9 @@ class MirrorDocuments:
         self._has_responded = True
         return document
 
-    def _seems_down(self, error: SourceError) -> bool:
+    def _seems_down(self, _error: SourceError) -> bool:
         """A mirror that has served nothing must not cost a retry delay, or a second timeout, for every provider."""
-        if self._has_responded:
-            return False
-        return self._has_failed or error.code == ProblemCode.TIMEOUT
+        return self._has_failed and not self._has_responded
 
     def _get_json_body(self, document: HttpDocument, stage: Stage) -> bytes:
         """Return the body, or raise if Terraform would reject the status or content type."""
