@@ -9,8 +9,11 @@ from typing import Final
 
 from lockwarden.core.system.release_timeouts import track_queueing, track_sending
 
-_SUCCESSES_PER_INCREASE: Final = 8
-"""A host with a fixed limit refuses one request after each increase, so the limit rises slowly."""
+_SUCCESSES_PER_INCREASE: Final = 2
+"""A host with a fixed limit refuses one request after each increase.
+
+But if the limit rose more slowly, stray 503 responses would lower it until the downloads ran one at a time.
+"""
 
 
 class SlotQueue:
