@@ -78,7 +78,9 @@ def run_bundle(
     failures = classify_failed_requests(audits, earlier=earlier, pinned=set(_iter_pinned_providers(result)))
     for request in (*failures.outages, *failures.lasting):
         print_diagnostic(f"could not record {request.message}", hint=request.hint, prefix="lockwarden: warning: ")
-    losses = find_simultaneous_losses(audits, earlier, _find_unmatched_hashes(result))
+    # A mirror may drop the base's versions once they are replaced, so only locked versions count as losses.
+    locked = [audit for review in result.reviews for audit in collect_audits(review).values()]
+    losses = find_simultaneous_losses(locked, earlier, _find_unmatched_hashes(result))
     # An expired password must not invite the user to discard a good bundle.
     lacks_access = any(is_outage(request.cause.code, request.cause.status) for request in failures.outages)
     if losses and not lacks_access:
