@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import os
 import sys
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from time import monotonic
 from typing import TYPE_CHECKING, assert_never
 
@@ -38,6 +39,7 @@ if TYPE_CHECKING:
     from rich.progress import ProgressColumn, Task
 
 _POLL_SECONDS = 1.0
+_TERMINAL = "/dev/tty"
 _BAR_WIDTH = 12
 _RESERVED_WIDTH = 6
 """For the spinner, the gaps and the terminal's `^C`. If the line wrapped, it could not be erased."""
@@ -46,12 +48,16 @@ _RESERVED_WIDTH = 6
 @contextmanager
 def show_progress() -> Iterator[EventCallback]:
     """Yield a callback for audit events. On a terminal, the bar is erased when the block exits."""
-    # pre-commit shows a hook's output only after it has ended.
-    if sys.stderr is None or "PRE_COMMIT" in get_environ():
+    if sys.stderr is None:
         yield lambda _: None
         return
+    # pre-commit shows a hook's output only after it has ended.
+    if "PRE_COMMIT" in get_environ():
+        with _log_periodically(_write_to_terminal) as display:
+            yield display
+        return
     advisor = DownloadAdvisor()
-    with _show_bar() if sys.stderr.isatty() else _log_periodically() as display:
+    with _show_bar() if sys.stderr.isatty() else _log_periodically(_write_to_stderr) as display:
 
         def report(event: AuditEvent) -> None:
             display(event)
@@ -169,18 +175,16 @@ def _build_columns(state: SharedProgress, console: Console, ascii_only: bool) ->
 
 
 @contextmanager
-def _log_periodically() -> Iterator[EventCallback]:
+def _log_periodically(write: Callable[[str], None]) -> Iterator[EventCallback]:
     state, ended = SharedProgress(), threading.Event()
 
     def poll() -> None:
-        from lockwarden.cli.shared.output import print_diagnostic
-
         started, last_logged = monotonic(), None
         while not ended.wait(_POLL_SECONDS):
             now = monotonic()
             if is_due(started, last_logged, now):
                 last_logged = now
-                print_diagnostic(format_log_line(state), prefix="lockwarden: ")
+                write(format_log_line(state))
 
     thread = threading.Thread(target=poll, name="lockwarden-progress", daemon=True)
     thread.start()
@@ -189,6 +193,23 @@ def _log_periodically() -> Iterator[EventCallback]:
     finally:
         ended.set()
         thread.join()
+
+
+def _write_to_stderr(line: str) -> None:
+    from lockwarden.cli.shared.output import print_diagnostic
+
+    print_diagnostic(line, prefix="lockwarden: ")
+
+
+def _write_to_terminal(line: str) -> None:
+    """Write to the controlling terminal. CI and most editors have none, and the line is then dropped."""
+    from lockwarden.core.values.terminals import convert_to_ascii
+
+    # pre-commit has left the cursor after the hook's name, and appends its result to the last line.
+    text = f"\nlockwarden: {convert_to_ascii(escape_log_line(line))} "
+    # A terminal that Ctrl+S has paused must not block the hook.
+    with suppress(OSError), os.fdopen(os.open(_TERMINAL, os.O_WRONLY | os.O_NOCTTY | os.O_NONBLOCK), "wb") as terminal:
+        terminal.write(text.encode("ascii", "backslashreplace"))
 
 
 def format_bar_text(state: SharedProgress) -> str:

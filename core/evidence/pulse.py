@@ -279,9 +279,18 @@ def describe_progress(pulse: ProgressSnapshot) -> Iterator[str]:
     yield format_duration(pulse.elapsed)
     if pulse.modules is not None:
         yield f"downloading modules ({pulse.modules.done} of {pulse.modules.total})"
-    yield from map(describe_stall, pulse.silent)
-    yield from map(describe_retry, pulse.retries)
+    yield from _describe_hosts(pulse)
     yield from describe_work(pulse)
+
+
+def _describe_hosts(pulse: ProgressSnapshot) -> Iterator[str]:
+    """Yield one message per host: its longest stall, or else its next retry."""
+    yield from map(describe_stall, pulse.silent)
+    described = {stalled.host for stalled in pulse.silent}
+    for retry in pulse.retries:
+        if retry.host not in described:
+            described.add(retry.host)
+            yield describe_retry(retry)
 
 
 def describe_work(pulse: ProgressSnapshot) -> Iterator[str]:
