@@ -3,8 +3,8 @@
 import hashlib
 import tempfile
 import threading
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
@@ -30,6 +30,8 @@ _CONTAINS_PRIVATE_KEYS: Final = "the PGP key block contains private keys, which 
 
 _CANCELLATION_SECONDS: Final = 0.02
 """How often a waiting thread checks for cancellation."""
+_WRITE_TEST_BYTES: Final = 256 * 1024
+"""More than gpg writes for any real key."""
 
 GpgAt = Callable[[Path], BoundedGpg]
 
@@ -162,6 +164,9 @@ class KeyBlockReader:
         with create_gpg_home(self._directory) as name:
             home = Path(name)
             log = gpg_at(home).read_keys(data)
+            if log.returncode != 0:
+                # gpg's status lines are the same for a bad key and a full disk. On a full disk, this write fails too.
+                (home / "write-test").write_bytes(bytes(_WRITE_TEST_BYTES))
             if log.stopped:
                 return KeyBlock(armor=armor, defect=log.stopped)
             accepted = {fields[1] for fields in log.values("IMPORT_OK") if len(fields) > 1}
@@ -211,13 +216,25 @@ class KeyBlockReader:
 
 
 _KEYBOXD_HINT: Final = "remove `use-keyboxd` from GnuPG's system-wide `common.conf` if it is set there"
+_TMPDIR_HINT: Final = "set `TMPDIR` to a writable directory with free space"
 
 
-def create_gpg_home(folder: Path | None) -> AbstractContextManager[str]:
-    """Create a private temporary directory that is deleted when the context exits."""
-    return tempfile.TemporaryDirectory(
-        prefix="lockwarden-gpg-", dir=folder or get_temp_dir(), ignore_cleanup_errors=True
-    )
+@contextmanager
+def create_gpg_home(folder: Path | None) -> Iterator[str]:
+    """Create a private temporary directory that is deleted when the context exits.
+
+    Raises ToolError if the directory or a file in it cannot be written.
+    """
+    try:
+        parent = folder or get_temp_dir()
+    except OSError as error:  # Python's message lists the directories that it tried.
+        raise ToolError(f"cannot write gpg's temporary files: {error.strerror}", hint=_TMPDIR_HINT) from error
+    try:
+        with tempfile.TemporaryDirectory(prefix="lockwarden-gpg-", dir=parent, ignore_cleanup_errors=True) as name:
+            yield name
+    except OSError as error:
+        message = f"cannot write gpg's temporary files in {parent}: {error.strerror}"
+        raise ToolError(message, hint=_TMPDIR_HINT) from error
 
 
 def find_key_rejection(certificate: Certificate, shape: BlockShape, kept: bytes) -> str:

@@ -14,6 +14,7 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import IO, ClassVar, Final
 
@@ -31,6 +32,8 @@ from lockwarden.core.values.errors import ToolError
 OLDEST_VERSION: Final = (2, 2)
 INSTALL_HINT: Final = suggest_install("GnuPG 2.2 or newer", "gnupg")
 _SLACK: Final = 0.05
+_SHELL_SIGNAL_BASE: Final = 128
+"""A wrapper script exits with this number plus the signal that killed gpg."""
 _STATUS_PREFIX: Final = b"[GNUPG:] "
 
 _OPTIONS: Final = (
@@ -110,10 +113,15 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
         self._cancellation = Cancellation()
         self._budget = Budget(AuditLimits())
         self.log = StatusLog()
+        read_version = partial(
+            super().__init__,
+            gpgbinary=str(program),
+            gnupghome=str(home),
+            options=list(_OPTIONS),
+            env=_build_environment(home),
+        )
         try:
-            super().__init__(
-                gpgbinary=str(program), gnupghome=str(home), options=list(_OPTIONS), env=_build_environment(home)
-            )
+            self._run_with_retry(read_version)
         except (OSError, ValueError) as error:
             raise ToolError(f"cannot run the gpg executable {program}", hint=INSTALL_HINT) from error
         if self.version is None or self.version < OLDEST_VERSION:
@@ -135,27 +143,58 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
         Third-party certifications are dropped, because there can be many and `init` ignores them.
         """
         options = ["--trust-model=direct", "--import-options=import-show,self-sigs-only", "--with-sig-check"]
-        return self._run(lambda: self.import_keys(keys, extra_args=options))
+        home = Path(self.gnupghome)
+        existing = set(home.glob("*"))
+
+        def import_keys() -> None:
+            # An interrupted run can leave a half-written keyring or trust database, which would fail the second run.
+            for path in set(home.glob("*")) - existing:
+                with contextlib.suppress(OSError):
+                    path.unlink()
+            self.import_keys(keys, extra_args=options)
+
+        return self._run(import_keys)
 
     def check(self, *, signature: bytes, document: Path) -> StatusLog:
         """Verify a detached signature against the imported keys."""
         options = ["--trust-model=always", "-", str(document)]
         return self._run(lambda: self.verify(signature, extra_args=options))
 
-    def _run(self, run: Callable[[], object]) -> StatusLog:
-        """Run gpg. Raises NoAnswerError if the time budget is exhausted before or during the run."""
-        self.log = StatusLog()
-        if self._budget.gpg_seconds_left <= 0:
-            raise self._budget.build_gpg_timeout_error()
+    def _run_with_retry(self, run: Callable[[], object]) -> None:
+        """Run gpg, and once more if it was interrupted. Only the last run is charged to the budget.
+
+        A suspended or overloaded machine recovers, while a key that stalls or crashes gpg does so again.
+        """
         started = time.monotonic()
         try:
+            if not self._try_first_run(run):
+                started = time.monotonic()
+                self.log = StatusLog()
+                run()
+        finally:
+            # A run takes longer than its timeout only if this process was suspended.
+            self._budget.charge_gpg(min(time.monotonic() - started, self._limits.seconds))
+
+    def _try_first_run(self, run: Callable[[], object]) -> bool:
+        """Run gpg, and return whether the result is final."""
+        self.log = StatusLog()
+        try:
             run()
+        except (OSError, ValueError):  # python-gnupg raises these for a broken pipe and a failed version check.
+            if not self.log.was_interrupted:
+                raise
+        return self._cancellation.cancelled or not self.log.was_interrupted
+
+    def _run(self, run: Callable[[], object]) -> StatusLog:
+        """Run gpg. Raises NoAnswerError if the time budget is exhausted before or during the run."""
+        if self._budget.gpg_seconds_left <= 0:
+            raise self._budget.build_gpg_timeout_error()
+        try:
+            self._run_with_retry(run)
         except OSError as error:
             # If there is an exit code, gpg exited before reading all input, and its status lines explain why.
             if self.log.returncode is None:
                 raise ToolError(f"the gpg executable {self.gpgbinary} cannot be started", hint=INSTALL_HINT) from error
-        finally:
-            self._budget.charge_gpg(time.monotonic() - started)
         if self._cancellation.cancelled:
             raise VerificationCancelledError
         if self.log.stopped and self._budget.gpg_seconds_left <= 0:
@@ -198,6 +237,9 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
             self._cancellation.detach()
             for pipe in pipes:
                 pipe.close()
+        was_killed = result.returncode < 0 or result.returncode > _SHELL_SIGNAL_BASE
+        if was_killed and not result.stopped:
+            result.was_interrupted = True
         if writer is not None:
             writer.join()
         if stdin is not None:
@@ -219,6 +261,7 @@ class BoundedGpg(gnupg.GPG):  # type: ignore[misc]  # python-gnupg has no types
         )
         if stop is StopReason.TIME:
             result.stopped = f"gpg timed out after {format_seconds(self._limits.seconds)}"
+            result.was_interrupted = True
         elif stop is StopReason.SIZE:
             result.stopped = f"gpg was stopped because it printed more than {max_bytes} bytes"
         return data, messages

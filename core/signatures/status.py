@@ -23,6 +23,8 @@ class StatusLog:
         self.returncode: int | None = None
         self.stopped = ""
         """Describes the limit that stopped gpg. Empty if gpg exited on its own."""
+        self.was_interrupted = False
+        """Whether gpg timed out or was killed by another process."""
 
     def handle_status(self, key: str, value: str) -> None:
         """Store a line. Lines past the limit are dropped, since evaluation never needs them."""
