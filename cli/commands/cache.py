@@ -17,7 +17,7 @@ from lockwarden.core.cache.maintenance import (
 )
 from lockwarden.core.cache.maintenance import clear_packages as remove_packages
 from lockwarden.core.cache.size_limit import read_cache_size
-from lockwarden.core.cache.user_key import KEY_FILE
+from lockwarden.core.cache.user_key import KEY_FILE, diagnose_key
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.system.environment import get_cache_dir, get_environ, get_state_dir
 
@@ -32,15 +32,18 @@ def run_cache(*, clear: bool, clear_packages: bool) -> int:
 
 
 def _clear_and_show(directory: Path, key_file: Path, limit: int, *, everything: bool, packages: bool) -> int:
+    # Count the failures, because another job may already have cached new files.
+    remaining = 0
     if everything or packages:
-        remove_packages(directory)
+        remaining += remove_packages(directory)
     if everything:
-        clear_metadata(directory)
+        remaining += clear_metadata(directory)
         remove_parser_tables(directory)
-    print_styled(join_escaped(_format_cache(directory, key_file, limit)))
-    metadata_files = measure_metadata(directory).files + measure_releases(directory).files
-    package_files = measure_packages(directory).files + measure_modules(directory).files
-    remaining = package_files * (everything or packages) + metadata_files * everything
+    warning = diagnose_key(key_file, create=False)
+    key = _format_key(key_file, is_usable=warning is None)
+    print_styled(join_escaped(_format_cache(directory, key, limit)))
+    if warning is not None:
+        print_diagnostic(warning.message, hint=warning.hint, prefix="lockwarden: warning: ")
     if remaining:
         print_diagnostic(
             f"{remaining} file{'s'[: remaining != 1]} could not be removed from the cache",
@@ -49,14 +52,22 @@ def _clear_and_show(directory: Path, key_file: Path, limit: int, *, everything: 
     return 2 if remaining else 0
 
 
-def _format_cache(directory: Path, key_file: Path, limit: int) -> Iterator[str]:
+def _format_cache(directory: Path, key: str, limit: int) -> Iterator[str]:
     yield f"{directory}"
     yield f"  packages  {_format_usage(measure_packages(directory))}"
     yield f"  metadata  {_format_usage(measure_metadata(directory))}"
     yield f"  releases  {_format_usage(measure_releases(directory))}"
     yield f"  modules   {_format_usage(measure_modules(directory))}"
-    yield f"Key for detecting cache tampering: {key_file if key_file.exists() else 'not created yet'}"
+    yield f"Key for detecting cache tampering: {key}"
     yield f"Size limit for packages: {_format_size(limit)}"
+
+
+def _format_key(key_file: Path, *, is_usable: bool) -> str:
+    if not is_usable:
+        return f"{key_file} (unusable)"
+    if not key_file.exists():
+        return "not created yet"
+    return str(key_file)
 
 
 def _format_usage(usage: CacheUsage) -> str:

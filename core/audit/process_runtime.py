@@ -20,7 +20,7 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.source_specs import SourceSpec
 from lockwarden.core.cache.hcl_tables import ParserTableCache
 from lockwarden.core.cache.package_files import METADATA_DIRECTORY, PACKAGES_DIRECTORY, make_private_directory
-from lockwarden.core.cache.user_key import KEY_FILE
+from lockwarden.core.cache.user_key import KEY_FILE, diagnose_key
 from lockwarden.core.cli_config.base_guards import check_source_path, check_user_site, sanitize_environment
 from lockwarden.core.cli_config.parser.files import ON_DISK
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment, has_opentofu_only_files
@@ -212,7 +212,10 @@ def _disable_untrusted_cache(runtime: Runtime, directory: str) -> Runtime:
 
 
 def prepare_cache(runtime: Runtime, options: AuditOptions, warn: Callable[[Diagnostic], None]) -> Runtime:
-    """Create the cache directories. If they are unusable, call `warn` and return a runtime without a cache."""
+    """Create the cache directories. If they are unusable, call `warn` and return a runtime without a cache.
+
+    Also call `warn` for an unusable key, which each part of the cache then refuses in silence.
+    """
     cache, state = runtime.cache_dir, runtime.state_dir
     if cache is not None and options.use_cache and (reason := _try_create_cache(cache)):
         warn(
@@ -224,6 +227,8 @@ def prepare_cache(runtime: Runtime, options: AuditOptions, warn: Callable[[Diagn
         )
         cache = None
     if cache is not None and state is not None:
+        if options.use_cache and (warning := diagnose_key(state / KEY_FILE, create=True)):
+            warn(warning)
         runtime = replace(
             runtime,
             second_reader=SecondReader(ParserTableCache(directory=cache, key_file=state / KEY_FILE).load_parser),

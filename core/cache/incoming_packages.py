@@ -1,7 +1,9 @@
 """Write and hash a package while it downloads."""
 
-from collections.abc import AsyncIterator, Awaitable, Callable
-from typing import Generic, Self, TypeVar
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Final, Generic, Self, TypeVar
 
 from lockwarden.core.cache.package_files import READ_SIZE, IncomingFile
 from lockwarden.core.system.blocking import run_in_thread
@@ -9,15 +11,31 @@ from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, SourceError, Stage
 
 _T = TypeVar("_T")
+_FULL_CACHE_HINT: Final = Hint(
+    "free up space in the cache directory (`XDG_CACHE_HOME`), or use `--no-cache`", Action.FREE_CACHE_SPACE
+)
+_FULL_TEMP_DIR_HINT: Final = Hint(
+    "set `TMPDIR` to a directory with more free space, or check one provider package at a time with `--jobs 1`",
+    Action.FREE_TEMPORARY_SPACE,
+)
 
 
 class IncomingPackage(Generic[_T]):
     """A download in progress. Received bytes survive an interrupted attempt, so that it can resume."""
 
     def __init__(
-        self, *, limit: int, open_file: Callable[[], IncomingFile], keep: Callable[[IncomingFile, int], Awaitable[_T]]
+        self,
+        *,
+        limit: int,
+        open_file: Callable[[], IncomingFile],
+        keep: Callable[[IncomingFile, int], Awaitable[_T]],
+        temp_dir: Path | None = None,
     ) -> None:
-        """`limit` is the maximum package size in bytes. `open_file` may raise OSError."""
+        """`limit` is the maximum package size in bytes. `open_file` may raise OSError.
+
+        `temp_dir` is the system's temporary directory, if the package is written there and not to the cache.
+        """
+        self._temp_dir = temp_dir
         self._limit = limit
         self._open_file = open_file
         self._keep = keep
@@ -78,7 +96,8 @@ class IncomingPackage(Generic[_T]):
             raise _make_size_mismatch_error(declared_size, f"only {self.size} bytes", ProblemCode.SHORT_BODY)
 
     async def _write(self, file: IncomingFile, data: bytearray) -> None:
-        await run_disk_operation(file.add, data)
+        with convert_storage_errors(self._temp_dir):
+            await run_in_thread(file.add, data)
         self.size += len(data)
 
     async def finish(self) -> _T:
@@ -89,10 +108,8 @@ class IncomingPackage(Generic[_T]):
         return await self._keep(file, self.size)
 
     def _open(self) -> IncomingFile:
-        try:
+        with convert_storage_errors(self._temp_dir):
             return self._open_file()
-        except OSError as error:
-            raise make_storage_error(error) from error
 
 
 def make_package_size_error(limit: int, stage: Stage) -> SourceError:
@@ -101,23 +118,21 @@ def make_package_size_error(limit: int, stage: Stage) -> SourceError:
     )
 
 
-async def run_disk_operation(function: Callable[..., _T], *arguments: object) -> _T:
-    """Run a file operation in a thread, converting OSError to NoAnswerError."""
+@contextmanager
+def convert_storage_errors(temp_dir: Path | None) -> Iterator[None]:
+    """Convert OSError to NoAnswerError. `temp_dir` is None for a write to the cache."""
     try:
-        return await run_in_thread(function, *arguments)
+        yield
     except OSError as error:
-        raise make_storage_error(error) from error
-
-
-def make_storage_error(error: OSError) -> SourceError:
-    return NoAnswerError(
-        f"cannot save the downloaded package to disk: {error.strerror}",
-        stage=Stage.PACKAGE,
-        code=ProblemCode.STORE_FAILED,
-        hint=Hint(
-            "free up space in the cache directory (`XDG_CACHE_HOME`), or use `--no-cache`", Action.FREE_CACHE_SPACE
-        ),
-    )
+        target, hint = "disk", _FULL_CACHE_HINT
+        if temp_dir is not None:
+            target, hint = f"the temporary directory {temp_dir}", _FULL_TEMP_DIR_HINT
+        raise NoAnswerError(
+            f"cannot save the downloaded package to {target}: {error.strerror}",
+            stage=Stage.PACKAGE,
+            code=ProblemCode.STORE_FAILED,
+            hint=hint,
+        ) from error
 
 
 def _make_size_mismatch_error(declared: int, received: str, code: ProblemCode) -> SourceError:

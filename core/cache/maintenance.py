@@ -46,15 +46,18 @@ def measure_modules(directory: Path) -> CacheUsage:
     return _measure(list_module_files(directory / MODULES_DIRECTORY))
 
 
-def clear_packages(directory: Path) -> None:
-    """Delete cached provider packages and modules, but not the packages' metadata. Ignores errors."""
-    _remove(list_package_files(directory / PACKAGES_DIRECTORY))
-    _remove(list_module_files(directory / MODULES_DIRECTORY))
+def clear_packages(directory: Path) -> int:
+    """Delete cached provider packages and modules, but not the packages' metadata. Return the number of failures."""
+    packages = list_package_files(directory / PACKAGES_DIRECTORY)
+    modules = list_module_files(directory / MODULES_DIRECTORY)
+    return _remove((*packages, *modules))
 
 
-def clear_metadata(directory: Path) -> None:
-    """Delete package metadata and release records, ignoring errors."""
-    _remove((*list_metadata_files(directory / METADATA_DIRECTORY), *list_release_files(directory / RELEASES_DIRECTORY)))
+def clear_metadata(directory: Path) -> int:
+    """Delete package metadata and release records. Return the number of failures."""
+    metadata = list_metadata_files(directory / METADATA_DIRECTORY)
+    releases = list_release_files(directory / RELEASES_DIRECTORY)
+    return _remove((*metadata, *releases))
 
 
 def _measure(paths: Iterable[Path]) -> CacheUsage:
@@ -68,7 +71,11 @@ def _iter_sizes(paths: Iterable[Path]) -> Iterator[int]:
             yield path.lstat().st_size
 
 
-def _remove(paths: Iterable[Path]) -> None:
+def _remove(paths: Iterable[Path]) -> int:
+    failures = 0
     for path in paths:
-        with contextlib.suppress(OSError):
-            path.unlink()
+        try:
+            path.unlink(missing_ok=True)
+        except OSError:
+            failures += 1
+    return failures

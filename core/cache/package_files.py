@@ -95,7 +95,9 @@ class IncomingFile:
         target = get_package_path(self._directory, self.digest.hex())
         if self._path is None:
             raise ValueError("commit() was already called for this package file")
-        self._path.replace(target)
+        # Another job may have cleared the cache. The open file can still be inspected.
+        with contextlib.suppress(FileNotFoundError):
+            self._path.replace(target)
         self._path = None
         return target
 
@@ -261,7 +263,7 @@ def evict(directory: Path, limit: int, protected_path: Path | None = None) -> No
     On a nearly full disk, more are deleted to leave room for downloads. Safe to run from several processes at once.
     """
     entries: list[tuple[float, int, Path]] = []
-    for path in directory.iterdir():
+    for path in list_package_files(directory):
         with contextlib.suppress(OSError):
             if _PACKAGE_NAME.match(path.name):
                 status = path.lstat()

@@ -10,13 +10,14 @@ import shutil
 import tempfile
 import time
 from collections.abc import Callable
+from contextlib import suppress
 from copy import copy
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 from typing import Final, Self, TypeVar
 
-from lockwarden.core.cache.incoming_packages import IncomingPackage, run_disk_operation
+from lockwarden.core.cache.incoming_packages import IncomingPackage, convert_storage_errors
 from lockwarden.core.cache.local_packages import LocalPackageReader, StoredPackage, StoreLimits, try_inspection
 from lockwarden.core.cache.package_files import (
     METADATA_DIRECTORY,
@@ -29,7 +30,7 @@ from lockwarden.core.cache.package_files import (
 )
 from lockwarden.core.cache.package_metadata import InspectedPackage, PackageMetadataCache
 from lockwarden.core.cache.user_key import UserKey
-from lockwarden.core.system.blocking import run_stoppable
+from lockwarden.core.system.blocking import run_in_thread, run_stoppable
 from lockwarden.core.values import Action, Hash, Hint, Platform, ProviderAddress, Version
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.hashes import ZH, zh_of_digest
@@ -133,6 +134,12 @@ class PackageStore:
                 remove_orphans(metadata_directory, self._now())
                 self._metadata = PackageMetadataCache(metadata_directory, self._key, self._limits.archive)
         except OSError as error:
+            if self._directory is None:
+                # If no directory is usable, Python's message lists those that it tried.
+                raise InputError(
+                    f"cannot create a temporary directory for packages: {error}",
+                    hint="set `TMPDIR` to a writable directory with free space",
+                ) from error
             raise InputError(
                 f"cannot use the package cache in “{self._directory}”: {error.strerror}",
                 hint=Hint("set `XDG_CACHE_HOME` to a writable directory, or use `--no-cache`", Action.MOVE_CACHE),
@@ -146,8 +153,9 @@ class PackageStore:
         """
         return IncomingPackage(
             limit=self._limits.package,
-            open_file=lambda: IncomingFile(self._package_directory, self._limits.archive),
+            open_file=lambda: IncomingFile(self._restore_directory(), self._limits.archive),
             keep=partial(self.keep, promised=promised),
+            temp_dir=self._system_temp_dir,
         )
 
     async def find(self, zh: Hash) -> InspectedPackage | None:
@@ -279,7 +287,8 @@ class PackageStore:
         zh = zh_of_digest(incoming.digest)
         path = get_package_path(self._package_directory, zh.value)
         if promised(zh):
-            await run_disk_operation(incoming.commit)
+            with convert_storage_errors(self._system_temp_dir):
+                await run_in_thread(incoming.commit)
             await self._make_room(path)
         async with self._inspections:
             metadata, archive_error = await run_stoppable(
@@ -290,11 +299,26 @@ class PackageStore:
         return stored
 
     async def _make_room(self, newest: Path) -> None:
-        await run_disk_operation(evict, self._package_directory, self._limits.total, newest)
+        await run_in_thread(evict, self._package_directory, self._limits.total, newest)
+
+    def _restore_directory(self) -> Path:
+        """Return the directory for packages, after creating it again if another job has deleted the whole cache."""
+        directory = self._package_directory
+        if self._directory is not None and not os.path.lexists(directory):
+            with suppress(OSError):  # The write that follows reports the failure.
+                make_private_directory(directory)
+        return directory
+
+    @property
+    def _system_temp_dir(self) -> Path | None:
+        """None if packages are written to the cache."""
+        if self._temporary is None:
+            return None
+        return self._temporary.parent
 
     @property
     def _files(self) -> LocalPackageReader:
-        return LocalPackageReader(directory=self._package_directory, limits=self._limits, now=self._now)
+        return LocalPackageReader(directory=self._restore_directory(), limits=self._limits, now=self._now)
 
     @property
     def _package_directory(self) -> Path:

@@ -5,6 +5,7 @@ and foreign files, but not against code running as this user.
 """
 
 import contextlib
+import errno
 import hashlib
 import hmac
 import os
@@ -18,6 +19,8 @@ from msgspec import Struct
 
 from lockwarden.core.system.safe_open import open_to_read
 from lockwarden.core.system.symlinks import find_symlinked_parent
+from lockwarden.core.values import Severity
+from lockwarden.core.values.diagnostics import Diagnostic
 
 KEY_FILE: Final = "cache.key"
 """File name in the user's state directory."""
@@ -41,16 +44,10 @@ class UserKey(Struct, frozen=True):
         Return None if it cannot be stored, belongs to another user, is accessible to others, or is reached through a
         symlink in a working tree. Cached metadata must then be ignored.
         """
-        if find_symlinked_parent(path) is not None:
-            return None
         try:
-            secret = _read(path)
-            if secret is None:
-                _create(path)
-                secret = _read(path)
+            return cls(_read_or_create(path))
         except OSError:
             return None
-        return None if secret is None or len(secret) != _SIZE else cls(secret)
 
     def seal(self, purpose: str, content: bytes) -> bytes:
         """Prefix `content` with an HMAC tag bound to `purpose`."""
@@ -65,16 +62,72 @@ class UserKey(Struct, frozen=True):
         return hmac.digest(self._secret, purpose.encode("utf-8") + b"\0" + content, "sha256")
 
 
-def _read(path: Path) -> bytes | None:
-    """Return the key, None if the file is missing, or empty bytes if it is unsafe to use."""
+def diagnose_key(path: Path, *, create: bool) -> Diagnostic | None:
+    """Return a warning if the key is unusable or cannot be created. Without `create`, nothing is written."""
     try:
-        file = open_to_read(path, follow=False)
+        if create:
+            _read_or_create(path)
+        elif os.path.lexists(path):
+            _read(path)
+        else:
+            _check_can_create(path)
+    except OSError as error:
+        return _build_warning(path, error)
+    return None
+
+
+def _build_warning(path: Path, error: OSError) -> Diagnostic:
+    hint = "set `XDG_STATE_HOME` to a writable directory that only you use"
+    # Never suggest `chmod`. Whoever could read or replace the key may have forged cache entries with it.
+    if os.path.lexists(path) and find_symlinked_parent(path) is None:
+        hint = f"delete the key so that Lockwarden creates a new one, or {hint}"
+    return Diagnostic(
+        message=f"the cache is disabled because its key {path} is unusable: {error.strerror}",
+        hint=hint,
+        severity=Severity.WARNING,
+    )
+
+
+def _read_or_create(path: Path) -> bytes:
+    try:
+        return _read(path)
     except FileNotFoundError:
-        return None
-    with os.fdopen(file, "rb") as stream:
-        status = os.fstat(file)
-        is_owned = status.st_uid == os.geteuid() and stat.S_ISREG(status.st_mode)
-        return stream.read(_SIZE + 1) if is_owned and not status.st_mode & _GROUP_AND_OTHERS else b""
+        _create(path)
+    return _read(path)
+
+
+def _read(path: Path) -> bytes:
+    """Return the key. Raises OSError with the reason if it is missing, unreadable or unsafe to use."""
+    _reject_symlinks(path)
+    # Another user's key usually cannot be opened, and "Permission denied" would invite `chmod`.
+    _check_status(path.lstat())
+    with os.fdopen(open_to_read(path, follow=False), "rb") as stream:
+        _check_status(os.fstat(stream.fileno()))
+        secret = stream.read(_SIZE + 1)
+    if len(secret) != _SIZE:
+        raise OSError(errno.EINVAL, f"the file is not {_SIZE} bytes long")
+    return secret
+
+
+def _reject_symlinks(path: Path) -> None:
+    if find_symlinked_parent(path) is not None:
+        raise OSError(errno.ELOOP, "the path goes through a symlink in a working tree")
+
+
+def _check_status(status: os.stat_result) -> None:
+    if not stat.S_ISREG(status.st_mode):
+        raise OSError(errno.EINVAL, "it is not a regular file")
+    if status.st_uid != os.geteuid():
+        raise OSError(errno.EPERM, "the file belongs to another user")
+    if status.st_mode & _GROUP_AND_OTHERS:
+        raise OSError(errno.EPERM, "other users have access to the file")
+
+
+def _check_can_create(path: Path) -> None:
+    _reject_symlinks(path)
+    nearest = next(parent for parent in path.absolute().parents if os.path.lexists(parent))
+    if not nearest.is_dir() or not os.access(nearest, os.W_OK | os.X_OK):
+        raise OSError(errno.EACCES, f"{nearest} is not a writable directory")
 
 
 def _create(path: Path) -> None:

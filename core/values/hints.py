@@ -42,6 +42,7 @@ class Action(Enum):
     FIX = auto()
     FOLLOW_CONSTRAINTS = auto()
     FREE_CACHE_SPACE = auto()
+    FREE_TEMPORARY_SPACE = auto()
     GO_ONLINE = auto()
     COMPARE_MIRROR = auto()
     REVIEW_MISMATCH = auto()

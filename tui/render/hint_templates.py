@@ -47,6 +47,7 @@ TEMPLATES: Final[Mapping[Action, str]] = {
     Action.FIX: "press ⟨fix⟩ to {purpose}",
     Action.FOLLOW_CONSTRAINTS: "press ⟨fix⟩ to follow the constraints",
     Action.FREE_CACHE_SPACE: "free disk space for the cache (see XDG_CACHE_HOME), or restart with `--no-cache`",
+    Action.FREE_TEMPORARY_SPACE: "free disk space in the temporary directory (see TMPDIR), or restart with `--jobs 1`",
     Action.GO_ONLINE: "restart without `--offline`",
     Action.COMPARE_MIRROR: "press ⟨approve package⟩ to review and approve the mirror's package",
     Action.COMPARE_REGISTRIES: "quit and run `lockwarden compare-registries` to see how the packages differ",

@@ -41,7 +41,8 @@ PACKAGES: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ProblemCode.STORE_FAILED: ProblemDescription(
         "package not stored",
         "The package could not be written to disk.",
-        "Free up disk space for Lockwarden's cache directory, or pass `--no-cache`.",
+        "Free up disk space for Lockwarden's cache directory, or pass `--no-cache`. "
+        "If the message names the temporary directory, set `TMPDIR` to a larger one, or pass `--jobs 1`.",
     ),
     ProblemCode.LONG_BODY: ProblemDescription(
         "download larger than declared",
