@@ -16,9 +16,10 @@ from typing import Self
 import pytest
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, Scene, SceneResult, entry
+from builders.stored_packages import run, store_packages
 
 from lockwarden.core.system.project_files import save_project_file
-from lockwarden.core.values.errors import SaveError
+from lockwarden.core.values.errors import NoAnswerError, SaveError
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.demo.lockfile import NAME
 from lockwarden.demo.releases import Release
@@ -181,6 +182,30 @@ def test_full_cache_disk_leaves_h1_unchecked(scene: Scene, parties: Parties, dis
     assert problem["code"] == "store-failed"
     assert "No space left on device" in problem["message"]
     assert list(disk.folder.rglob("*.part")) == []
+
+
+def test_download_that_fills_the_temporary_directory_names_it(disk: Disk, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("tempfile.tempdir", str(disk.folder))
+    with pytest.raises(NoAnswerError) as caught:
+        run(store_packages(None, bytes(2 * Disk.SIZE)))
+    assert caught.value.code == "store-failed"
+    assert f"{disk.folder}:" in caught.value.message
+    assert "--jobs 1" in caught.value.hint
+
+
+def test_full_temporary_directory_is_not_blamed_on_the_key(
+    scene: Scene, parties: Parties, disk: Disk, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("servers.in_process.SPEEDUPS", ())
+    release = parties.release("widget")
+    scene.serve(release)
+    scene.lock(entry(release))
+    # Python chooses another directory if this one has no room at all.
+    (disk.folder / "filling").write_bytes(bytes(Disk.SIZE - 4096))
+    result = scene.check_main(*BOTH, expected=3, TMPDIR=str(disk.folder))
+    (problem,) = result.provider("widget")["problems"]
+    assert problem["code"] == "signature-not-checked"
+    assert str(disk.folder) in problem["message"]
 
 
 def test_read_only_cache_is_skipped(scene: Scene, parties: Parties, disk: Disk) -> None:

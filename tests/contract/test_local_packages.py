@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import shutil
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -15,6 +16,7 @@ from builders.stored_packages import EXAMPLE_H1, PACKAGE, files, receive, run, s
 from builders.zips import Entry, Zip, plain
 
 from lockwarden.core.cache.local_packages import LocalPackageReader, StoredPackage, StoreLimits
+from lockwarden.core.cache.maintenance import clear_packages
 from lockwarden.core.cache.package_files import OpenFile
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
@@ -169,8 +171,36 @@ def test_unwritable_cache_raises_store_failed(tmp_path: Path) -> None:
     async def download() -> None:
         async with PackageStore(tmp_path, now=time.time) as store:
             (tmp_path / "packages").rmdir()
+            (tmp_path / "packages").touch()
             await receive(store, stream_chunks(PACKAGE), declared_size=None)
 
     with pytest.raises(NoAnswerError) as caught:
         run(download())
     assert caught.value.code == "store-failed"
+
+
+@pytest.mark.parametrize("clear", [clear_packages, shutil.rmtree])
+def test_packages_are_hashed_while_another_job_clears_the_cache(tmp_path: Path, clear) -> None:
+    cache, local = tmp_path / "cache", tmp_path / "local.zip"
+    local.write_bytes(PACKAGE)
+
+    async def hash_packages() -> list[StoredPackage]:
+        async with PackageStore(cache, now=time.time) as store:
+            chunks = stream_chunks(PACKAGE, len(PACKAGE))
+            running = await receive(store, chunks, declared_size=None, on_bytes=lambda _: clear(cache))
+            assert await store.read(running.zh, lambda *_: True) is None
+            clear(cache)
+            later = await receive(store, stream_chunks(PACKAGE), declared_size=None)
+            clear(cache)
+            return [running, later, await store.inspect_path(local)]
+
+    for package in run(hash_packages()):
+        assert package.facts is not None
+        assert (package.zh, package.facts.h1_archive) == (zh(PACKAGE), EXAMPLE_H1)
+
+
+def test_unusable_temporary_directory_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path / "gone"))
+    with pytest.raises(InputError) as caught:
+        run(store_packages(None))
+    assert str(tmp_path / "gone") in caught.value.message

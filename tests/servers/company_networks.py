@@ -20,6 +20,8 @@ class Conditions:
     lists_signed_links: bool = False
     redirects_to_signed_links: bool = False
     link_lifetime: float = 2.0
+    wake_up_time: float = 0.0
+    """Nothing is served until this long after the first request."""
     package_delay: float = 0.0
     delayed_packages: int = 100
     """Only the first requests are slow, which is enough to fill a queue."""
@@ -41,13 +43,17 @@ class CompanyNetwork:
     _per_second: Counter[int] = field(default_factory=Counter)
     _seen: set[str] = field(default_factory=set)
     _packages: int = 0
+    _awake_at: float | None = None
 
     def __call__(self, host: str, target: str, headers: Mapping[str, str]) -> Response:
         with self._lock:
             if status := self._find_refusal(host, target):
                 return Response.from_status(status, text=f"cannot serve {target}")
             self._open[host] += 1
+            if self._awake_at is None:
+                self._awake_at = time.monotonic() + self.conditions.wake_up_time
         try:
+            time.sleep(max(self._awake_at - time.monotonic(), 0))
             return self._serve(host, target)
         finally:
             with self._lock:

@@ -18,6 +18,8 @@ from servers.journal import Journal, Request
 from servers.listener import Listener
 
 _HEAD_LIMIT = 65536
+LOST_HANDSHAKE = 200
+"""The failure in which the proxy accepts a tunnel, then closes it during the TLS handshake."""
 
 
 class _Handler(socketserver.BaseRequestHandler):
@@ -35,9 +37,17 @@ class _Handler(socketserver.BaseRequestHandler):
         if not allowed:
             self.request.sendall(b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
             return
+        if (status := next(self.server.failures, None)) is not None:
+            self._fail(status)
+            return
         with socket.create_connection(self.server.destination) as upstream:
             self.request.sendall(b"HTTP/1.1 200 Connection established\r\n\r\n")
             relay(self.request, upstream)
+
+    def _fail(self, status: int) -> None:
+        self.request.sendall(b"HTTP/1.1 %d Status\r\n\r\n" % status)
+        if status == LOST_HANDSHAKE:
+            self.request.recv(_HEAD_LIMIT)  # An unread ClientHello would turn the close into a reset.
 
     def _read_head(self) -> str:
         head = b""
@@ -67,7 +77,8 @@ def relay(client: socket.socket, upstream: socket.socket) -> None:
 
 
 class _Proxy(Listener):
-    def __init__(self, destination: tuple[str, int], hosts: tuple[str, ...]) -> None:
+    def __init__(self, destination: tuple[str, int], hosts: tuple[str, ...], failures: tuple[int, ...]) -> None:
+        self.failures = iter(failures)
         self.destination = destination
         self.hosts = hosts
         self.connects = Journal()
@@ -93,9 +104,14 @@ class Proxy:
 
 
 @contextlib.contextmanager
-def run_proxy(destination: tuple[str, int], *, hosts: tuple[str, ...]) -> Iterator[Proxy]:
-    """Run a proxy that routes port 443 of `hosts` (names or `*.` patterns) to `destination`."""
-    proxy = _Proxy(destination, hosts)
+def run_proxy(
+    destination: tuple[str, int], *, hosts: tuple[str, ...], failures: tuple[int, ...] = ()
+) -> Iterator[Proxy]:
+    """Run a proxy that routes port 443 of `hosts` (names or `*.` patterns) to `destination`.
+
+    The first tunnels fail with the statuses in `failures`.
+    """
+    proxy = _Proxy(destination, hosts, failures)
     with proxy.running():
         url = f"http://127.0.0.1:{proxy.address[1]}"
         yield Proxy(url=url, hosts=hosts, connects=proxy.connects, refused=proxy.refused)

@@ -1,4 +1,4 @@
-"""SOCKS proxies, proxies that hang, and the intermediate CA of a proxy that inspects TLS."""
+"""SOCKS proxies, proxies that fail or hang, and the intermediate CA of a proxy that inspects TLS."""
 
 import asyncio
 import socket
@@ -7,15 +7,19 @@ import time
 from pathlib import Path
 from typing import Any
 
+import httpx
 import pytest
 import trustme
 from servers.authority import Authority
 from servers.https import run_server
+from servers.in_process import skip_retry_delays
+from servers.proxy import LOST_HANDSHAKE, run_proxy
 from servers.socks import CONNECTED, run_socks_proxy
 
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.http.downloads import download
+from lockwarden.core.http.transport.errors import explain_transport_error
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.values.errors import SourceError
 from lockwarden.demo.world import Response
@@ -27,11 +31,11 @@ def serve_package(*_: object) -> Response:
     return Response.from_bytes(b"package")
 
 
-def try_download(url: str, **overrides: Any) -> str:
+def try_download(url: str, retries: int = 0, **overrides: Any) -> str:
     """Return "ok" or the problem code."""
 
     async def fetch() -> None:
-        settings = HttpSettings(package_retries=0, **overrides)
+        settings = HttpSettings(package_retries=retries, **overrides)
         async with HttpClient(settings, now=time.time) as client, PackageStore(None, now=time.time) as store:
             assert (await download(client, url, store)).size == len(b"package")
 
@@ -94,3 +98,35 @@ def test_intermediate_ca_covers_only_its_own_certificates(
     issuers[issuer].issue_cert(name).configure_cert(context)
     with run_server(serve_package, context=context) as server:
         assert try_download(server.url, ca_file=ca_file) == expected
+
+
+@pytest.mark.parametrize(
+    ("failures", "expected", "tunnels"),
+    [
+        ((LOST_HANDSHAKE,), "ok", 2),
+        ((LOST_HANDSHAKE,) * 3, "tls-failure", 3),
+        ((500, 504), "ok", 3),
+        ((503,) * 3, "proxy-refused", 3),
+        ((403,), "proxy-refused", 1),
+        ((407,), "proxy-refused", 1),
+    ],
+)
+def test_retries_of_a_failed_tunnel(
+    authority: Authority, failures: tuple[int, ...], expected: str, tunnels: int
+) -> None:
+    with (
+        skip_retry_delays(),
+        run_server(serve_package, context=authority.server_context) as server,
+        run_proxy(server.address, hosts=("mirror.example.test",), failures=failures) as proxy,
+    ):
+        assert try_download(URL, retries=2, ca_file=str(authority.ca_file), proxies={"https": proxy.url}) == expected
+        assert len(proxy.connects.requests) == tunnels
+
+
+@pytest.mark.parametrize(
+    ("cause", "is_retried"), [(ssl.SSLEOFError, True), (ssl.SSLZeroReturnError, True), (ssl.SSLError, False)]
+)
+def test_lost_handshake_is_retried_on_every_python(cause: type[ssl.SSLError], is_retried: bool) -> None:
+    error = httpx.ConnectError("")
+    error.__cause__ = cause()
+    assert explain_transport_error(error, host="a.test", in_body=False).retryable is is_retried

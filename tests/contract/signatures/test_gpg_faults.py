@@ -208,6 +208,59 @@ class TestLimitsAndCancellation:
         assert evaluate(signature[:-5], armor, large).state is SignatureState.UNDECODABLE_SIGNATURE
 
 
+class TestInterruptedGpg:
+    @pytest.fixture
+    def disturb(self, make_gpg: MakeGpg, homes: Path, tmp_path: Path):
+        """Return a function that builds a verifier whose first runs of one step execute a shell command."""
+
+        def build(step: str, command: str, *, times: int = 1) -> SignatureVerifier:
+            runs = tmp_path / "runs"
+            script = f'echo >> "{runs}"; if [ $(wc -l < "{runs}") -le {times} ]; then {command}; fi'
+            gpg = make_gpg(f'case "$*" in *{step}*) {script};; esac; exec "$GPG" "$@"')
+            return SignatureVerifier(gpg, clock=lambda: NOW, folder=homes)
+
+        return build
+
+    @pytest.mark.parametrize(
+        ("step", "command"),
+        [
+            ("--list-config", "kill -KILL $$"),
+            ("--import", "kill -KILL $$"),
+            ("--import", "echo half | tee pubring.kbx > trustdb.gpg; kill -KILL $$"),
+            ("--verify", "kill -TERM $$"),
+            ("--verify", "exit 137"),
+        ],
+    )
+    def test_killed_gpg_runs_again(self, disturb, tmp_path, signature, armor, step, command) -> None:
+        report = verify_now(disturb(step, command), document=DOCUMENT, signature=signature, offered=[armor])
+        assert report.judgements[0].state is SignatureState.GOOD
+        assert (tmp_path / "runs").read_text() == "\n" * 2
+
+    def test_first_run_is_not_charged(self, disturb, signature, armor) -> None:
+        budget = Budget(AuditLimits(gpg_seconds=2))
+        report = disturb("--import", "kill -STOP $$")._verify(DOCUMENT, signature, (armor,), Cancellation(), budget)
+        assert report.judgements[0].state is SignatureState.GOOD
+        assert 0 < budget.gpg_seconds_left < 2
+
+    def test_second_run_still_rejects_a_bad_signature(self, disturb, signature, armor) -> None:
+        verifier = disturb("--verify", "kill -KILL $$")
+        report = verify_now(verifier, document=DOCUMENT + b"x", signature=signature, offered=[armor])
+        assert report.judgements[0].state is SignatureState.BAD
+
+    @pytest.mark.parametrize(("command", "times"), [("kill -KILL $$", 2), ("exec yes", 1), ("exit 2", 1)])
+    def test_other_failures_are_final(self, disturb, signature, armor, command, times) -> None:
+        verifier = disturb("--import", command, times=times)
+        report = verify_now(verifier, document=DOCUMENT, signature=signature, offered=[armor])
+        assert report.judgements[0].state is SignatureState.UNDECODABLE_KEY
+
+
+def test_unwritable_temporary_directory_is_named(gpg_program: Path, tmp_path: Path, armor: str) -> None:
+    verifier = SignatureVerifier(gpg_program, clock=lambda: NOW, folder=tmp_path / "gone")
+    with pytest.raises(ToolError) as caught:
+        verifier.inspect_keys(armor)
+    assert str(tmp_path / "gone") in caught.value.message
+
+
 class TestMisbehavingGpg:
     def test_human_readable_output_is_ignored(
         self, make_gpg: MakeGpg, homes: Path, key: Key, signature: bytes, armor: str

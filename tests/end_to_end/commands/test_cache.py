@@ -120,6 +120,28 @@ def test_unauthenticated_metadata_is_ignored(lockwarden: Lockwarden, workspace: 
         assert verdicts(rerun) == verdicts(cold), damage
 
 
+def test_unusable_key_is_reported_until_it_is_deleted(
+    lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer
+) -> None:
+    key = Path(lockwarden.environment["XDG_STATE_HOME"]) / "lockwarden" / "cache.key"
+    cold = check(lockwarden, workspace)
+    key.chmod(0o644)
+    served.journal.clear()
+    refused = check(lockwarden, workspace)
+    assert (refused.code, refused.err.count(str(key))) == (cold.code, 1)
+    assert len(package_urls(drain_requests(served))) == 6
+    assert str(key) not in check(lockwarden, workspace, "--no-cache").err
+    shown = lockwarden.run("cache", folder=workspace.folder, expected=0)
+    assert f"{key} (unusable)" in shown.out
+    assert "XDG_STATE_HOME" in shown.err
+
+    key.unlink()
+    assert str(key) not in check(lockwarden, workspace).err
+    served.journal.clear()
+    check(lockwarden, workspace)
+    assert package_urls(drain_requests(served)) == []
+
+
 def test_fresh_and_no_cache_download_again(lockwarden: Lockwarden, workspace: Workspace, served: HttpsServer) -> None:
     check(lockwarden, workspace)
     for option in ("--fresh", "--no-cache"):

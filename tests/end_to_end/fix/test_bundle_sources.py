@@ -171,6 +171,17 @@ class TestLostProviders:
         assert "accept the loss" not in record(project, bundle, *self.ROOTS, MIRROR, expected=3).err
         assert read_files(bundle.parent) == before
 
+    @pytest.mark.parametrize("origin", [(), ("--with-origin",)])
+    def test_only_locked_versions_are_losses(self, project, bundle, world, origin) -> None:
+        job = (*self.ROOTS, MIRROR, *origin, "--base=HEAD")
+        project.commit()
+        record(project, bundle, *job)
+        project.publish(*self.NAMES, "new", "new gadget", mirrored=["new", "new gadget", "third"])
+        record(project, bundle, *job, expected=3)
+        lock(project, "widget", "new")
+        lock(project, "gadget", "new gadget")
+        record(project, bundle, *job, expected=0)
+
     def test_mirror_may_lag_behind_an_upgrade(self, project, bundle, world) -> None:
         job = (*self.ROOTS, MIRROR, "--with-origin")
         record(project, bundle, *job)

@@ -16,7 +16,7 @@ from servers.authority import NAMES
 from servers.company_networks import SIGNATURE, CompanyNetwork, Conditions
 from servers.https import ConnectionFault, FaultMode, HttpsServer, run_server
 from servers.installed import Lockwarden
-from servers.proxy import run_proxy
+from servers.proxy import LOST_HANDSHAKE, run_proxy
 from servers.socks import run_socks_proxy
 
 from lockwarden.core.http.transport.settings import HttpSettings
@@ -29,6 +29,8 @@ class Network:
     source: str = "direct"
     has_intermediate_ca: bool = False
     has_socks_proxy: bool = False
+    proxy_failures: tuple[int, ...] = ()
+    request_timeout: int = 10
 
 
 FULL_QUEUE = Conditions(package_delay=2.2, delayed_packages=8)
@@ -47,6 +49,9 @@ NETWORKS = {
     "618 from GitHub": Network(Conditions(first_failure=(".zip", 618))),
     "intermediate CA": Network(Conditions(), has_intermediate_ca=True),
     "SOCKS proxy": Network(Conditions(), has_socks_proxy=True),
+    "lost handshake": Network(Conditions(), proxy_failures=(LOST_HANDSHAKE,)),
+    "503 from the proxy": Network(Conditions(), MIRROR, proxy_failures=(503,)),
+    "mirror that wakes up slowly": Network(Conditions(wake_up_time=3.5), MIRROR, request_timeout=3),
 }
 
 
@@ -90,14 +95,21 @@ def test_check_works(
     authority.issue_cert(*NAMES).configure_cert(context)
     with (
         run_server(CompanyNetwork(three_providers.world(), network.conditions), context=context) as server,
-        run_proxy(server.address, hosts=NAMES) as http_proxy,
+        run_proxy(server.address, hosts=NAMES, failures=network.proxy_failures) as http_proxy,
         run_socks_proxy(server.address) as socks_proxy,
     ):
         proxy = http_proxy.url
         if network.has_socks_proxy:
             proxy = f"socks5://{socks_proxy}"
         arguments = ("check", "--source", network.source, "--format", "json")
-        result = lockwarden.run(*arguments, folder=root, expected=0, HTTPS_PROXY=proxy, SSL_CERT_FILE=ca_file)
+        result = lockwarden.run(
+            *arguments,
+            folder=root,
+            expected=0,
+            HTTPS_PROXY=proxy,
+            SSL_CERT_FILE=ca_file,
+            TF_REGISTRY_CLIENT_TIMEOUT=str(network.request_timeout),
+        )
     for name in ("one", "two", "three"):
         assert list(result.verdicts(name).values()) == ["confirmed"] * 6
 

@@ -6,13 +6,38 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.cache.user_key import UserKey
+from lockwarden.core.cache.user_key import UserKey, diagnose_key
 
 
 def load_key(path: Path) -> UserKey:
     key = UserKey.load_or_create(path)
     assert key is not None
     return key
+
+
+def assert_warning(path: Path, *, suggests_deleting: bool) -> None:
+    for create in (False, True):
+        warning = diagnose_key(path, create=create)
+        assert warning is not None
+        assert str(path) in warning.message
+        assert "XDG_STATE_HOME" in warning.hint
+        assert "chmod" not in warning.hint
+        assert ("delete" in warning.hint) is suggests_deleting
+
+
+@pytest.mark.parametrize("create", [False, True])
+def test_missing_key_gets_no_warning(tmp_path: Path, create: bool) -> None:
+    path = tmp_path / "state" / "cache.key"
+    assert diagnose_key(path, create=create) is None
+    assert path.exists() is create
+
+
+def test_key_of_another_user_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    path = tmp_path / "cache.key"
+    load_key(path)
+    monkeypatch.setattr("os.geteuid", lambda: path.stat().st_uid + 1)
+    assert UserKey.load_or_create(path) is None
+    assert_warning(path, suggests_deleting=True)
 
 
 def test_key_is_created_once_with_private_permissions(tmp_path: Path) -> None:
@@ -54,11 +79,13 @@ def test_invalid_or_insecure_key_file_is_ignored(flaw: str, tmp_path: Path) -> N
         case _:
             path.mkdir()
     assert UserKey.load_or_create(path) is None
+    assert_warning(path, suggests_deleting=True)
 
 
 def test_unwritable_location_yields_no_key(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     assert UserKey.load_or_create(tmp_path / "file" / "cache.key") is None
+    assert_warning(tmp_path / "file" / "cache.key", suggests_deleting=False)
 
 
 def test_repr_hides_key(tmp_path: Path) -> None:
@@ -71,5 +98,6 @@ def test_key_is_not_written_through_working_tree_symlink(tmp_path: Path) -> None
     (tmp_path / "outside").mkdir()
     (tmp_path / "tree" / "state").symlink_to("../outside")
     assert UserKey.load_or_create(tmp_path / "tree" / "state" / "lockwarden" / "cache.key") is None
+    assert_warning(tmp_path / "tree" / "state" / "lockwarden" / "cache.key", suggests_deleting=False)
     assert [*(tmp_path / "outside").iterdir()] == []
     assert UserKey.load_or_create(tmp_path / "tree" / "own" / "cache.key") is not None

@@ -116,6 +116,13 @@ def test_pending_retries_are_listed_soonest_first() -> None:
     assert render_at(2, (1.5, retry(4, host="")))[1].startswith("retrying a server in 3 s")
 
 
+def test_host_with_many_retries_is_listed_once() -> None:
+    retries = [(1, retry(4 + number, url=f"https://x/{number}")) for number in range(20)]
+    assert render_at(2, *retries) == render_at(2, retries[0])
+    stalled = (0, sent(host="registry.example.test"))
+    assert render_at(2, stalled, *retries) == render_at(2, stalled)
+
+
 def test_tracker_counts_audits_and_ignores_unknown_requests() -> None:
     tracker = ProgressTracker(begun=0.0)
     for event in (arrived(5, 5, 7), RequestEnded(number=7), AuditFinished(), PLANNED, AUDITED, AUDITED):

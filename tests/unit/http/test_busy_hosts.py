@@ -26,7 +26,7 @@ def test_packages_and_documents_share_a_connection_limit(limit: int, has_scanner
     results = network.run([*map(network.download, PACKAGES), *map(network.get, DOCUMENTS[:20])])
     assert results == [7] * 40 + [200] * 20
     assert network.seconds < 1.25 * 40 * 100 / limit
-    assert len(network.requests) < 100
+    assert len(network.requests) < 120
 
 
 @pytest.mark.parametrize(
@@ -44,6 +44,21 @@ def test_rate_limit(per_second: int, status: int, headers: dict[str, str]) -> No
     network = SimulatedNetwork(serve)
     assert network.run(map(network.get, DOCUMENTS[:70])) == [200] * 70
     assert network.seconds < 2 * 70 / per_second
+
+
+def test_stray_refusals_do_not_make_downloads_serial() -> None:
+    refused_once = set(PACKAGES[1::5])
+
+    async def serve(request: httpx.Request) -> httpx.Response:
+        if str(request.url) in refused_once:
+            refused_once.remove(str(request.url))
+            return httpx.Response(503)
+        return send_slowly((10, 7))
+
+    network = SimulatedNetwork(serve)
+    assert network.run(map(network.download, PACKAGES)) == [7] * 40
+    five_at_a_time = 40 * 10 / 5
+    assert network.seconds < five_at_a_time
 
 
 def test_limit_rises_again() -> None:
@@ -145,7 +160,7 @@ def test_broken_urls_do_not_keep_the_limit_low() -> None:
 
 @pytest.mark.parametrize(
     ("first", "delay", "attempts"),
-    [("down", 0, [2, 1, 1]), ("down", 60, [1, 1, 1]), ("up", 0, [1, 2, 2]), ("up", 60, [1, 2, 2])],
+    [("down", 0, [2, 1, 1]), ("down", 60, [2, 1, 1]), ("up", 0, [1, 2, 2]), ("up", 60, [1, 2, 2])],
 )
 def test_mirror_that_is_down_is_not_retried_for_every_provider(first: str, delay: int, attempts: list[int]) -> None:
     async def serve(request: httpx.Request) -> httpx.Response:

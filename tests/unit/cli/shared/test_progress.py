@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import os
+import select
+import threading
+
+import pytest
 from fakes.audit_runner import LINUX
 from fakes.lock_files import EDGE, every_verdict
 
-from lockwarden.cli.shared.progress import SharedProgress, format_log_line
+from lockwarden.cli.shared.progress import SharedProgress, format_log_line, show_progress
 from lockwarden.core.evidence.events import (
     AuditEvent,
     AuditPlanned,
@@ -64,3 +69,39 @@ def test_log_line_shows_progress() -> None:
     progress.report(ProviderAudited(audit=audit))
     progress.report(RequestEnded(number=1))
     assert format_log_line(progress) == "1 of 1 release; 40 s"
+
+
+class TestUnderPreCommit:
+    @pytest.fixture(autouse=True)
+    def line_is_due(self, monkeypatch) -> threading.Event:
+        was_due = threading.Event()
+
+        def is_due(*_) -> bool:
+            was_due.set()
+            return True
+
+        monkeypatch.setenv("PRE_COMMIT", "1")
+        monkeypatch.setattr("lockwarden.cli.shared.progress.is_due", is_due)
+        monkeypatch.setattr("lockwarden.cli.shared.progress._POLL_SECONDS", 0.01)
+        monkeypatch.setattr("lockwarden.core.evidence.pulse.STALL_SECONDS", 0)
+        return was_due
+
+    def test_escaped_line_goes_to_the_terminal(self, monkeypatch, capsys) -> None:
+        screen, terminal = os.openpty()
+        monkeypatch.setattr("lockwarden.cli.shared.progress._TERMINAL", os.ttyname(terminal))
+        shown = b""
+        with os.fdopen(screen, "rb", buffering=0) as reader, os.fdopen(terminal, "wb"), show_progress() as report:
+            report(RequestSent(number=1, host="\x1b[2Jmirror.example.test", stage=Stage.PACKAGE))
+            while b"mirror.example.test" not in shown:
+                assert select.select([reader], [], [], 10)[0]
+                assert len(shown) < 10_000
+                shown += reader.read(1000)
+        assert b"\x1b" not in shown
+        assert capsys.readouterr() == ("", "")
+
+    def test_nothing_is_written_without_a_terminal(self, monkeypatch, capsys, tmp_path, line_is_due) -> None:
+        monkeypatch.setattr("lockwarden.cli.shared.progress._TERMINAL", str(tmp_path / "tty"))
+        with show_progress():
+            assert line_is_due.wait(10)
+        assert not (tmp_path / "tty").exists()
+        assert capsys.readouterr() == ("", "")
