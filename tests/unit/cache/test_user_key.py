@@ -83,9 +83,14 @@ def test_invalid_or_insecure_key_file_is_ignored(flaw: str, tmp_path: Path) -> N
 
 
 def test_unwritable_location_yields_no_key(tmp_path: Path) -> None:
-    (tmp_path / "file").touch()
+    (tmp_path / "file").touch(mode=0o700)
     assert UserKey.load_or_create(tmp_path / "file" / "cache.key") is None
     assert_warning(tmp_path / "file" / "cache.key", suggests_deleting=False)
+
+
+def test_read_only_directory_gets_a_warning(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("os.access", lambda *_: False)  # File modes do not restrict root.
+    assert diagnose_key(tmp_path / "cache.key", create=False) is not None
 
 
 def test_repr_hides_key(tmp_path: Path) -> None:
