@@ -171,9 +171,9 @@ def list_root_problems(file: FileResult, *, folds: bool = True) -> RootProblems:
 
 def _iter_context_concerns(review: Review) -> Iterator[Concern]:
     context = review.context
-    if context.problems:
+    if problems := review.problems:
         audited = {str(provider.address) for provider in review.providers}
-        yield from (_describe_root_problem(problem) for problem in review.problems if problem.subject not in audited)
+        yield from (_describe_root_problem(problem) for problem in problems if problem.subject not in audited)
     yield from iter_root_rejections(context)
 
 

@@ -13,7 +13,7 @@ from lockwarden.core.reports.model.findings import collect_provider_findings, co
 from lockwarden.core.reports.model.reason_lines import format_hash_row, format_reasons
 from lockwarden.core.reports.text.changes import describe_base, describe_unreadable_base, format_changes
 from lockwarden.core.reports.text.coverage import format_coverage
-from lockwarden.core.reports.text.hash_table import format_source_result
+from lockwarden.core.reports.text.hash_table import format_decision, format_source_result
 from lockwarden.core.reports.text.keys import collect_locked_hashes, describe_signed_hashes, summarize_key
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
 from lockwarden.core.review.model.provider_review import ProviderReview
@@ -127,7 +127,7 @@ def _describe_keys(review: Review, provider: ProviderReview) -> Iterator[str]:
 
 def _describe_hashes(review: Review, provider: ProviderReview) -> Iterator[str]:
     for row in provider.rows:
-        yield f"{format_hash_row(row)}, {review.get_decision(provider, row)}"
+        yield f"{format_hash_row(row)}, {format_decision(review.get_decision(provider, row), row)}"
         yield from (f"  {line}" for line in format_reasons(row.reasons))
 
 

@@ -36,6 +36,13 @@ def test_change_that_copies_the_blocks_passes_without_a_warning(two_roots):
     assert HIDDEN not in two_roots.review("--format=json").out
 
 
+def test_summary_names_the_root_that_loses_the_rules(two_roots):
+    """The TUI's rows come from the same summary."""
+    two_roots.merge({POLICY: SIGNED, NESTED: ""})
+    headline = two_roots.run("check", "-r", "--format=markdown").out.splitlines()[0]
+    assert "`prod/app`: rules do not reach this root" in headline
+
+
 def test_writers_warn_and_still_write(two_roots):
     two_roots.merge({POLICY: SIGNED + deny_versions("1.1.0"), SELECTED: "", "new/main.tf": require_widget() + BACKEND})
     for command in (("fix", "new"), ("upgrade", "acme/widget", "dev"), ("lock", "dev", "--platform=all")):
