@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
-from end_to_end.company import NEW, OCI, OLD, PACKED, POLICY, UNPACKED, find_codes
+from end_to_end.company import NEW, OCI, OLD, PACKED, POLICY, UNPACKED, find_codes, zip_again
 from end_to_end.company_review import open_review
 from end_to_end.compared_mirror import DIRECT, LISTED, PLATFORMS, UNLISTED, Downloads
 from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, render_rule
@@ -105,6 +105,31 @@ def test_recording_is_judged_only_on_the_platforms_in_use(mirror, bundle, approv
     mirror.lock(*mirror.approve(*approved))
     result = mirror.run("bundle", "-o", bundle, "--with-origin", f"--platform={platforms}", expected=0)
     assert f"audit result: exit code {code}," in result.out
+
+
+def test_recording_reports_the_origins_outage_on_an_unused_platform(mirror, bundle):
+    mirror.patch(*PLATFORMS)
+    mirror.serve()
+    release = mirror.releases[OLD]
+    outage = {release.package_path(WINDOWS): Response.from_status(503)}
+    mirror.served = mirror.served.with_responses(release.files_host, outage)
+    mirror.lock(*mirror.approve(LINUX, DARWIN))
+    mirror.run("bundle", "-o", bundle, "--with-origin", expected=3)
+
+
+def test_tui_keeps_its_audit_after_the_approval_of_a_repackaged_archive(mirror):
+    mirror.packages[OLD][LINUX] = zip_again(mirror.packages[OLD][LINUX])
+    mirror.serve()
+
+    async def scenario(d):
+        assert d.review.exit_code is ExitCode.FINDINGS
+        mirror.downloading_hosts.clear()
+        mirror.approve(LINUX)
+        await follow_disk(d)
+        assert d.review.exit_code is ExitCode.OK
+        assert mirror.downloads == Downloads(origin=0, mirror=0)
+
+    open_review(mirror, scenario, with_origin=True)
 
 
 def test_half_approved_build_fails_on_a_named_mirror(mirror):
