@@ -179,7 +179,8 @@ def test_every_command_reports_the_same_findings(project: Project, monkeypatch: 
     lock_files = [file["path"] for file in checked.report["lock_files"]]
 
     organisation = project.run("organisation", ".", "--platform=auto", "--format=json", expected=checked.code).report
-    assert read_organisation_report(organisation) == expected
+    # Of a hidden policy, `organisation` reports only the bans.
+    assert read_organisation_report(organisation) == {found for found in expected if found.code != "policy-hidden"}
     assert sorted(file["path"] for file in organisation["repositories"][0]["lock_files"]) == sorted(lock_files)
 
     from_api = api.check(options=OPTIONS)
