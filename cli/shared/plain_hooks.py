@@ -41,13 +41,20 @@ def report_partly_staged(names: Sequence[str], options: AuditOptions, runtime: R
     environ = runtime.environ
     if not is_plain_hook(names, environ) or (repository := find_repository(Path.cwd(), environ)) is None:
         return ExitCode.OK
+    # Git has staged a clean merge itself, so the user cannot have left out a part of it.
+    if repository.announced_heads:
+        return ExitCode.OK
     left_out = list_unstaged_parts(names, repository, create_checking_loader(options, runtime))
     if not left_out:
         return ExitCode.OK
     command = " ".join(["git add --", *map(quote_word, left_out)])
+    hint = f"run `{command}`, and commit again"
+    # `git stash` would abort a merge, and Git accepts no paths during one.
+    if not repository.find_merge_sides():
+        hint += ". If you pass paths to `git commit`, include these files. To leave the edits out, stash them"
     print_diagnostic(
         "the commit was not checked, because a root is only partly staged. "
-        f"Your edits to {summarize_names(left_out, 3)} are not staged",
-        hint=f"run `{command}`, or stash those edits. Then commit again",
+        f"Your edits to {summarize_names(left_out, 3)} are not in the commit",
+        hint=hint,
     )
     return ExitCode.FINDINGS

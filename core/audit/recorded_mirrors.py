@@ -43,6 +43,10 @@ def drop_unused_copies(audit: Audit, release: ReleasePlan, choice: PlatformChoic
     """Return the audit of a recording without the mirrors' packages that were only wrong guesses."""
     if choice.all_platforms or audit.origin is None or audit.origin.outcome is not Outcome.ANSWERED:
         return audit
+    # Only a mirror's own build makes a recording search further than a live check. Any other mismatch is reported.
+    published = frozenset[Hash]().union(*(package.hashes for package in audit.origin.packages))
+    if release.h1_hashes <= published:
+        return audit
     # While a locked hash has no package, any platform may be the one that is in use.
     if not all(find_matching_platforms(audit, frozenset({h1})) for h1 in release.h1_hashes):
         return audit

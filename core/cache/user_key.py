@@ -78,7 +78,7 @@ def diagnose_key(path: Path, *, create: bool) -> Diagnostic | None:
 
 def _build_warning(path: Path, error: OSError) -> Diagnostic:
     hint = "set `XDG_STATE_HOME` to a writable directory that only you use"
-    # Never suggest `chmod`. Whoever could read or replace the key may have forged cache entries with it.
+    # Never suggest `chmod`. Anyone who could read or replace the key may have forged cache entries with it.
     if os.path.lexists(path) and find_symlinked_parent(path) is None:
         hint = f"delete the key so that Lockwarden creates a new one, or {hint}"
     return Diagnostic(

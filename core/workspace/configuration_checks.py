@@ -309,11 +309,14 @@ class ConfigurationChecker:
         return False
 
     def is_in_remote_unit(self, path: Path) -> bool:
-        """Return whether a change may delete a lock file because Terragrunt would delete it anyway."""
+        """Return whether a change may delete a lock file because Terragrunt would delete it anyway.
+
+        `path` is the absolute path that the file had at the base.
+        """
         directory = self.model.files.resolve(path.parent)
-        # A change must not delete the lock file of a real root by adding a remote unit with that root's path.
+        # A change must not delete the lock file of a real root by pointing a remote unit or a symlink at it.
         is_local_unit = directory in self.model.get_index(directory).generated_units
-        is_generated = GENERATED_STACK_DIRECTORY in directory.parts
+        is_generated = GENERATED_STACK_DIRECTORY in path.parts and directory == path.parent
         return is_generated and not is_local_unit and self.model.is_deleted_by_stack(path)
 
     def was_leftover(self, lock_file: LockFile, sides: Sequence[BaseSide], repository: "Repository") -> bool:

@@ -127,7 +127,7 @@ def test_half_an_upgrade_is_blocked_until_the_hint_is_followed(two_roots: Team) 
     two_roots.run(*FIX_HOOK, expected=1)
     two_roots.run(*HOOK, "prod/app")
 
-    run_shell(two_roots, re.search("`(git add .*)`", two_roots.run(*HOOK, expected=1).err)[1])
+    run_shell(two_roots, re.search("`(git add .*?)`", two_roots.run(*HOOK, expected=1).err)[1])
     assert not two_roots.run(*HOOK).err
 
 
@@ -152,3 +152,12 @@ def test_fix_hook_repairs_a_partly_staged_root(two_roots: Team) -> None:
     two_roots.git("add", "dev/main.tf")
     two_roots.run(*FIX_HOOK, expected=1)
     assert two_roots.project.read_lock("dev") == two_roots.project.render("new", constraints="1.1.0")
+
+
+def test_unstaged_requirement_does_not_block_a_clean_merge(two_roots: Team) -> None:
+    two_roots.lock("dev", "new")
+    two_roots.merge()
+    run_shell(two_roots, "git switch --create work HEAD~; git commit --allow-empty -m Work")
+    install_documented_hook(two_roots)
+    two_roots.project.write({"dev/main.tf": require_widget(">= 1.0") + BACKEND})
+    assert run_shell(two_roots, "git merge --no-edit origin/main", check=False).returncode == 0

@@ -286,3 +286,11 @@ def test_second_mirror_gets_no_more_downloads_without_the_origin(mirror):
     mirror.serve()
     mirror.run("check", f"--source={mirror.source}", f"--source={MIRROR_URL}")
     assert mirror.downloads == Downloads(origin=0, mirror=1)
+
+
+def test_recording_without_an_own_build_reports_every_mismatch_that_it_finds(mirror, bundle):
+    mirror.kind = UNLISTED
+    mirror.patch(DARWIN)
+    mirror.serve()
+    mirror.lock(platforms=(LINUX, WINDOWS))
+    assert "audit result: exit code 1," in mirror.run("bundle", "-o", bundle, "--with-origin", expected=0).out

@@ -154,3 +154,12 @@ def test_warning_names_the_files_that_terragrunt_deletes(project: Project) -> No
 
     deleted = git(project.directory, "ls-files", "--deleted").split()
     assert warned == deleted == [f"live/.terragrunt-stack/remote/{LOCK_FILE}"]
+
+
+def test_symlink_into_a_remote_unit_does_not_excuse_a_deletion(project: Project) -> None:
+    project.write({"prod/main.tf": require_widget(), f"prod/{LOCK_FILE}": project.render("old")})
+    project.commit()
+    git(project.directory, "rm", "-r", "prod")
+    project.write({"live/terragrunt.stack.hcl": REMOTE_STACK, f"{GENERATED}/main.tf": require_widget()})
+    (project.directory / "prod").symlink_to(GENERATED)
+    assert "entry-removed" in list_codes(project.check(*CHANGE, expected=1).out)

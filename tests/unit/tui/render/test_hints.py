@@ -85,6 +85,8 @@ CLI_ONLY_TERMS: Final = {
     "core/modules/rules/findings.py": "lockwarden modules",  # a maintainer runs it in another clone
     "core/review/verdicts/recorded_evidence.py": "lockwarden bundle",  # runs on another machine
     "core/audit/base_warnings.py": "--base",  # only a run with this option gets the warning
+    "core/review/hints/missing_own_releases.py": "--base",  # only a run with a base gets the hint
+    "core/values/approval_remedies.py": "lockwarden fix, --upgrade",  # no key locks several versions in one write
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
     "core/fix/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
