@@ -37,10 +37,21 @@ def build_demo_repository(world: DemoWorld, *, search_path: str) -> tuple[Path, 
 
 
 def write_lock_files(top: Path, entries: Mapping[str, Sequence[LockEntry]]) -> None:
-    """Write one lock file per root. `entries` is keyed by the root's path below `top`."""
+    """Write each root's lock file and requirements. `entries` is keyed by the root's path below `top`."""
     for root, locked in entries.items():
         (top / root).mkdir(parents=True, exist_ok=True)
         (top / root / NAME).write_bytes(render_demo_lock_file(locked).encode())
+        requirements = "".join(map(_render_requirement, locked))
+        configuration = f"terraform {{\n  required_providers {{\n{requirements}  }}\n}}\n"
+        (top / root / "versions.tf").write_text(configuration, encoding="utf-8")
+
+
+def _render_requirement(entry: LockEntry) -> str:
+    _, namespace, name = entry.address.split("/")
+    settings = f'source = "{entry.address}"'
+    if entry.constraints:
+        settings += f', version = "{entry.constraints}"'
+    return f"    {namespace}-{name} = {{ {settings} }}\n"
 
 
 def commit_all(top: Path, search_path: str) -> None:
