@@ -29,9 +29,16 @@ async def select_recorded_platforms(
     for platform in sorted(candidates):
         await recording.check(platform)
 
+    packages = list(filter(is_recorded, recording.build_result().packages))
+    # While the platform of a locked hash is unknown, any platform may be the one that is in use.
+    placed_by_approval = release.approved_hashes.h1s - release.approved.unplaced
+    others = release.h1_hashes.difference(placed_by_approval, *(package.hashes for package in packages))
+    if not all(find_matching_platforms(audit, frozenset({h1})) for h1 in others):
+        return [package.platform for package in packages]
+
     used_platforms = release.approved.platforms | find_matching_platforms(audit, release.h1_hashes)
     selected = []
-    for package in filter(is_recorded, recording.build_result().packages):
+    for package in packages:
         # A lock file may have only the `h1` of the mirror's own build, which matches no package of the origin.
         mirror_hashes = package.hashes.union(recording.claimed.get(package.platform, ()))
         if package.platform in used_platforms or mirror_hashes & release.h1_hashes:

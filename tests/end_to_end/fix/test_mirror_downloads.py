@@ -209,9 +209,10 @@ def test_replay_ignores_the_unused_platforms_that_were_recorded(mirror, bundle, 
     mirror.run("check", *replay, expected=0)
 
 
-def test_replay_finds_a_swapped_build_whose_platform_only_the_approval_names(mirror, bundle):
+@pytest.mark.parametrize("names_platform", [True, False])
+def test_replay_finds_a_swapped_build_that_has_its_platforms_only_h1(mirror, bundle, names_platform):
     mirror.patch(DARWIN)
-    mirror.lock(*mirror.approve(DARWIN), platforms=[LINUX])
+    mirror.lock(*mirror.approve(DARWIN, names_platform=names_platform), platforms=[LINUX])
     mirror.patch(DARWIN, label="swapped")
     mirror.serve()
     result = mirror.run("check", "--format=json", *mirror.record(bundle, "--with-origin"), expected=1)
@@ -294,3 +295,11 @@ def test_recording_without_an_own_build_reports_every_mismatch_that_it_finds(mir
     mirror.serve()
     mirror.lock(platforms=(LINUX, WINDOWS))
     assert "audit result: exit code 1," in mirror.run("bundle", "-o", bundle, "--with-origin", expected=0).out
+
+
+def test_approved_build_that_the_mirror_lacks_does_not_widen_a_replay(mirror, bundle):
+    mirror.patch(*PLATFORMS)
+    mirror.lock(*mirror.approve(LINUX, DARWIN))
+    del mirror.packages[OLD][DARWIN]
+    mirror.serve()
+    assert not find_codes(mirror.run("check", "--format=json", *mirror.record(bundle, "--with-origin"), expected=0))
