@@ -147,7 +147,7 @@ def test_signature_without_approvals_file_is_ignored(repo: ReviewRepo) -> None:
     result = repo.check()
     assert result.code == 0, result.debug_output
     assert {*file_problems(result)} == {"approvals-proposed", "proposed-standards", "requirements-incomplete"}
-    assert file_problems(repo.check(base="")) == {}
+    assert {*file_problems(repo.check(base=""))} == {"requirements-incomplete"}
 
 
 def test_unsigned_serial_does_not_block_later_approvals(repo: ReviewRepo) -> None:

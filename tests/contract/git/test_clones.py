@@ -197,4 +197,4 @@ def test_signed_approvals_use_committed_signature(home: Home, work: WorkTree, wi
         (file,) = state.files
         context = file.loaded.context
         assert len(context.approvals.records) == record_count
-        assert [problem.code for problem in context.problems] == codes
+        assert [problem.code for problem in context.problems] == [*codes, "requirements-incomplete"]

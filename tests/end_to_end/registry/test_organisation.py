@@ -186,7 +186,10 @@ def test_default_branch_and_organisation_policies_both_apply(
     }
     (policy,) = rows["strict@refs/heads/softer"]["lock_files"][0]["policies"]
     assert (policy["path"], policy["name"]) == (".lockwarden.hcl", "HEAD")
-    assert [row["code"] for row in rows["broken"]["lock_files"][0]["problems"]] == ["base-standards-unreadable"]
+    assert [row["code"] for row in rows["broken"]["lock_files"][0]["problems"]] == [
+        "base-standards-unreadable",
+        "requirements-incomplete",
+    ]
     # --standards-at selects the revision that the policy is read from.
     softer = ("--standards-at", "refs/heads/softer")
     rows = index_by_label(lockwarden.run(*args, *softer, folder=tmp_path, expected=2).report)

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.review.gate.hints import InspectRelease
 from lockwarden.core.values import Hash
-from lockwarden.core.values.approval_remedies import ApproveVersion, RenewApproval
+from lockwarden.core.values.approval_remedies import ApproveVersion, LockApprovedVersions, RenewApproval
 from lockwarden.core.values.hints import Command, Remedy
 from lockwarden.core.values.remedies import (
     DenyVersion,
@@ -45,7 +45,14 @@ from lockwarden.tui.state.review_state import Tab
 Walk = Callable[[Project], None]
 WALKS: dict[Walk, tuple[type[Remedy] | str, ...]] = {}
 """Each with the remedies and the placeholders of the keys that it follows."""
-OUTSIDE_THE_TUI = (DropLeftovers(), FillMirror(), RestoreEntry("main"), UpdateBranch("main"), Command("check"))
+OUTSIDE_THE_TUI = (
+    DropLeftovers(),
+    FillMirror(),
+    LockApprovedVersions(),
+    RestoreEntry("main"),
+    UpdateBranch("main"),
+    Command("check"),
+)
 
 
 def covers(*kinds: type[Remedy] | str) -> Callable[[Walk], Walk]:
