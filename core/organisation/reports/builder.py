@@ -13,7 +13,6 @@ from lockwarden.core.reports.model.configuration_lines import format_configurati
 from lockwarden.core.reports.model.grouping import ProviderNames
 from lockwarden.core.reports.model.limits import truncate_lines
 from lockwarden.core.reports.model.report import Conclusion, Item, Mark, Report, ReportDiagnostic, Section
-from lockwarden.core.reports.text.conclusion import NO_CONFIG_SENTENCE
 from lockwarden.core.review.signers.signing import Signing
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import Severity
@@ -54,9 +53,6 @@ def build_organisation_report(tables: OrganisationTables, *, full: bool = False)
     context = [f"Policy: {messages.describe_policies(result)}"]
     if result.run.configuration is not None:
         context.append(format_configuration_line(result.run.configuration))
-    totals = messages.format_totals(tables)
-    if result.run.skips_configurations:
-        totals += f". {NO_CONFIG_SENTENCE}."
     return Report(
         overview=(Section("Repositories", flagged),) if flagged else (),
         diagnostics=tuple(_build_diagnostic(shared, names, full=full) for shared in tables.grouped_findings),
@@ -65,7 +61,7 @@ def build_organisation_report(tables: OrganisationTables, *, full: bool = False)
         conclusion=Conclusion(
             ATTENTION_BY_EXIT_CODE[result.exit_code].mark,
             messages.format_overall_status(result),
-            totals,
+            messages.format_totals(tables),
         ),
     )
 

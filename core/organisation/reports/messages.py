@@ -6,6 +6,7 @@ from lockwarden.core.organisation.reports.inventory import InventoryKey
 from lockwarden.core.organisation.reports.result import OrganisationResult
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow
 from lockwarden.core.reports.model.policy_lines import describe_policy_files
+from lockwarden.core.reports.text.conclusion import NO_CONFIG_SENTENCE
 from lockwarden.core.reports.text.drift import DRIFT_LABELS
 from lockwarden.core.review.checks.drift import DriftVariant
 from lockwarden.core.review.exit_codes import ExitCode
@@ -41,6 +42,8 @@ def format_totals(tables: OrganisationTables) -> str:
     totals = ", ".join(parts)
     if partly_read := sum(row.partly_read for row in tables.repositories):
         totals += f"; {format_count(partly_read, 'root was', 'roots were')} only partly read"
+    if result.run.skips_configurations:
+        totals += f"; {NO_CONFIG_SENTENCE}"
     return totals
 
 
