@@ -29,7 +29,8 @@ from lockwarden.core.organisation.repositories import find_repositories
 from lockwarden.core.organisation.run import assemble_result, list_loaded_files, prepare_states, read_repositories
 from lockwarden.core.system.environment import get_utc_now
 from lockwarden.demo.builder import DemoWorld, build_demo
-from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
+from lockwarden.demo.lockfile import LockEntry
+from lockwarden.demo.repository import write_lock_files
 
 _TEAMS: Final = ("checkout", "identity", "ledger", "mobile", "platform", "search")
 _FAILING_PROVIDERS: Final = frozenset(("compass", "gauge", "kiln", "ledger"))
@@ -86,8 +87,7 @@ def _create_repository(folder: Path, entries: Iterable[LockEntry]) -> None:
     unique_entries = {entry.address: entry for entry in entries}.values()
     (folder / "README").write_text("made for a picture\n", encoding="ascii")
     if unique_entries:
-        (folder / "infra").mkdir()
-        (folder / "infra" / NAME).write_text(render_demo_lock_file(unique_entries), encoding="utf-8")
+        write_lock_files(folder, {"infra": list(unique_entries)})
     _run_git(folder, "add", "--all")
     _run_git(folder, *_COMMIT_OPTIONS, "commit", "--quiet", "--message", "as it is")
 

@@ -14,9 +14,10 @@ from pathlib import Path
 from typing import Final
 
 from lockwarden.demo.keys import KeyMaker, SigningKey
-from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file
+from lockwarden.demo.lockfile import NAME, LockEntry
 from lockwarden.demo.packages import DemoPackage
 from lockwarden.demo.releases import Release, build_registry_sites
+from lockwarden.demo.repository import write_lock_files
 from lockwarden.demo.scenario import (
     FOUR_PLATFORMS,
     OPENTOFU,
@@ -136,10 +137,10 @@ def pull_request(folder: Path, *, now: datetime) -> PullRequest:
     git.run("init", "--quiet", "--initial-branch=main")
     git.run("config", "user.name", _AUTHOR[0])
     git.run("config", "user.email", _AUTHOR[1])
-    _write(lock_file, before)
+    write_lock_files(folder, {"infra": before})
     git.commit("Pin the providers", days_ago=40)
     git.run("switch", "--quiet", "--create", "bump-providers")
-    _write(lock_file, after)
+    write_lock_files(folder, {"infra": after})
     git.commit("Bump providers", days_ago=1)
     return PullRequest(folder=folder, lock_file=lock_file, world=world)
 
@@ -157,10 +158,6 @@ def _build_entry(
 
 def _swap_hash(entry: LockEntry, old: str, new: str) -> LockEntry:
     return replace(entry, hashes=tuple(new if hash_ == old else hash_ for hash_ in entry.hashes))
-
-
-def _write(lock_file: Path, entries: Iterable[LockEntry]) -> None:
-    lock_file.write_text(render_demo_lock_file(entries), encoding="utf-8", newline="\n")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
