@@ -14,7 +14,6 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.git.model import IgnoreRule
 from lockwarden.core.git.paths import find_git_root
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
-from lockwarden.core.lockfile.names import is_atmos_lock_file_name
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.result import NO_LOCK_FILE, FileResult
 from lockwarden.core.review.changes.scope import Reason, Scope, Treatment, decide_scope, weigh_sides
@@ -30,6 +29,7 @@ from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.values.hints import Action, Hint, quote_command, suggest_fix
 from lockwarden.core.values.shell_words import quote_word
+from lockwarden.core.workspace.atmos import hides_deleted_lock_file, introduces_atmos, iter_atmos_directories
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.files.tracked_lock_files import find_ignore_rules
@@ -105,19 +105,8 @@ def _search(
         return finder.find_left_behind(directory) is not None or is_locked_on_some_side(directory, finder)
 
     select_ignored = partial(find_ignored, finder=finder)
-    usable = (path for path in map(Path, lock_files) if not _hides_deleted_lock_file(path, finder))
+    usable = (path for path in map(Path, lock_files) if not hides_deleted_lock_file(path, finder))
     return iter_unlocked_roots(tops, usable, model, select_ignored, is_in_reach, had_lock_file)
-
-
-def _hides_deleted_lock_file(path: Path, finder: ContextFinder) -> bool:
-    """A file with an Atmos name does not stand for the usual lock file if that was committed too."""
-    if not is_atmos_lock_file_name(path.name):
-        return False
-    with suppress(GitError, ToolError):  # There may be no repository or no commit.
-        baseline = finder.resolve_baselines(path, finder.require_repository(path), finder.base or "HEAD")[-1]
-        usual_path = resolve_path(path.parent) / LOCK_FILE_NAME
-        return baseline.repository.get_entry_kind(baseline.merge_base, usual_path) is not None
-    return False
 
 
 def iter_unlocked_roots(
@@ -138,7 +127,7 @@ def iter_unlocked_roots(
         return
     lock_files = tuple(lock_files)
     locked = {model.files.resolve(path.parent) for path in lock_files if path.name == LOCK_FILE_NAME}
-    locked_by_atmos = set(_iter_atmos_directories(lock_files, model))
+    locked_by_atmos = set(iter_atmos_directories(lock_files, model))
     real_lock_files = set(map(model.files.resolve, lock_files))
     top_by_file: dict[Path, Path] = {}
     used_by_file: dict[Path, Path] = {}
@@ -182,13 +171,6 @@ def iter_unlocked_roots(
                 obstacle=find_root_obstacle(file.parent, model),
                 has_locked_copy=any(locked_copies),
             )
-
-
-def _iter_atmos_directories(lock_files: Iterable[Path], model: RepositoryModel) -> Iterator[Path]:
-    """Atmos copies an instance's lock file to the usual name, so its roots need no lock file under that name."""
-    for path in lock_files:
-        if is_atmos_lock_file_name(path.name) and model.is_tracked(path):
-            yield model.files.resolve(path.parent)
 
 
 def _list_locked_copies(
@@ -261,9 +243,31 @@ def check_unlocked_roots(
     """Report each root that has no lock file, or one that is `untracked`. Raises InputError for an unusable policy."""
     if finder.configurations is None:
         return ()
-    roots = find_unlocked_roots(paths, lock_files, finder, finder.configurations.model, is_selected)
+    # A plain `init` ignores Atmos's files, so a change must not escape the policy merely by using such a name.
+    lock_files = set(lock_files)
+    first_for_atmos = {path for path in lock_files if introduces_atmos(Path(path), finder)}
+    atmos_directories = {resolve_path(Path(path).parent) for path in first_for_atmos}
+    roots = find_unlocked_roots(paths, lock_files - first_for_atmos, finder, finder.configurations.model, is_selected)
     roots = (replace(root, is_untracked=root.file.with_name(LOCK_FILE_NAME) in untracked) for root in roots)
-    return tuple(check_unlocked_root(root, finder) for root in roots)
+    results: list[FileResult] = []
+    for root in roots:
+        if resolve_path(root.file.parent) in atmos_directories:
+            results += _check_first_atmos_root(root, finder)
+        else:
+            results.append(check_unlocked_root(root, finder))
+    return tuple(results)
+
+
+def _check_first_atmos_root(root: UnlockedRoot, finder: ContextFinder) -> Iterator[FileResult]:
+    """Report what the policy forbids, but leave out the plain warning about a missing lock file."""
+    advice = (
+        f"rename the root's lock file to {LOCK_FILE_NAME}. If you use Atmos, first merge a policy without "
+        "`lock_file = true` instead. Restore that setting once the repository has an Atmos lock file"
+    )
+    result = check_unlocked_root(replace(root, obstacle=advice), finder)
+    plain_warning = (ProblemCode.LOCK_FILE_MISSING, Severity.WARNING)
+    if problems := tuple(problem for problem in result.problems if (problem.code, problem.severity) != plain_warning):
+        yield replace(result, problems=problems)
 
 
 def check_unlocked_root(root: UnlockedRoot, finder: ContextFinder) -> FileResult:

@@ -3,8 +3,8 @@
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.checkouts import run_shell
-from end_to_end.fix_project import PLANTED_ZH, list_codes, require_widget
-from end_to_end.rule_changes import APPROVALS, BACKEND, Team
+from end_to_end.fix_project import PLANTED_ZH, list_codes, render_rule, require_widget
+from end_to_end.rule_changes import APPROVALS, BACKEND, POLICY, Team, render_ban
 
 INSTANCE = f"vpc/.dev-vpc{LOCK_FILE}"
 GENERATED = f"cdktf.out/{LOCK_FILE}"
@@ -47,6 +47,34 @@ class TestAtmos:
     def test_backups_are_not_checked(self, team: Team) -> None:
         team.merge({f"dev/{prefix}{LOCK_FILE}": "invalid" for prefix in (".old", "pre-upgrade")})
         assert [item["count"] for item in team.run("check", "--format=json").report["left_out"]] == [2]
+
+
+class TestFirstAtmosFile:
+    REQUIRED = render_rule("require", "lock_file = true")
+
+    def stage_component(self, team: Team, name: str) -> None:
+        lock_file = team.project.render("old")
+        team.project.write({f"{name}/main.tf": require_widget() + BACKEND, f"{name}/.dev-{name}{LOCK_FILE}": lock_file})
+        team.git("add", "--all")
+
+    @pytest.mark.parametrize(("policy", "codes"), [("", []), (render_ban("1.1.0"), ["denial-unchecked"])])
+    def test_only_a_ban_causes_a_warning(self, two_roots: Team, policy: str, codes: list[str]) -> None:
+        two_roots.merge({POLICY: policy})
+        self.stage_component(two_roots, "vpc")
+        assert list_codes(two_roots.review().out) == codes
+
+    def test_name_alone_does_not_meet_a_requirement(self, two_roots: Team) -> None:
+        two_roots.merge({POLICY: self.REQUIRED})
+        self.stage_component(two_roots, "vpc")
+        for result in (two_roots.review(expected=1), two_roots.run_hook(expected=1)):
+            assert list_codes(result.out) == ["lock-file-missing"]
+
+    def test_later_files_meet_the_requirement(self, two_roots: Team) -> None:
+        self.stage_component(two_roots, "vpc")
+        two_roots.review()
+        two_roots.merge({POLICY: self.REQUIRED})
+        self.stage_component(two_roots, "dns")
+        assert not list_codes(two_roots.review().out)
 
 
 class TestLockFileWithoutConfiguration:
