@@ -63,6 +63,20 @@ class TestFirstAtmosFile:
         self.stage_component(two_roots, "vpc")
         assert list_codes(two_roots.review().out) == codes
 
+    def test_untracked_file_hides_no_warning(self, two_roots: Team) -> None:
+        self.stage_component(two_roots, "vpc")
+        two_roots.git("rm", "--cached", INSTANCE)
+        assert list_codes(two_roots.review().out) == ["lock-file-missing"]
+
+    def test_other_names_keep_their_meaning(self, two_roots: Team) -> None:
+        two_roots.merge({POLICY: self.REQUIRED})
+        self.stage_component(two_roots, "vpc")
+        backup = f"vpc/old{LOCK_FILE}"
+        two_roots.git("mv", INSTANCE, backup)
+        assert list_codes(two_roots.review(".", backup, expected=1).out) == ["lock-file-missing"]
+        two_roots.git("mv", backup, f"vpc/{LOCK_FILE}")
+        assert not list_codes(two_roots.review().out)
+
     def test_name_alone_does_not_meet_a_requirement(self, two_roots: Team) -> None:
         two_roots.merge({POLICY: self.REQUIRED})
         self.stage_component(two_roots, "vpc")
