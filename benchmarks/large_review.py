@@ -21,10 +21,10 @@ from textual import events
 from benchmarks.roots import LOCK_FILE
 from lockwarden.cli.interactive.review_setup import ReviewRun
 from lockwarden.cli.shared.process_tuning import tune_gc
-from lockwarden.core.audit.options import AuditOptions, PlatformChoice  # A baseline lacks `release_plans`.
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.audit.settings.options import AuditOptions, PlatformChoice  # A baseline lacks `release_plans`.
+from lockwarden.core.audit.settings.user_settings import UserSettings
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditFinished, AuditPlanned, ProviderAudited
 from lockwarden.core.evidence.observations import Document, ListShape, ReportedByRegistry
 from lockwarden.core.evidence.source_answers import (

@@ -23,10 +23,10 @@ from textual.pilot import Pilot
 
 from lockwarden.cli.interactive import demo
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
-from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.platforms import Platform

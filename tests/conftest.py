@@ -106,7 +106,7 @@ def collect_garbage() -> Iterator[None]:
 def never_slow() -> Iterator[None]:
     """A slow run prints errors early, which must not depend on how busy the machine is."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("lockwarden.core.audit.release_queue.SLOW_RUN_SECONDS", 3600)
+        patch.setattr("lockwarden.core.audit.scheduling.release_queue.SLOW_RUN_SECONDS", 3600)
         yield
 
 

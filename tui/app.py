@@ -26,7 +26,7 @@ from textual.theme import Theme, ThemeProvider
 from textual.widget import AwaitMount
 from textual.worker import Worker, WorkerState, get_current_worker
 
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.review.model.decisions import Decisions
 from lockwarden.core.system.log import LOG
 from lockwarden.core.values.amounts import format_count

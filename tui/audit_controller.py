@@ -16,8 +16,8 @@ from textual.timer import Timer
 from textual.worker import Worker
 
 from lockwarden.core.audit.audit_log import log_run_problems
-from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.events import (
     AuditEvent,
     BytesArrived,

@@ -21,11 +21,11 @@ from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
 from lockwarden.core.audit.batch import collect_audits
-from lockwarden.core.audit.evidence_history import replay_recorded_releases
-from lockwarden.core.audit.evidence_recording import build_evidence_bundle, create_recorder
-from lockwarden.core.audit.options import AuditOptions, RawOptions
+from lockwarden.core.audit.bundle_history import replay_recorded_releases
+from lockwarden.core.audit.bundle_recording import build_evidence_bundle, create_recorder
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions
 from lockwarden.core.bundles.authentication import NAMESPACE, SUFFIX
 from lockwarden.core.evidence.causes import is_outage
 from lockwarden.core.evidence.source_answers import Audit
@@ -39,7 +39,7 @@ from lockwarden.core.system.output_files import write_output_file
 from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.workspace.lock_files import load_lock_files
+from lockwarden.core.workspace.discovery.lock_files import load_lock_files
 
 _RETRY_HINT: Final = "run the command again when the sources are available"
 

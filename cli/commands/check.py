@@ -26,15 +26,15 @@ from lockwarden.cli.shared.report_files import parse_report_option, warn_truncat
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import MANUAL_URL, __version__
-from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.workspace.lock_files import LoadedFiles
+from lockwarden.core.workspace.discovery.lock_files import LoadedFiles
 
 if TYPE_CHECKING:
     from lockwarden.core.git.model import PushSides
@@ -106,7 +106,7 @@ def run_check_command(
     staging_code = ExitCode.OK
     if is_hook:
         from lockwarden.cli.shared.plain_hooks import report_partly_staged, report_staged_copies
-        from lockwarden.core.commands.hooks import run_check_hook
+        from lockwarden.core.commands.hooks.check_hook import run_check_hook
 
         staging_code = report_staged_copies(paths, runtime.environ) or report_partly_staged(paths, options, runtime)
         result = run_check_hook(

@@ -8,15 +8,15 @@ from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
-from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.compare.registry_comparison import ComparedFile
 from lockwarden.core.compare.registry_queries import compare_files, parse_registries
 from lockwarden.core.compare.report import build_comparison_report
 from lockwarden.core.reports.markdown.report import render_markdown
 from lockwarden.core.reports.text.report import render_text
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
-from lockwarden.core.workspace.lock_files import (
+from lockwarden.core.workspace.discovery.lock_files import (
     LoadedLockFile,
     check_hash_limit,
     convert_lock_file_error,

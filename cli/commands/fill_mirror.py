@@ -6,11 +6,11 @@ from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
-from lockwarden.core.audit.options import RawOptions
-from lockwarden.core.commands.fill_mirror import fill_mirror
+from lockwarden.core.audit.settings.options import RawOptions
+from lockwarden.core.commands.mirrors.fill_mirror import fill_mirror
 from lockwarden.core.reports.filled_mirror import render_mirror_json, summarize_mirror, summarize_platforms
 from lockwarden.core.reports.text.report import has_only_load_error, join_escaped, render_text_report
-from lockwarden.core.workspace.lock_files import LoadedFiles
+from lockwarden.core.workspace.discovery.lock_files import LoadedFiles
 
 
 def run_fill_mirror(

@@ -25,11 +25,11 @@ from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.report_files import ReportFile, parse_report_option
 from lockwarden.cli.shared.signals import defer_signals, run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
-from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.commands.fix import fix_lock_files
-from lockwarden.core.commands.fix_hook import FixHook, drop_files
-from lockwarden.core.commands.fix_saving import save_fixes
-from lockwarden.core.commands.hook_names import is_plain_hook
+from lockwarden.core.commands.fix_steps.saving import save_fixes
+from lockwarden.core.commands.hooks.file_names import is_plain_hook
+from lockwarden.core.commands.hooks.fix_hook import FixHook, drop_files
 from lockwarden.core.fix.model import FixResult, list_configuration_edits
 from lockwarden.core.fix.summary import describe_next_steps, summarize_edits
 from lockwarden.core.git.model import PushSides

@@ -14,10 +14,10 @@ from lockwarden.cli.shared.output import print_diagnostic, print_load_errors, wr
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.batch import collect_audits
-from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
-from lockwarden.core.audit.requested_platforms import resolve_platforms
+from lockwarden.core.audit.release_scope.requested_platforms import resolve_platforms
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.hcl.writing import append_hcl_block
 from lockwarden.core.lockfile.model import LockFile
@@ -45,12 +45,12 @@ from lockwarden.core.values.amounts import format_count, summarize_names
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.hints import quote_command
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.files.policy_files import FoundPolicy, build_policy, find_policy
-from lockwarden.core.workspace.lock_files import (
+from lockwarden.core.workspace.discovery.lock_files import (
     LoadedLockFile,
     load_search_entry,
     search_lock_files,
 )
+from lockwarden.core.workspace.files.policy_files import FoundPolicy, build_policy, find_policy
 
 _DECLARE_HINT: Final = "if you build such a provider yourself, name it in a `sources` block with `in_house = true`"
 

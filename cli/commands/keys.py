@@ -11,9 +11,9 @@ from lockwarden.cli.shared.output import print_load_errors, print_skipped_paths,
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core.audit.batch import collect_audits
-from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.reports.json.keys import render_keys_json
 from lockwarden.core.reports.model.policy_lines import format_context_lines
@@ -37,8 +37,8 @@ from lockwarden.core.review.signers.other_signatures import collect_run_signings
 from lockwarden.core.review.signers.trusted_keys import list_key_standings
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.fingerprints import read_fingerprint
-from lockwarden.core.workspace.lock_files import load_lock_files
-from lockwarden.core.workspace.named_releases import substitute_releases
+from lockwarden.core.workspace.discovery.lock_files import load_lock_files
+from lockwarden.core.workspace.discovery.named_releases import substitute_releases
 
 
 def run_keys(

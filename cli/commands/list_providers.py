@@ -8,7 +8,7 @@ from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
-from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.commands.list_providers import list_providers
 from lockwarden.core.reports.json.provider_list import render_provider_list_json
 from lockwarden.core.reports.text.provider_list import render_provider_list

@@ -17,8 +17,8 @@ from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.progress import show_progress
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
-from lockwarden.core.audit.options import RawOptions
-from lockwarden.core.audit.requested_platforms import UnlockedPlatform
+from lockwarden.core.audit.release_scope.requested_platforms import UnlockedPlatform
+from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.commands.lock import LockedFile, add_hashes, load_for_locking
 from lockwarden.core.reports.model.edits import Edits, EntryEdit, FileEdit

@@ -8,11 +8,11 @@ from msgspec import Struct
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
-from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.commands.release_arguments import resolve_release
-from lockwarden.core.commands.release_packages import PackageReader, ReleaseInRoot, open_package_reader
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions
+from lockwarden.core.commands.packages.release_arguments import resolve_release
+from lockwarden.core.commands.packages.release_packages import PackageReader, ReleaseInRoot, open_package_reader
 from lockwarden.core.compare.package_trees import InspectedPackage
 from lockwarden.core.evidence.source_answers import format_source
 from lockwarden.core.review.contents.verified_packages import (
@@ -23,8 +23,8 @@ from lockwarden.core.review.contents.verified_packages import (
 )
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import Platform
-from lockwarden.core.workspace.lock_files import load_lock_files
-from lockwarden.core.workspace.recursion import should_recurse
+from lockwarden.core.workspace.discovery.lock_files import load_lock_files
+from lockwarden.core.workspace.layout.recursion import should_recurse
 
 
 class FetchedPackage(Struct, frozen=True, kw_only=True):

@@ -14,9 +14,9 @@ from lockwarden.cli.shared.output import print_diagnostic, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.report_files import parse_report_option, warn_truncated
 from lockwarden.core import __version__
-from lockwarden.core.audit.options import AuditOptions, RawOptions, parse_audit_options
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions, parse_audit_options
 from lockwarden.core.organisation.committed_context import OrganisationPolicy
 from lockwarden.core.organisation.committed_lock_files import HEAD, LockFileReader, StateReader
 from lockwarden.core.organisation.reports.builder import build_organisation_report

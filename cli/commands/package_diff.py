@@ -10,7 +10,7 @@ from msgspec import Struct
 from lockwarden.cli.shared.output import print_diagnostic, write_stdout
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.core import __version__
-from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.compare.package_trees import InspectedPackage, inspect_package_path, inspect_package_with_build

@@ -25,9 +25,9 @@ from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_options
 from lockwarden.core import __version__
 from lockwarden.core.approvals.model import APPROVALS_FILE
-from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_checking_loader, create_context_loader
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions
 from lockwarden.core.conflicts.auditing import audit_sides
 from lockwarden.core.conflicts.loading import find_conflict, load_conflict_sides, resolve_lock_file, save_resolved
 from lockwarden.core.conflicts.merge import MergeChoices, parse_merge_choices
@@ -46,9 +46,9 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import GitError, LockFileEditError, LockFileError, LockwardenError, ToolError
 from lockwarden.core.values.printable import escape_log_line
 from lockwarden.core.workspace.baseline.baselines import HEAD
+from lockwarden.core.workspace.discovery.lock_files import check_hash_limit, convert_lock_file_error, search_lock_files
 from lockwarden.core.workspace.files.approvals_files import find_approval_conflicts
 from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file
-from lockwarden.core.workspace.lock_files import check_hash_limit, convert_lock_file_error, search_lock_files
 
 if TYPE_CHECKING:
     from lockwarden.core.conflicts.json_report import ResolvedFileJson

@@ -5,9 +5,9 @@ from functools import partial
 from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core import __version__
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.commands.inventory import list_skipped_unlocked_roots, read_inventory
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.commands.packages.inventory import list_skipped_unlocked_roots, read_inventory
 from lockwarden.core.reports.cyclonedx import render_cyclonedx
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.values.amounts import format_count, summarize_names

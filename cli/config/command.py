@@ -11,11 +11,11 @@ from lockwarden.cli.shared.output import print_load_errors, print_styled, write_
 from lockwarden.cli.shared.process_runtime import print_config_diagnostics
 from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.user_settings import load_settings
-from lockwarden.core.audit.client_configuration import ClientConfiguration
-from lockwarden.core.audit.options import AuditOptions, parse_insecure_hosts, parse_token_hosts
 from lockwarden.core.audit.process_runtime import build_process_runtime
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
+from lockwarden.core.audit.settings.client_configuration import ClientConfiguration
+from lockwarden.core.audit.settings.options import AuditOptions, parse_insecure_hosts, parse_token_hosts
 from lockwarden.core.cli_config.credentials.stores import find_helper
 from lockwarden.core.cli_config.describe import ResolvedConfig, describe_config, match_methods
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment
@@ -28,7 +28,7 @@ from lockwarden.core.review.exit_codes import ExitCode, select_exit_code
 from lockwarden.core.system.environment import get_environ
 from lockwarden.core.values import Client, ProviderAddress, Severity
 from lockwarden.core.values.errors import NotThereError, SourceError
-from lockwarden.core.workspace.lock_files import LoadedLockFile, load_lock_file
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile, load_lock_file
 
 
 def run_config(

@@ -62,7 +62,7 @@ def organisation(
     or a directory of clones. PATTERN is a quoted glob such as "clones/*/infra". Lockwarden does not run `git fetch`.
     """
     from lockwarden.cli.commands.organisation import run_organisation
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     return run_organisation(
         locations,
@@ -103,7 +103,7 @@ def bundle(paths: tuple[str, ...], recursive: bool, output: str, sign_key: str |
     signed by keys that your policy pins. In an outage, the command keeps an existing bundle and exits 3.
     """
     from lockwarden.cli.commands.bundle import run_bundle
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     return run_bundle(paths, build_raw_options(raw_options), output=output, sign_key=sign_key, recursive=recursive)
 
@@ -137,7 +137,7 @@ def keys(
 ) -> int:
     """Show the signing keys and which hashes they cover."""
     from lockwarden.cli.commands.keys import run_keys
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     return run_keys(
         paths,
@@ -171,7 +171,7 @@ def compare_registries(
     registries match, 1 if they differ, and 3 if one could not be queried.
     """
     from lockwarden.cli.commands.compare_registries import run_compare_registries
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     return run_compare_registries(
         paths, build_raw_options(raw_options), hosts=hosts, output_format=output_format, recursive=recursive

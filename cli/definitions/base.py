@@ -100,14 +100,14 @@ class Command(click.Command):
         if ctx.params.get("recursive") is False and self.implies_recursion(ctx):
             ctx.params.update(recursive=True, is_recursion_implied=True)
             if self.name != "modules":  # It reads no lock files.
-                from lockwarden.core.workspace.recursion import add_ignored_lock_files
+                from lockwarden.core.workspace.layout.recursion import add_ignored_lock_files
 
                 ctx.params["paths"] = add_ignored_lock_files(ctx.params["paths"])
         return super().invoke(ctx)
 
     def implies_recursion(self, ctx: click.Context) -> bool:
         """Return whether the command searches subdirectories without `--recursive`."""
-        from lockwarden.core.workspace.recursion import WithoutLockFile, should_recurse
+        from lockwarden.core.workspace.layout.recursion import WithoutLockFile, should_recurse
 
         paths, without_lock_file = ctx.params["paths"], WithoutLockFile.FAIL
         if self.name == "modules":  # Its arguments can also name module calls.

@@ -91,7 +91,7 @@ def check(
     and 3 if verification was incomplete.
     """
     from lockwarden.cli.commands.check import run_check_command
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     if quiet and (verbose or explain is not None):
         raise click.UsageError("`--quiet` cannot be combined with `--verbose` or `--explain`")

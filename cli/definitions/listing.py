@@ -61,7 +61,7 @@ def list_(
     A denied release or an empty list does not change the exit code.
     """
     from lockwarden.cli.commands.list_providers import run_list
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     return run_list(
         paths,

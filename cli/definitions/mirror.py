@@ -47,7 +47,7 @@ def fill_mirror(
     Exits as `lockwarden check` does, and never with 0 if a required package was left out.
     """
     from lockwarden.cli.commands.fill_mirror import run_fill_mirror
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     return run_fill_mirror(
         paths,

@@ -42,7 +42,7 @@ def modules(
     """
     from lockwarden.cli.modules.command import run_modules
     from lockwarden.cli.modules.pin import pin_modules
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     if pin or write:
         others = lock or compare or diff
@@ -80,6 +80,6 @@ def get(source: str, directory: str, **raw_options: object) -> int:
     if the registry did not respond.
     """
     from lockwarden.cli.modules.get import run_get
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     return run_get(source, directory, build_raw_options(raw_options))

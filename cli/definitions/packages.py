@@ -33,7 +33,7 @@ def package_diff(before: str, after: str, output_format: str, platform: str | No
     if a package is missing or does not verify, and 3 if a source could not be queried.
     """
     from lockwarden.cli.commands.package_diff import diff_packages
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
     from lockwarden.core.values.platforms import read_platform
 
     if platform is not None:

@@ -53,7 +53,7 @@ def review_(
 ) -> int:
     """Review lock files in the TUI, or print a report if there is no terminal."""
     from lockwarden.cli.interactive.review import run_review
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     options = build_raw_options(raw_options)
     return run_review(

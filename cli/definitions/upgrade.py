@@ -104,7 +104,7 @@ def upgrade(
     changed or the policy denies it.
     """
     from lockwarden.cli.commands.fix import Output, run_fix
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     context = click.get_current_context()
     if not providers and not upgrade_all:

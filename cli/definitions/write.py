@@ -83,8 +83,8 @@ def fix(
     """
     from lockwarden.cli.commands.fix import Output, run_fix
     from lockwarden.cli.shared.top_lock_file import note_new_top_lock_file, note_skipped_top
-    from lockwarden.core.audit.options import build_raw_options
-    from lockwarden.core.workspace.recursion import add_own_lock_files
+    from lockwarden.core.audit.settings.options import build_raw_options
+    from lockwarden.core.workspace.layout.recursion import add_own_lock_files
 
     context = click.get_current_context()
     if raw_options.get("is_recursion_implied"):
@@ -144,7 +144,7 @@ def lock(
     removes hashes. Exits as `lockwarden check` would on the updated files, even with `--dry-run`.
     """
     from lockwarden.cli.commands.lock import run_lock
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     if quiet and diff:
         raise click.UsageError("`--quiet` cannot be combined with `--diff`")
@@ -188,7 +188,7 @@ def resolve(
     from both branches and keeps only the confirmed ones. Exits as `lockwarden check` would on the resolved files.
     """
     from lockwarden.cli.commands.resolve import run_resolve
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     return run_resolve(
         paths, build_raw_options(raw_options), take=take, write=write, output_format=output_format, recursive=recursive
@@ -213,7 +213,7 @@ def init(paths: tuple[str, ...], recursive: bool, write: bool, **raw_options: ob
     policy requires.
     """
     from lockwarden.cli.commands.init import run_init
-    from lockwarden.core.audit.options import build_raw_options
+    from lockwarden.core.audit.settings.options import build_raw_options
 
     return run_init(paths, build_raw_options(raw_options), recursive=recursive, write=write)
 

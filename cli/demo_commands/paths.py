@@ -6,7 +6,7 @@ from pathlib import Path
 
 import click
 
-from lockwarden.core.audit.source_specs import LOCAL_PREFIXES
+from lockwarden.core.audit.source_selection.source_specs import LOCAL_PREFIXES
 from lockwarden.core.values.errors import InputError
 
 

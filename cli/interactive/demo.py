@@ -14,11 +14,11 @@ from lockwarden.cli.interactive.launch import LaunchOptions, run_app
 from lockwarden.cli.shared.audits import run_audits
 from lockwarden.cli.shared.output import is_interactive, print_styled
 from lockwarden.cli.shared.user_settings import load_settings
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.policy.model import POLICY_FILE_NAME
 from lockwarden.core.reports.model.entry_summaries import summarize_entry
@@ -31,7 +31,7 @@ from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.system.environment import get_environ, get_utc_now
 from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.platforms import current_platform
-from lockwarden.core.workspace.lock_files import load_lock_files
+from lockwarden.core.workspace.discovery.lock_files import load_lock_files
 from lockwarden.demo.builder import DemoWorld, build_demo
 from lockwarden.demo.repository import build_demo_repository
 from lockwarden.demo.story import BUILD_PLATFORM, DemoStory, build_story

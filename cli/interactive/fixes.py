@@ -5,11 +5,11 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.model import FixedFile, FixResult
 from lockwarden.core.fix.pending_builds import AssumedApprovals, assume_approvals
@@ -58,6 +58,6 @@ class FixesOnDisk:
         return await list_version_choices(lock_files, address, options, self._runtime)
 
     def save(self, files: Sequence[FixedFile]) -> None:
-        from lockwarden.core.commands.fix_saving import save_group
+        from lockwarden.core.commands.fix_steps.saving import save_group
 
         save_group(files)

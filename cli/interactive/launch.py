@@ -15,9 +15,9 @@ from lockwarden.cli.shared.signals import run_interruptible
 from lockwarden.cli.shared.terminal_background import BackgroundQuery
 from lockwarden.cli.shared.theme_choice import select_theme
 from lockwarden.cli.shared.user_settings import NO_SETTINGS
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.settings.user_settings import UserSettings
 from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.system.environment import get_environ

@@ -12,12 +12,12 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.cli.interactive.working_directory import WorkingDirectory, is_removed
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice, plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.commands.loading import (
     LoadedState,
     Selection,
@@ -36,8 +36,8 @@ from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.lock_files import LoadProgress
-from lockwarden.core.workspace.recursion import should_recurse
+from lockwarden.core.workspace.discovery.lock_files import LoadProgress
+from lockwarden.core.workspace.layout.recursion import should_recurse
 from lockwarden.tui.state.ports import LoadRequest, LoadResult
 
 _PROGRESS_SECONDS: Final = 0.25
@@ -124,7 +124,9 @@ class _Load:
 
     def read(self, is_cancelled: Callable[[], bool]) -> LoadResult:
         """Blocks."""
-        from lockwarden.core.commands.pending_commit import describe_commit  # Not needed for the first screen.
+        from lockwarden.core.commands.commit_preview.pending_commit import (
+            describe_commit,  # Not needed for the first screen.
+        )
 
         runtime = self._loader.runtime
         with self.watch.recording(), share_git_results():
@@ -155,7 +157,7 @@ class _Load:
     async def _check_rules(
         self, rules: RuleComparison, selection: Selection, sources: tuple[SourceSpec, ...], platforms: PlatformChoice
     ) -> RuleComparison:
-        from lockwarden.core.commands.rule_comparison import add_outcomes
+        from lockwarden.core.commands.check_steps.rule_comparison import add_outcomes
 
         runtime = self._loader.runtime
         options = apply_session_choice(self._options, runtime, sources, platforms)

@@ -12,7 +12,7 @@ from lockwarden.core.values.errors import InputError
 from lockwarden.tui.state.ports import ConflictReader, ContextReader, FixReader, ModuleReader
 
 if TYPE_CHECKING:
-    from lockwarden.core.audit.source_specs import SourceSpec
+    from lockwarden.core.audit.source_selection.source_specs import SourceSpec
     from lockwarden.tui.state.ports import ReviewSetup, SetupFactory
 
 

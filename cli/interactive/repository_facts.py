@@ -7,11 +7,11 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileResult
@@ -30,7 +30,7 @@ class RepositoryOnDisk:
     def read_evidence(
         self, reviews: Sequence[Review], select: SelectPackages, opened: Sequence[LockFile]
     ) -> list[Review] | None:
-        from lockwarden.core.audit.release_evidence import EvidenceCollector, read_evidence
+        from lockwarden.core.audit.replacements.release_evidence import EvidenceCollector, read_evidence
 
         collector = EvidenceCollector(self._create_finder(self._options), opened)
         results = []
@@ -48,7 +48,7 @@ class RepositoryOnDisk:
         opened: Sequence[LockFile],
         sources: tuple[SourceSpec, ...],
     ) -> list[Review]:
-        from lockwarden.core.audit.release_evidence import EvidenceCollector, add_evidence
+        from lockwarden.core.audit.replacements.release_evidence import EvidenceCollector, add_evidence
 
         collector = EvidenceCollector(self._create_finder(self._options), opened)
         return await add_evidence(reviews, select, collector, self._choose(sources), self._runtime, ignore_event)
@@ -61,7 +61,7 @@ class RepositoryOnDisk:
         results = (FileResult(path=review.lock_file.path, review=review) for review in reviews)
         files = await asyncio.to_thread(add_advice, results, finder)
         if any(review.adds_hashes for review in reviews):
-            from lockwarden.core.commands.added_replacements import check_added_packages
+            from lockwarden.core.commands.check_steps.added_replacements import check_added_packages
 
             with suppress(UnknownRevisionError):  # There is no commit yet.
                 files = await check_added_packages(files, finder.with_base(base or "HEAD"), options, self._runtime)

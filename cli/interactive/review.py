@@ -14,13 +14,13 @@ from lockwarden.cli.shared.evidence import apply_evidence
 from lockwarden.cli.shared.output import is_interactive, print_diagnostic, print_load_errors, print_skipped_paths
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_settings, merge_options
-from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import build_guarded_runtime, create_checking_loader
+from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.commands.loading import Selection, load_state
 from lockwarden.core.lockfile.summaries import IN_CONFLICT
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values.terminals import GlyphSet
-from lockwarden.core.workspace.lock_files import (
+from lockwarden.core.workspace.discovery.lock_files import (
     LoadedLockFile,
 )
 

@@ -16,15 +16,15 @@ from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.cli.shared.signals import ignore_keyboard_interrupts
 from lockwarden.cli.shared.theme_choice import remember_theme
 from lockwarden.core.audit.batch import audit_groups
-from lockwarden.core.audit.configured_sources import get_repository_template
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice, open_runners, plan_audit
 from lockwarden.core.audit.process_runtime import check_source, create_checking_loader
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec, parse_source_spec
-from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.settings.user_settings import UserSettings
+from lockwarden.core.audit.source_selection.configured_sources import get_repository_template
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec, parse_source_spec
 from lockwarden.core.cli_config.base_guards import drop_ignored_python_paths
 from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.conflicts.files import ConflictFilesOnDisk
@@ -53,7 +53,7 @@ from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
 from lockwarden.tui.state.ports import Appearance, AuditGroup, GroupReport, MirrorAccess, ReviewSetup
 
 if TYPE_CHECKING:
-    from lockwarden.core.commands.compare_builds import UpgradeBuilds
+    from lockwarden.core.commands.packages.compare_builds import UpgradeBuilds
     from lockwarden.core.review.contents.verified_packages import UnavailablePackage
 
 RuntimeFactory = Callable[[AuditOptions], Runtime]
@@ -163,13 +163,13 @@ class ReviewRun:
         sources: tuple[SourceSpec, ...],
         report: EventCallback,
     ) -> "UpgradeBuilds | UnavailablePackage":
-        from lockwarden.core.commands.compare_builds import compare_upgrade_builds
+        from lockwarden.core.commands.packages.compare_builds import compare_upgrade_builds
 
         options = apply_session_choice(self.options, self.runtime, sources, self.options.platforms)
         return await compare_upgrade_builds(old, new, options, self.runtime, report, review=review)
 
     def _create_mirror_comparer(self) -> MirrorAccess:
-        from lockwarden.core.commands.compare_mirror import MirrorComparer
+        from lockwarden.core.commands.mirrors.compare_mirror import MirrorComparer
 
         return MirrorComparer(self.options, self.runtime)
 

@@ -9,10 +9,10 @@ from lockwarden.cli.shared.output import print_diagnostic, print_styled, write_s
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.report_files import warn_truncated
 from lockwarden.cli.shared.user_settings import load_options
-from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.commands.source_lines import read_error_lines
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions
+from lockwarden.core.commands.check_steps.source_lines import read_error_lines
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.module_audit.compare import compare_copies, verify_unlocked_files
 from lockwarden.core.module_audit.diff import diff_packages

@@ -10,7 +10,7 @@ from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.output import print_diagnostic, print_styled
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
-from lockwarden.core.audit.options import RawOptions
+from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.module_audit.get import DownloadedModule, get_module, parse_download_source
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, get_error_exit_code

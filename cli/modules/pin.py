@@ -8,8 +8,8 @@ from lockwarden.cli.shared.audits import run_with_progress
 from lockwarden.cli.shared.output import print_diagnostic, write_stdout
 from lockwarden.cli.shared.process_runtime import build_command_runtime
 from lockwarden.cli.shared.user_settings import load_options
-from lockwarden.core.audit.options import RawOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.audit.settings.options import RawOptions
 from lockwarden.core.module_audit.pin import is_module_address, pin_calls, save_pins, select_module_calls
 from lockwarden.core.module_audit.resolve import resolve_modules
 from lockwarden.core.modules.model.pins import PinnedFile

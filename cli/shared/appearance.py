@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from lockwarden.cli.shared.output import get_stderr_glyphs
 from lockwarden.cli.shared.terminal_background import BackgroundQuery
 from lockwarden.cli.shared.theme_choice import SETTING, select_theme
-from lockwarden.core.audit.user_settings import AUTO, UserSettings, suggest_choice
+from lockwarden.core.audit.settings.user_settings import AUTO, UserSettings, suggest_choice
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.tui.keymap import KeymapError, validate_keymap

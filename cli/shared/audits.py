@@ -6,10 +6,10 @@ from typing import Any, TypeVar
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.signals import run_interruptible
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.reports.model.result import RunResult
-from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 _Result = TypeVar("_Result")
 

@@ -5,7 +5,7 @@ from contextlib import contextmanager, suppress
 from typing import Final
 
 from lockwarden.cli.shared.output import print_diagnostic
-from lockwarden.core.commands.partial_check import PartialCheck, ProblemGroup
+from lockwarden.core.commands.check_steps.partial_check import PartialCheck, ProblemGroup
 from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.values.amounts import format_count
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from lockwarden.core.audit.options import AuditOptions, RawOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.errors import InputError
 
 if TYPE_CHECKING:
-    from lockwarden.core.audit.evidence_replay import OpenedEvidence
+    from lockwarden.core.audit.bundle_replay import OpenedEvidence
 
 
 def apply_evidence(
@@ -23,7 +23,7 @@ def apply_evidence(
     """
     if raw_options.evidence is None:
         return None, options, runtime
-    from lockwarden.core.audit.evidence_files import EvidenceTrust, open_evidence, parse_max_age
+    from lockwarden.core.audit.bundle_files import EvidenceTrust, open_evidence, parse_max_age
 
     mirrors = options.sources if raw_options.source else ()
     kinds = {spec.kind for spec in mirrors}

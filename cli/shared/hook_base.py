@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.cli_config.base_guards import sanitize_environment
-from lockwarden.core.commands.hook_range import read_hook_range
+from lockwarden.core.commands.hooks.commit_range import read_hook_range
 from lockwarden.core.git.model import PushSides
 from lockwarden.core.git.push_sides import find_push_sides
 from lockwarden.core.git.repository import Repository, find_repository

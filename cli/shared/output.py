@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING, TextIO
 import click
 
 if TYPE_CHECKING:
-    from lockwarden.core.audit.user_settings import UserSettings
+    from lockwarden.core.audit.settings.user_settings import UserSettings
     from lockwarden.core.evidence.source_answers import Problem
     from lockwarden.core.reports.model.result import SkippedPaths
     from lockwarden.core.reports.model.suggested_commands import RepeatedOptions
     from lockwarden.core.reports.text.styling import Page
     from lockwarden.core.values.terminals import ColourMode, GlyphSet, OutputTarget
-    from lockwarden.core.workspace.lock_files import LoadedLockFile
+    from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 COLOR_META_KEY = "lockwarden.colour"
 _GLYPHS_META_KEY = "lockwarden.signs"

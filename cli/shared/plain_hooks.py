@@ -4,11 +4,11 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from lockwarden.cli.shared.output import print_diagnostic
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.commands.hook_names import is_plain_hook
-from lockwarden.core.commands.hook_paths import filter_in_scope, list_unstaged_parts
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.commands.hooks.file_names import is_plain_hook
+from lockwarden.core.commands.hooks.root_selection import filter_in_scope, list_unstaged_parts
 from lockwarden.core.git.repository import find_repository
 from lockwarden.core.lockfile.names import is_searched_name
 from lockwarden.core.review.exit_codes import ExitCode
@@ -21,7 +21,7 @@ def report_staged_copies(names: Sequence[str], environ: Mapping[str, str]) -> Ex
     directory = Path.cwd()
     if not is_plain_hook(names, environ) or (repository := find_repository(directory, environ)) is None:
         return ExitCode.OK
-    from lockwarden.core.workspace.staged_files import find_staged_copies
+    from lockwarden.core.workspace.changes.staged_files import find_staged_copies
 
     # The hook itself sees a staged deletion.
     edited = (copy.path for copy in find_staged_copies(repository, directory) if copy.before is not None)

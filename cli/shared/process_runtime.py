@@ -7,9 +7,9 @@ import click
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.output import print_diagnostic
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import build_guarded_runtime, prepare_cache
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.values import Severity
 from lockwarden.core.values.diagnostics import Diagnostic

@@ -6,7 +6,7 @@ from typing import Final
 import click
 
 from lockwarden.cli.shared.options import THEME_META_KEY
-from lockwarden.core.audit.user_settings import AUTO, UserSettings
+from lockwarden.core.audit.settings.user_settings import AUTO, UserSettings
 from lockwarden.core.system.environment import get_environ, get_state_dir
 
 VARIABLE: Final = "LOCKWARDEN_THEME"

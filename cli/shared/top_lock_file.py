@@ -9,7 +9,7 @@ from lockwarden.cli.shared.output import print_diagnostic
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.shell_words import quote_word
-from lockwarden.core.workspace.recursion import (
+from lockwarden.core.workspace.layout.recursion import (
     WithoutLockFile,
     build_early_environment,
     count_roots_below,

@@ -8,9 +8,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from lockwarden.cli.shared.output import apply_output_settings, print_diagnostic
-from lockwarden.core.audit.options import AuditOptions, RawOptions, parse_audit_options, parse_insecure_hosts
-from lockwarden.core.audit.requested_platforms import get_explicit_platforms
-from lockwarden.core.audit.user_settings import MAX_BYTES, UserSettings, read_user_settings
+from lockwarden.core.audit.release_scope.requested_platforms import get_explicit_platforms
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions, parse_audit_options, parse_insecure_hosts
+from lockwarden.core.audit.settings.user_settings import MAX_BYTES, UserSettings, read_user_settings
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.reports.model.result import UsedSettings
 from lockwarden.core.system.environment import get_settings_path

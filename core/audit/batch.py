@@ -10,19 +10,19 @@ from itertools import product
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.approved_hashes import ApprovedHashes, find_approved_hashes
 from lockwarden.core.audit.audit_log import log_file_problems
-from lockwarden.core.audit.installed_copies import Installation
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.other_releases import ConstraintReader, add_alternatives, list_entries_to_replace
 from lockwarden.core.audit.plan import SourceGroup, build_run_result, open_runners, plan_audit
-from lockwarden.core.audit.registry_trust import decide_registry_trust
-from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust, ReleasePlan
-from lockwarden.core.audit.release_queue import ReleaseQueue
-from lockwarden.core.audit.requested_platforms import add_policy_platforms, resolve_platforms
+from lockwarden.core.audit.release_scope.approved_hashes import ApprovedHashes, find_approved_hashes
+from lockwarden.core.audit.release_scope.installed_copies import Installation
+from lockwarden.core.audit.release_scope.registry_trust import decide_registry_trust
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, RegistryTrust, ReleasePlan
+from lockwarden.core.audit.release_scope.requested_platforms import add_policy_platforms, resolve_platforms
 from lockwarden.core.audit.runner import AuditRunner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.scheduler import AuditPlan, OpenedOrigins
+from lockwarden.core.audit.scheduling.release_queue import ReleaseQueue
+from lockwarden.core.audit.scheduling.scheduler import AuditPlan, OpenedOrigins
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.evidence.events import (
     AuditEvent,
     EarlierAudited,
@@ -47,7 +47,7 @@ from lockwarden.core.review.runs.misplaced_hashes import annotate_misplaced_hash
 from lockwarden.core.review.runs.skipped_entries import find_skipped_providers
 from lockwarden.core.values import ClientSettings, Hash, Platform, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1
-from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 LockedRelease = tuple[ProviderAddress, Version]
 FurtherPlatforms = Mapping[LockedRelease, frozenset[Platform]]

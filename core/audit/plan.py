@@ -8,12 +8,12 @@ from pathlib import Path
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.added_sources import add_origin, declare_in_house
-from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runner import AuditRunner, open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.added_sources import add_origin, declare_in_house
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import SourceKind, SourceRef
 from lockwarden.core.lockfile.model import LockFile

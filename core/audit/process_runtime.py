@@ -12,12 +12,12 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from lockwarden.core.audit.audit_log import log_tool_versions
-from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
-from lockwarden.core.audit.login_hosts import LoginHosts
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.settings.client_configuration import ClientConfiguration, ConfiguredOciCredentials
+from lockwarden.core.audit.settings.login_hosts import LoginHosts
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.cache.hcl_tables import ParserTableCache
 from lockwarden.core.cache.package_files import METADATA_DIRECTORY, PACKAGES_DIRECTORY, make_private_directory
 from lockwarden.core.cache.user_key import KEY_FILE, diagnose_key
@@ -83,7 +83,7 @@ def build_guarded_runtime(
     clients: tuple[Client, ...] = (options.client or Client.OPENTOFU,)
     per_client = options.client is None and has_opentofu_only_files(client_env, (files or ON_DISK).exists)
     if per_client:
-        from lockwarden.core.audit.client_selection import detect_clients
+        from lockwarden.core.audit.settings.client_selection import detect_clients
 
         finder = create_context_loader(options, Runtime(environ=environ, now=get_utc_now, cache_dir=None))
         clients = detect_clients(paths, finder, recursive=recursive)
@@ -100,7 +100,7 @@ def build_guarded_runtime(
     if options.base:
         runtime = replace(runtime, login_hosts=LoginHosts(untrusted, options.base, environ))
     if options.base and compares_commits:
-        from lockwarden.core.audit.base_warnings import check_base_branch
+        from lockwarden.core.audit.settings.base_warnings import check_base_branch
 
         warnings = dict.fromkeys(check_base_branch(options.base, untrusted, environ))
         runtime = replace(runtime, diagnostics=(*runtime.diagnostics, *warnings))
@@ -140,7 +140,7 @@ def create_context_loader(
     """Create the loader for policies, approvals and base revisions."""
     model = None
     if options.read_configuration:
-        from lockwarden.core.workspace.roots import RepositoryModel
+        from lockwarden.core.workspace.layout.roots import RepositoryModel
 
         model = RepositoryModel(runtime.environ, options.client, downloads=downloads, base=options.base)
     return ContextFinder(

@@ -4,8 +4,8 @@ from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Self
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.cache.package_files import RELEASES_DIRECTORY
 from lockwarden.core.cache.releases import CachedRelease, ReleaseCache
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey

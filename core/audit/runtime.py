@@ -12,11 +12,11 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.added_sources import add_origin, add_saved_sources, add_unproxied_origins
-from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
-from lockwarden.core.audit.configured_sources import ORIGINS, add_vendored_mirror
-from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.settings.client_configuration import ClientConfiguration, ConfiguredOciCredentials
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.added_sources import add_origin, add_saved_sources, add_unproxied_origins
+from lockwarden.core.audit.source_selection.configured_sources import ORIGINS, add_vendored_mirror
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS, UntrustedPaths
 from lockwarden.core.lockfile.model import LockFile
@@ -30,9 +30,9 @@ from lockwarden.core.values.diagnostics import Diagnostic
 if TYPE_CHECKING:
     import httpx
 
-    from lockwarden.core.audit.evidence_replay import OpenedEvidence
-    from lockwarden.core.audit.known_hosts import KnownHosts
-    from lockwarden.core.audit.login_hosts import LoginHosts
+    from lockwarden.core.audit.bundle_replay import OpenedEvidence
+    from lockwarden.core.audit.settings.known_hosts import KnownHosts
+    from lockwarden.core.audit.settings.login_hosts import LoginHosts
     from lockwarden.core.bundles.recording import Recorder
     from lockwarden.core.cache.retained_packages import RetainingStore
     from lockwarden.core.http.remote_workers import RemotePackageFetcher

@@ -11,10 +11,11 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.audit_log import log_run_problems
 from lockwarden.core.audit.batch import collect_audits
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_checking_loader
-from lockwarden.core.audit.requested_platforms import reject_misspelled_platforms
+from lockwarden.core.audit.release_scope.requested_platforms import reject_misspelled_platforms
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.commands.check_steps.watched_audit import CheckObserver, WatchedAudit
 from lockwarden.core.commands.loading import (
     LoadedState,
     Selection,
@@ -23,11 +24,10 @@ from lockwarden.core.commands.loading import (
     mark_other_registries,
     open_change,
 )
-from lockwarden.core.commands.watched_audit import CheckObserver, WatchedAudit
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.runs.skipped_entries import skip_inherited_entries
-from lockwarden.core.workspace.lock_files import LoadedFiles, LoadedLockFile
+from lockwarden.core.workspace.discovery.lock_files import LoadedFiles, LoadedLockFile
 
 if TYPE_CHECKING:
     from lockwarden.core.module_audit.check import LoadedModules
@@ -94,14 +94,14 @@ def run_check(
 
     # 5. Compare the packages that the change adds with the other lock files at the base.
     if any(review.adds_hashes for review in result.reviews):
-        from lockwarden.core.commands.added_replacements import check_added_packages
+        from lockwarden.core.commands.check_steps.added_replacements import check_added_packages
 
         files = run_step(partial(check_added_packages, result.files, finder, options), runtime)
         result = replace(result, files=files)
 
     # 6. Resolve the module sources and compare them with the module locks.
     if modules is not None:
-        from lockwarden.core.commands.source_lines import read_error_lines
+        from lockwarden.core.commands.check_steps.source_lines import read_error_lines
         from lockwarden.core.module_audit.check import review_modules
 
         review = run_step(partial(review_modules, modules, fetched, options), runtime)
@@ -109,7 +109,7 @@ def run_check(
 
     # 7. If the change edits the rules, check the roots that they govern under the old and the new rules.
     if rules is not None:
-        from lockwarden.core.commands.rule_comparison import add_outcomes
+        from lockwarden.core.commands.check_steps.rule_comparison import add_outcomes
 
         result = result.with_rules(run_step(partial(add_outcomes, rules, selection, finder, options), runtime))
     log_run_problems(result)
@@ -179,7 +179,7 @@ def _add_possible_roots(
 ) -> RunResult:
     if state.affected is None or not state.selection.recursive:
         return result
-    from lockwarden.core.commands.possible_roots import check_possible_roots, load_possible_roots
+    from lockwarden.core.commands.check_steps.possible_roots import check_possible_roots, load_possible_roots
 
     roots = load_possible_roots(state, finder)
     if not roots:
@@ -200,7 +200,7 @@ def _advise_from_git(result: RunResult, finder: ContextFinder) -> RunResult:
 
     files = add_advice(result.files, finder)
     if finder.base:
-        from lockwarden.core.commands.restored_entries import note_restored_entries
+        from lockwarden.core.commands.check_steps.restored_entries import note_restored_entries
 
         files = tuple(note_restored_entries(file, finder) for file in files)
     return replace(result, files=files)

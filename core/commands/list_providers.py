@@ -7,11 +7,11 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import build_run_result, open_runners, plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.commands.fix_targets import load_with_modules
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.commands.fix_steps.targets import load_with_modules
 from lockwarden.core.evidence.events import EventCallback, ignore_event
 from lockwarden.core.fix.listed_releases import describe_release, query_sources
 from lockwarden.core.fix.model import FixTarget
@@ -28,9 +28,9 @@ from lockwarden.core.review.listing.model import (
 from lockwarden.core.review.listing.search import Search
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.lock_files import load_lock_file
-from lockwarden.core.workspace.roots import RepositoryModel
-from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
+from lockwarden.core.workspace.discovery.lock_files import load_lock_file
+from lockwarden.core.workspace.discovery.unlocked_roots import find_unlocked_roots
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 
 async def list_providers(

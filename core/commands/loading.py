@@ -18,15 +18,15 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
 from lockwarden.core.values.errors import GitError, LockwardenError
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.lock_files import LoadedLockFile, LoadProgress, load_lock_files
-from lockwarden.core.workspace.roots import format_path_from, resolve_path
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile, LoadProgress, load_lock_files
+from lockwarden.core.workspace.layout.roots import format_path_from, resolve_path
 
 if TYPE_CHECKING:
     from lockwarden.core.review.model.rule_comparison import RuleComparison
     from lockwarden.core.values import Client
-    from lockwarden.core.workspace.affected_roots import AffectedRoots
-    from lockwarden.core.workspace.edited_files import EditedFile
-    from lockwarden.core.workspace.uncommitted import BranchAhead
+    from lockwarden.core.workspace.changes.affected_roots import AffectedRoots
+    from lockwarden.core.workspace.changes.edited_files import EditedFile
+    from lockwarden.core.workspace.changes.uncommitted import BranchAhead
 
 
 class Selection(Struct, frozen=True, kw_only=True):
@@ -93,7 +93,7 @@ class LoadedState(Struct, frozen=True, kw_only=True):
             return self.selection.includes(root)
         if self.affected is None or not self.selection.affected_only:
             return True
-        from lockwarden.core.workspace.affected_roots import Impact
+        from lockwarden.core.workspace.changes.affected_roots import Impact
 
         return self.affected.find_root_impact(root) is Impact.INPUTS
 
@@ -169,7 +169,7 @@ def open_change(selection: Selection, finder: ContextFinder) -> AffectedRoots | 
     """Nothing is compared until the first question."""
     if not selection.base:
         return None
-    from lockwarden.core.workspace.affected_roots import AffectedRoots
+    from lockwarden.core.workspace.changes.affected_roots import AffectedRoots
 
     if selection.affected_only:
         finder.get_model().reads_all_roots = False
@@ -193,7 +193,7 @@ def add_configurations(state: LoadedState, finder: ContextFinder) -> LoadedState
 def check_roots_without_lock_file(state: LoadedState, finder: ContextFinder) -> tuple[FileResult, ...]:
     if not state.selection.recursive or finder.configurations is None:
         return ()
-    from lockwarden.core.workspace.unlocked_roots import check_unlocked_roots
+    from lockwarden.core.workspace.discovery.unlocked_roots import check_unlocked_roots
 
     return check_unlocked_roots(state.selection.paths, state.list_lock_paths(), finder, is_selected=state.is_selected)
 
@@ -235,7 +235,7 @@ def list_roots_needing_modules(
 
     # Whether a root needs a lock file can depend on its modules.
     if state.selection.recursive and not needs_change:
-        from lockwarden.core.workspace.unlocked_roots import find_unlocked_roots
+        from lockwarden.core.workspace.discovery.unlocked_roots import find_unlocked_roots
 
         paths, lock_paths = state.selection.paths, state.list_lock_paths()
         for root in find_unlocked_roots(paths, lock_paths, finder, checker.model, state.is_selected):
@@ -278,8 +278,8 @@ def mark_other_registries(state: LoadedState, finder: ContextFinder) -> LoadedSt
 
 def describe_change(state: LoadedState, finder: ContextFinder, *, shows_uncommitted: bool) -> LoadedState:
     """Add what the TUI shows besides the findings. None of it affects the counts or the exit code."""
-    from lockwarden.core.workspace import uncommitted
-    from lockwarden.core.workspace.edited_files import find_edited_files
+    from lockwarden.core.workspace.changes import uncommitted
+    from lockwarden.core.workspace.changes.edited_files import find_edited_files
 
     selection = state.selection
     if shows_uncommitted:
@@ -306,8 +306,8 @@ def describe_change(state: LoadedState, finder: ContextFinder, *, shows_uncommit
 
 def _add_rule_edits(state: LoadedState, finder: ContextFinder) -> LoadedState:
     from lockwarden.core.commands.rule_edits import find_rule_edits
-    from lockwarden.core.workspace.affected_roots import AffectedRoots
-    from lockwarden.core.workspace.edited_files import find_edited_files
+    from lockwarden.core.workspace.changes.affected_roots import AffectedRoots
+    from lockwarden.core.workspace.changes.edited_files import find_edited_files
 
     affected = state.affected or AffectedRoots(finder, finder.base)
     searched = state.selection.searched_paths

@@ -17,19 +17,19 @@ from lockwarden.core.audit.batch import (
     index_by_release,
     plan_releases,
 )
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
-from lockwarden.core.audit.release_evidence import EvidenceCollector, add_evidence
-from lockwarden.core.audit.requested_platforms import (
+from lockwarden.core.audit.release_scope.requested_platforms import (
     UnlockedPlatform,
     add_policy_platforms,
     find_unlocked_platforms,
     get_explicit_platforms,
     reject_misspelled_platforms,
 )
+from lockwarden.core.audit.replacements.release_evidence import EvidenceCollector, add_evidence
 from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.commands.advice import add_advice
 from lockwarden.core.commands.loading import (
     LoadedState,

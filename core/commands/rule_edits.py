@@ -12,12 +12,12 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.values.code_meanings import Group
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.problem_codes import select_codes
-from lockwarden.core.workspace.affected_roots import AffectedRoots, Impact
+from lockwarden.core.workspace.changes.affected_roots import AffectedRoots, Impact
+from lockwarden.core.workspace.changes.governing_files import GoverningFiles
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
-from lockwarden.core.workspace.governing_files import GoverningFiles
-from lockwarden.core.workspace.lock_files import LoadedLockFile
-from lockwarden.core.workspace.roots import resolve_path
+from lockwarden.core.workspace.layout.roots import resolve_path
 
 if TYPE_CHECKING:
     from lockwarden.core.review.model.rule_comparison import RuleComparison
@@ -65,7 +65,7 @@ def find_rule_edits(
     governed = [path for path in dict.fromkeys(candidates) if _may_have_other_rules(Path(path), find_files, finder)]
     if not governed:
         return None
-    from lockwarden.core.workspace.rule_edits import compare_rule_files
+    from lockwarden.core.workspace.changes.rule_edits import compare_rule_files
 
     return compare_rule_files(governed, finder)
 

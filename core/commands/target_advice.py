@@ -14,7 +14,7 @@ from lockwarden.core.workspace.baseline.approvals import load_newer_approvals
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.policies import BaseFileCache, find_base_policies
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.roots import resolve_path
+from lockwarden.core.workspace.layout.roots import resolve_path
 
 
 class TargetAdvisor:

@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.lock_files import LoadedLockFile, attach_context, load_lock_file
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile, attach_context, load_lock_file
 
 if TYPE_CHECKING:
-    from lockwarden.core.workspace.affected_roots import AffectedRoots
+    from lockwarden.core.workspace.changes.affected_roots import AffectedRoots
 
 
 def note_if_unconfigured(file: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:

@@ -7,10 +7,10 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import open_runners, plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.fix.model import FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.previous_entries import find_starting_version

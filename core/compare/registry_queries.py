@@ -7,9 +7,9 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import audit_files
-from lockwarden.core.audit.configured_sources import ORIGINS
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.configured_sources import ORIGINS
 from lockwarden.core.compare.registry_comparison import ComparedFile, compare_registries
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
@@ -18,7 +18,7 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import OPENTOFU_REGISTRY, TERRAFORM_REGISTRY
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 _MAX_HOSTS: Final = 2
 

@@ -5,9 +5,9 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.release_history import CachedReleaseHistory
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey

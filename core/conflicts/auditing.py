@@ -7,10 +7,10 @@ from functools import partial, reduce
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import audit_files, collect_audits
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.process_runtime import create_context_loader
-from lockwarden.core.audit.release_evidence import EvidenceCollector, add_evidence
+from lockwarden.core.audit.replacements.release_evidence import EvidenceCollector, add_evidence
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.review.gate.new_packages import select_changed
@@ -19,7 +19,7 @@ from lockwarden.core.review.repairs.repair_rules import find_h1_platforms
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform, ProviderAddress
-from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 
 async def audit_sides(

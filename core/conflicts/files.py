@@ -8,11 +8,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.plan import apply_session_choice
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.review.review import Review
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -42,7 +42,7 @@ class ConflictFilesOnDisk:
         """Audit every side and return the reviews in side order."""
         from lockwarden.core.conflicts.auditing import audit_sides
         from lockwarden.core.conflicts.loading import load_conflict_sides
-        from lockwarden.core.workspace.lock_files import check_hash_limit
+        from lockwarden.core.workspace.discovery.lock_files import check_hash_limit
 
         loaded = load_conflict_sides(conflict, self._finder)
         check_hash_limit(loaded)

@@ -11,8 +11,8 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from lockwarden.core.audit.batch import build_review, collect_audits
-from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.requested_platforms import add_policy_platforms
+from lockwarden.core.audit.release_scope.requested_platforms import add_policy_platforms
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.conflicts.merge import MergeChoices
 from lockwarden.core.conflicts.resolution import Resolution, ResolvedFile, resolve_conflict
 from lockwarden.core.git.listing import BASE, OURS, THEIRS
@@ -36,10 +36,10 @@ from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError, LockFileError, LockFileInvalidError, ToolError
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 from lockwarden.core.workspace.files.lock_file_reading import locate_lock_file, read_lock_file_bytes
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
-from lockwarden.core.workspace.lock_files import LoadedLockFile
-from lockwarden.core.workspace.roots import format_path_from
+from lockwarden.core.workspace.layout.roots import format_path_from
 
 
 def find_conflict(

@@ -22,11 +22,11 @@ from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.constraint_edits import combine_texts, has_editable_term
 from lockwarden.core.values.constraints import VersionConstraints
 from lockwarden.core.values.errors import InputError, LockFileError, ModuleSourceError
-from lockwarden.core.workspace.configuration_index import ConfigurationIndex
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.discovery.unlocked_roots import UnlockedRoot, should_create_lock_file
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
-from lockwarden.core.workspace.template_readers import list_possible_templates
-from lockwarden.core.workspace.unlocked_roots import UnlockedRoot, should_create_lock_file
+from lockwarden.core.workspace.layout.configuration_index import ConfigurationIndex
+from lockwarden.core.workspace.layout.template_readers import list_possible_templates
 
 _MAX_ROOTS: Final = 3
 

@@ -32,9 +32,9 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.release_evidence import EvidenceCollector
-from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
-from lockwarden.core.audit.requested_platforms import get_explicit_platforms, resolve_platforms
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, RegistryTrust
+from lockwarden.core.audit.release_scope.requested_platforms import get_explicit_platforms, resolve_platforms
+from lockwarden.core.audit.replacements.release_evidence import EvidenceCollector
 from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
 from lockwarden.core.fix.previous_entries import find_equivalent_entry
 from lockwarden.core.fix.proposals import pass_gate, refuse_early

@@ -2,8 +2,8 @@
 
 from msgspec import Struct, field
 
-from lockwarden.core.audit.registry_trust import decide_registry_trust
-from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust
+from lockwarden.core.audit.release_scope.registry_trust import decide_registry_trust
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, RegistryTrust
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.fix.entries import (
     find_committed_entry,

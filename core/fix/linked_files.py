@@ -6,7 +6,7 @@ from pathlib import Path
 
 from lockwarden.core.system.walking import walk_directory
 from lockwarden.core.tfconfig.names import may_define_root
-from lockwarden.core.workspace.roots import resolve_path
+from lockwarden.core.workspace.layout.roots import resolve_path
 
 
 class LinkedFiles:

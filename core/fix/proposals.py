@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.release_evidence import EvidenceCollector
+from lockwarden.core.audit.replacements.release_evidence import EvidenceCollector
 from lockwarden.core.fix.model import EntryPlan, FixIncompleteError, FixRefusedError, FixTarget, SignerRefusedError
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider

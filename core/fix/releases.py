@@ -5,16 +5,16 @@ from typing import NamedTuple, Self
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.approved_hashes import ApprovedHashes
 from lockwarden.core.audit.batch import LockedRelease, index_by_release
-from lockwarden.core.audit.configured_sources import select_hiding_mirrors, select_serving_sources
-from lockwarden.core.audit.evidence_search import Sources
-from lockwarden.core.audit.installed_copies import Installation
 from lockwarden.core.audit.other_releases import add_alternatives
-from lockwarden.core.audit.release_plans import PlatformChoice, RegistryTrust, ReleasePlan
+from lockwarden.core.audit.release_scope.approved_hashes import ApprovedHashes
+from lockwarden.core.audit.release_scope.installed_copies import Installation
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, RegistryTrust, ReleasePlan
+from lockwarden.core.audit.replacements.hash_search import Sources
 from lockwarden.core.audit.runner import AuditRunner
-from lockwarden.core.audit.scheduler import OpenedOrigins
-from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.audit.scheduling.scheduler import OpenedOrigins
+from lockwarden.core.audit.source_selection.configured_sources import select_hiding_mirrors, select_serving_sources
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.source_answers import Audit, SourceKind
 from lockwarden.core.fix.model import FixIncompleteError
 from lockwarden.core.lockfile.model import LockedProvider

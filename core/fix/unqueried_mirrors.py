@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Sequence
 
 from lockwarden.core.approvals.model import Approvals
-from lockwarden.core.audit.configured_sources import select_serving_sources
-from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.audit.source_selection.configured_sources import select_serving_sources
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceKind
 from lockwarden.core.fix.model import EntryFix
 from lockwarden.core.fix.releases import Releases

@@ -15,7 +15,7 @@ from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.argument_lists import split_lists, split_release
 from lockwarden.core.values.errors import InputError, InvalidVersionError
 from lockwarden.core.values.levels import Level
-from lockwarden.core.workspace.named_releases import match_providers
+from lockwarden.core.workspace.discovery.named_releases import match_providers
 
 _ALL: Final = "all"
 _SHORT_VERSION: Final = re.compile(r"\d+(\.\d+)?")

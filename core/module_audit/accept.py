@@ -5,8 +5,8 @@ from collections.abc import Iterable
 
 from msgspec import Struct
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.module_audit.entries import build_lock_entries
 from lockwarden.core.module_audit.lock_store import (
     LoadedModuleLock,

@@ -11,8 +11,8 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.module_audit.compare import check_added_entries, verify_unlocked_files
 from lockwarden.core.module_audit.downloads import FetchedModules, allow_indirect_hosts
@@ -30,7 +30,7 @@ from lockwarden.core.modules.rules.review import LockReview, ModuleReview
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import Action, Hint, ProblemCode
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 _OFFLINE: Final = Unresolved(
     reason="the module source was not queried because of `--offline`",

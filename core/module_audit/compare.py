@@ -14,8 +14,8 @@ from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.module_audit.line_endings import undo_autocrlf
 from lockwarden.core.module_audit.lock_store import hash_installed_files
 from lockwarden.core.module_audit.trees import PackageTrees, open_package_trees

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.module_audit.fetch.trees import read_package_tree
 from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing
 from lockwarden.core.modules.model.module_lock import LockedModule, describe_file_differences

@@ -13,11 +13,11 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.known_hosts import KnownHosts
-from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.audit.network import Network, open_network
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.known_hosts import KnownHosts
+from lockwarden.core.audit.settings.login_hosts import LoginHosts
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.cache.modules import MAX_ENTRY_BYTES, ModuleFileCache
 from lockwarden.core.cache.package_files import MODULES_DIRECTORY
 from lockwarden.core.cache.packages import PackageStore
@@ -49,7 +49,7 @@ from lockwarden.core.tfconfig.downloads import CallFailure, DownloadedModules, P
 from lockwarden.core.tfconfig.requirements import UnreadCall
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
-from lockwarden.core.workspace.roots import RepositoryModel
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 _Key = TypeVar("_Key")
 _Result = TypeVar("_Result")

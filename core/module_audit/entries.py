@@ -7,8 +7,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.git.identity import read_git_identity
 from lockwarden.core.module_audit.compare import read_installed_commit
 from lockwarden.core.module_audit.line_endings import undo_autocrlf

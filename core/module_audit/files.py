@@ -12,8 +12,8 @@ from typing import TYPE_CHECKING
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.evidence.events import AuditEvent, EventCallback, ignore_event
 from lockwarden.core.workspace.context_finder import ContextFinder
 

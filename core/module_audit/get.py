@@ -3,8 +3,8 @@
 from msgspec import Struct
 
 from lockwarden.core.audit.network import open_network
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.cache.user_key import KEY_FILE, UserKey
 from lockwarden.core.module_audit.fetch.install import resolve_subdirectory, stage_directory

@@ -10,8 +10,8 @@ from typing import Final, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.module_audit.downloads import FetchedModules
 from lockwarden.core.module_audit.listing import merge_listings
 from lockwarden.core.module_audit.trees import PackageTrees, enter_subdirectories, locate_package, open_package_trees

@@ -15,8 +15,8 @@ from typing import Final, assert_never
 from msgspec.structs import replace
 
 from lockwarden.core.audit.network import open_network
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.module_audit.fetch.git_remotes import GitRemotes
 from lockwarden.core.module_audit.fetch.git_settings import UserGit

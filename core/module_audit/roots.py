@@ -17,11 +17,11 @@ from lockwarden.core.tfconfig.names import TERRAGRUNT_FILES, UNIT_FILE, is_confi
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.discovery.lock_files import LoadedFiles
+from lockwarden.core.workspace.discovery.search_boundary import SearchBoundary
+from lockwarden.core.workspace.discovery.unlocked_roots import find_ignored
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
-from lockwarden.core.workspace.lock_files import LoadedFiles
-from lockwarden.core.workspace.roots import RepositoryModel
-from lockwarden.core.workspace.search_boundary import SearchBoundary
-from lockwarden.core.workspace.unlocked_roots import find_ignored
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 MAX_CONFIGURATION_DIRECTORIES: Final = 5_000
 

@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Final, TypeVar
 
 from lockwarden.core.audit.network import Network, open_network
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.module_audit.fetch.access import explain_withheld_login, select_http_client
 from lockwarden.core.module_audit.fetch.git_packages import GitPackages

@@ -13,8 +13,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.module_audit.diff import get_outdated_entry
 from lockwarden.core.module_audit.lock_store import compare_installed_files, hash_installed_files
 from lockwarden.core.module_audit.resolve import resolve_modules

@@ -21,8 +21,8 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
-from lockwarden.core.workspace.roots import RepositoryModel
-from lockwarden.core.workspace.unlocked_roots import iter_unlocked_roots, report_unlocked_root
+from lockwarden.core.workspace.discovery.unlocked_roots import iter_unlocked_roots, report_unlocked_root
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 _TOP = Path()
 

@@ -37,10 +37,10 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError
 from lockwarden.core.workspace.baseline.committed_configuration import read_committed_requirements
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile, capture_load_errors
 from lockwarden.core.workspace.files.client_lock_files import reinterpret_for_client
 from lockwarden.core.workspace.files.tracked_lock_files import is_lock_file
-from lockwarden.core.workspace.lock_files import LoadedLockFile, capture_load_errors
-from lockwarden.core.workspace.roots import RepositoryModel
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 HEAD: Final = "HEAD"
 MAX_REPOSITORY_FILES: Final = 2_000

@@ -27,7 +27,7 @@ from lockwarden.core.review.changes.comparison import EMPTY_VERSION_INDEX
 from lockwarden.core.review.changes.other_versions import index_locked_versions
 from lockwarden.core.review.model.applied_rules import ContextFile
 from lockwarden.core.values import ProblemCode, Severity
-from lockwarden.core.workspace.lock_files import MAX_HASHES, LoadedLockFile
+from lockwarden.core.workspace.discovery.lock_files import MAX_HASHES, LoadedLockFile
 
 _READ_THREADS: Final = 4
 """Reading is I/O-bound, so threads help."""

@@ -1,7 +1,7 @@
 """Describe a path that a configuration computes at run time, by the parts of it that are known.
 
 We cannot read the file or module at such a path. But a change that edits a path which fits the description must not
-pass as if the root were unaffected. `core/workspace/unknown_inputs.py` looks for such an edit.
+pass as if the root were unaffected. `core/workspace/layout/unknown_inputs.py` looks for such an edit.
 """
 
 import os

@@ -3,7 +3,7 @@
 A visitor says where each call leads, and collects what it needs. `reading.py` collects the provider requirements, and
 `core/modules/model/reading.py` the calls themselves.
 
-Two other traversals have their own rules. `core/workspace/call_scan.py` estimates the directories that a root
+Two other traversals have their own rules. `core/workspace/layout/call_scan.py` estimates the directories that a root
 reads, and `core/module_audit/nested.py` follows the calls inside downloaded packages.
 """
 

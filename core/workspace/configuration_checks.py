@@ -40,13 +40,13 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Unr
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProblemCode, ProviderAddress
 from lockwarden.core.values.errors import GitError
-from lockwarden.core.workspace.roots import RepositoryModel, resolve_path
+from lockwarden.core.workspace.layout.roots import RepositoryModel, resolve_path
 
 if TYPE_CHECKING:
     from lockwarden.core.git.changes import ChangedPaths
     from lockwarden.core.git.repository import Repository
     from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
-    from lockwarden.core.workspace.unknown_inputs import PossibleInput, UnknownInputs
+    from lockwarden.core.workspace.layout.unknown_inputs import PossibleInput, UnknownInputs
 
 _EXPLAINING_CODES: Final = frozenset({ProblemCode.LOCK_FILE_BYPASSED, ProblemCode.REQUIREMENTS_INCOMPLETE})
 
@@ -267,8 +267,8 @@ class ConfigurationChecker:
         self, repository: "Repository", commits: tuple[str, ...]
     ) -> tuple["ChangedPaths", "UnknownInputs"]:
         from lockwarden.core.git.changes import ChangedPaths
-        from lockwarden.core.workspace.generated_inputs import GeneratedInputs
-        from lockwarden.core.workspace.unknown_inputs import UnknownInputs
+        from lockwarden.core.workspace.layout.generated_inputs import GeneratedInputs
+        from lockwarden.core.workspace.layout.unknown_inputs import UnknownInputs
 
         key = repository.root, commits
         if key not in self._comparisons:

@@ -10,7 +10,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
 from lockwarden.core.policy.model import combine_policies
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.workspace.context_finder import ContextFinder
-from lockwarden.core.workspace.roots import format_path_from
+from lockwarden.core.workspace.layout.roots import format_path_from
 
 
 def add_shared_policies(

@@ -14,8 +14,8 @@ from builders.three_providers import HOST, MIRROR
 from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
-from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.process_runtime import build_guarded_runtime
+from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.demo.mirrors import MirroredRelease
 from lockwarden.demo.releases import Release

@@ -19,12 +19,12 @@ from msgspec.structs import replace
 
 from builders.reading import parse
 from lockwarden.core.audit.batch import audit_files
-from lockwarden.core.audit.evidence_recording import build_evidence_bundle, create_recorder
-from lockwarden.core.audit.evidence_replay import OpenedEvidence
-from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.bundle_recording import build_evidence_bundle, create_recorder
+from lockwarden.core.audit.bundle_replay import OpenedEvidence
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.bundles.archive import encode_bundle, read_bundle
 from lockwarden.core.bundles.model import Bundle, BundleRecord
 from lockwarden.core.bundles.replay import Replayer
@@ -36,7 +36,7 @@ from lockwarden.core.review.model.context import EMPTY_CONTEXT, ReviewContext
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.platforms import Platform
-from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 LINUX = Platform("linux", "amd64")
 CREATED_AT = datetime(2026, 11, 1, 12, tzinfo=UTC)

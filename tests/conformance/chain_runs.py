@@ -15,8 +15,8 @@ from typing import Any, Final
 from builders.run_results import locked
 from conformance.recordings import DIRECTORY
 
-from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
-from lockwarden.core.audit.scheduler import AuditPlan, run_audit
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.coverage.chain import ChainVerdict, evaluate_install_chain
 from lockwarden.core.evidence.events import ignore_event

@@ -25,8 +25,8 @@ from servers.journal import Journal
 from servers.memory_transport import MemoryTransport
 from servers.proxy import Proxy, run_proxy
 
-from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
-from lockwarden.core.audit.scheduler import AuditPlan, run_audit
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.source_answers import Audit

@@ -26,7 +26,7 @@ from conformance.site import (
     make_lock_file,
 )
 
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey, cycle_decision, list_allowed_decisions
 from lockwarden.core.review.review import Review

@@ -33,7 +33,7 @@ from lockwarden.core.review.contents.build_comparison import compare_builds
 from lockwarden.core.review.signers.key_use import collect_key_uses, find_unknown_issuers
 from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ToolError
-from lockwarden.core.workspace.lock_files import load_lock_file
+from lockwarden.core.workspace.discovery.lock_files import load_lock_file
 from lockwarden.demo.builder import RECORD, DemoWorld, build_demo, build_servers
 from lockwarden.demo.keys import KeyMaker, SigningKey
 from lockwarden.demo.packages import zip_package

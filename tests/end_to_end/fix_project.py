@@ -27,9 +27,9 @@ from servers.https import HttpsServer, make_world_handler
 from servers.installed import CommandResult, Lockwarden
 
 from lockwarden.cli.interactive.review_setup import ReviewRun
-from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.user_settings import UserSettings
+from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
+from lockwarden.core.audit.settings.user_settings import UserSettings
 from lockwarden.core.values.platforms import Platform
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site

@@ -16,8 +16,8 @@ from fakes.lock_files import World
 from fakes.other_roots import EmptyRepository
 from fakes.releases import DIRECT, MIRROR
 from fakes.store import MemoryStore
-from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.events import (
     AuditEvent,
     AuditFinished,
@@ -47,7 +47,7 @@ AUTO = PlatformChoice(requested=frozenset({LINUX}), explain=True)
 
 @dataclass
 class PreparedAudit:
-    """Replays prepared audits in the event order of `lockwarden.core.audit.scheduler`."""
+    """Replays prepared audits in the event order of `lockwarden.core.audit.scheduling.scheduler`."""
 
     audits: tuple[Audit, ...]
     earlier: tuple[Audit, ...] = ()

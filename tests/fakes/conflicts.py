@@ -13,8 +13,8 @@ from fakes.lock_files import HEADER, HOST, World, block, signed
 from fakes.other_roots import without_other_roots
 from fakes.releases import DIRECT, audit, h1, origin, release, silent
 from fakes.store import MemoryStore
-from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.conflicts.merge import MergeChoices
 from lockwarden.core.conflicts.resolution import ResolvedFile, resolve_conflict
 from lockwarden.core.evidence.source_answers import Audit

@@ -14,8 +14,8 @@ from fakes.audit_runner import AUTO, NOW, Disk
 from fakes.driver import Driver, app_of
 from fakes.lock_files import every_verdict
 from fakes.store import MemoryStore
-from lockwarden.core.audit.options import AuditOptions
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.module_audit.files import ModuleFilesOnDisk, RootModuleState
 from lockwarden.core.module_audit.resolve import ResolveProgress
 from lockwarden.core.modules.model.listing import DiffedCall, ListedCall, ModuleListing

@@ -15,7 +15,7 @@ from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.errors import LockFileError
-from lockwarden.core.workspace.lock_files import LoadedLockFile, convert_lock_file_error, cross_reference
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile, convert_lock_file_error, cross_reference
 from lockwarden.tui.state import files, session
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.history import Write

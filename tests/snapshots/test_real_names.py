@@ -12,8 +12,8 @@ from fakes.repositories import lock_path
 from msgspec.structs import replace
 
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
-from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
 from lockwarden.core.values import Platform
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.releases import build_registry_sites

@@ -18,7 +18,7 @@ from textual.color import Color
 from textual.filter import LineFilter
 from textual.pilot import Pilot
 
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.cli_config.parser.settings import Direct, NetworkMirror
 from lockwarden.core.evidence.events import BytesArrived, RequestSent
 from lockwarden.core.review.model.decisions import Decision, HashKey

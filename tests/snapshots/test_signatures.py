@@ -14,7 +14,7 @@ from fakes.signed_indexes import signed_index, store_with_key_policy
 from fakes.store import MemoryStore
 from textual.pilot import Pilot
 
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.values.official_keys import HASHICORP
 from lockwarden.tui.app import LockwardenApp
 

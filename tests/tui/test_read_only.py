@@ -12,7 +12,7 @@ from fakes.lock_files import every_verdict
 
 from lockwarden.cli.interactive.read_only import ReadOnlyError, make_read_only
 from lockwarden.cli.interactive.serve import build_review_command, open_listener
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.review.model.decisions import Decision
 from lockwarden.core.values.errors import InputError
 from lockwarden.tui.app import LockwardenApp

@@ -11,7 +11,7 @@ from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import NULL, TIME, every_verdict
 from fakes.oci_mirrors import OCI
 
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.cli_config.parser.settings import OciMirror
 from lockwarden.core.cli_config.parser.templates import parse_template
 from lockwarden.core.values.errors import BadAnswerError, LockwardenError, NoAnswerError, NotThereError, Stage

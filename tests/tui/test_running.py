@@ -7,7 +7,7 @@ from fakes.audit_runner import LINUX, SOURCES, Disk, PreparedAudit
 from fakes.driver import Driver, app_of, drive
 from fakes.lock_files import EDGE, MADE_UP, NULL, RANDOM, RELAY, TIME, every_verdict, many
 
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.platforms import Platform
 from lockwarden.tui.sources.screen import SourcesScreen

@@ -15,8 +15,8 @@ from textual.content import Content
 from textual.widgets import Input, OptionList
 from textual.worker import Worker, WorkerState
 
-from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.events import AuditEvent
 from lockwarden.core.evidence.pulse import ProgressSnapshot, ProgressTracker
 from lockwarden.core.review.contents.package_diff import PackageDiff

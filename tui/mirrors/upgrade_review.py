@@ -4,8 +4,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.added_sources import add_saved_sources
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.source_selection.added_sources import add_saved_sources
 from lockwarden.core.review.review import Review
 from lockwarden.tui.mirrors.screen import MirrorScreen
 from lockwarden.tui.mirrors.subject import find_mirror_spec

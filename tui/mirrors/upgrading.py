@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import Approval
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.fix.model import FixedFile, FixResult, list_configuration_edits
 from lockwarden.core.fix.pending_builds import AssumedApprovals, PendingBuilds, find_pending_builds
 from lockwarden.core.lockfile.model import LockedProvider

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.model import DEFAULT_VALIDITY
-from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.reports.model.grouping import abbreviate_addresses
 from lockwarden.core.review.gate.by_hand import permit_by_hand

@@ -13,7 +13,7 @@ from lockwarden.core.reports.model.hash_results import HashResult, get_hash_resu
 from lockwarden.core.review.editing.writing import find_unsaved_decisions
 from lockwarden.core.review.model.decisions import Decision
 from lockwarden.core.values.amounts import format_count, summarize_names
-from lockwarden.core.workspace.edited_files import EditedFile
+from lockwarden.core.workspace.changes.edited_files import EditedFile
 from lockwarden.tui.render.hints import expand_keys
 from lockwarden.tui.render.prose import QUIET, wrap_hanging
 from lockwarden.tui.render.reasons import format_provider_name

@@ -5,7 +5,7 @@ from typing import Final
 
 from textual.content import Content
 
-from lockwarden.core.commands.commit_verdict import Answer, CommitVerdict
+from lockwarden.core.commands.commit_preview.commit_verdict import Answer, CommitVerdict
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values import Severity
 from lockwarden.core.values.amounts import summarize_names
@@ -57,7 +57,7 @@ def _list_staging_steps(verdict: CommitVerdict | None) -> tuple[str, ...]:
     """The result line has the command only for a single file."""
     if verdict is None or verdict.answer not in _STAGING_INTRODUCTIONS or len(verdict.subjects) == 1:
         return ()
-    from lockwarden.core.commands.commit_steps import format_git_add  # Not needed for the first screen.
+    from lockwarden.core.commands.commit_preview.commit_steps import format_git_add  # Not needed for the first screen.
 
     return _STAGING_INTRODUCTIONS[verdict.answer], f"  {format_git_add(verdict.subjects)}"
 

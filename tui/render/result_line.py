@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from lockwarden.core.commands.commit_verdict import Answer, CommitVerdict
+from lockwarden.core.commands.commit_preview.commit_verdict import Answer, CommitVerdict
 from lockwarden.core.reports.model.concerns import Attention, Concern, list_phrases
 from lockwarden.core.reports.model.summary import SharedConcern, Summary
 from lockwarden.core.values import ProblemCode

@@ -9,7 +9,7 @@ from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.model import EntryFix, FixedFile
 from lockwarden.core.values import Action
 from lockwarden.core.values.hints import suggests
-from lockwarden.core.workspace.roots import resolve_path
+from lockwarden.core.workspace.layout.roots import resolve_path
 from lockwarden.tui.state.overview import Overview
 from lockwarden.tui.state.sections import Section
 from lockwarden.tui.state.view import View

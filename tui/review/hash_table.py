@@ -10,7 +10,7 @@ from textual.binding import Binding, BindingType
 from textual.content import Content, Span
 from textual.message import Message
 
-from lockwarden.core.audit.user_settings import COLUMNS
+from lockwarden.core.audit.settings.user_settings import COLUMNS
 from lockwarden.core.reports.model.hash_results import HashResult, get_hash_result, is_mirror_download_skipped
 from lockwarden.core.review.model.decisions import Decision, HashKey
 from lockwarden.core.review.model.provider_review import ProviderReview

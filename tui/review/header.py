@@ -13,7 +13,7 @@ from textual.widget import Widget
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values.amounts import format_count
-from lockwarden.core.workspace.edited_files import FileKind
+from lockwarden.core.workspace.changes.edited_files import FileKind
 from lockwarden.tui.render.prose import QUIET
 from lockwarden.tui.render.result_line import describe_older_problems, list_named_results, list_results, rate_result
 from lockwarden.tui.render.styles import ATTENTION

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.added_sources import add_saved_sources
+from lockwarden.core.audit.source_selection.added_sources import add_saved_sources
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Action
 from lockwarden.core.values.hints import suggests

@@ -8,8 +8,8 @@ from typing import Any, Protocol, cast
 from textual.content import Content
 from textual.screen import Screen
 
-from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.conflicts.merge import ResolvedProvider
 from lockwarden.core.evidence.pulse import ProgressSnapshot
 from lockwarden.core.modules.model.listing import ListedCall

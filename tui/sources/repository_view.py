@@ -8,8 +8,8 @@ from textual import work
 from textual.content import Content
 from textual.worker import Worker, WorkerState
 
-from lockwarden.core.audit.configured_sources import get_repository_template
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_selection.configured_sources import get_repository_template
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProviderAddress

@@ -12,7 +12,7 @@ from textual.content import Content
 from textual.getters import query_one
 from textual.widgets import Button, Input, Label, OptionList, Static
 
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values import Platform, ProviderAddress
 from lockwarden.core.values.errors import InputError

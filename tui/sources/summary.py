@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from msgspec import Struct
 
-from lockwarden.core.audit.added_sources import add_saved_sources, declare_in_house
-from lockwarden.core.audit.configured_sources import is_served
-from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.audit.source_selection.added_sources import add_saved_sources, declare_in_house
+from lockwarden.core.audit.source_selection.configured_sources import is_served
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
 from lockwarden.core.evidence.source_answers import DIRECT, Audit, SourceKind, SourceRef
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.grouping import abbreviate_addresses

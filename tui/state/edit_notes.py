@@ -12,7 +12,7 @@ from lockwarden.core.reports.model.problems import ProblemKey
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.shell_words import quote_word
-from lockwarden.core.workspace.edited_files import EditedFile, FileKind
+from lockwarden.core.workspace.changes.edited_files import EditedFile, FileKind
 
 _KEY_ID_DIGITS: Final = 16
 _MAX_NAMES: Final = 3

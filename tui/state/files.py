@@ -10,8 +10,8 @@ from types import MappingProxyType
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.evidence.events import AuditEvent, EarlierAudited, ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.review.checks.drift import BothRegistries, Drift
@@ -24,7 +24,7 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.review.runs.misplaced_hashes import annotate_misplaced_hashes
 from lockwarden.core.values import ClientSettings, Hash, ProviderAddress, Version
 from lockwarden.core.values.errors import LockwardenError
-from lockwarden.core.workspace.uncommitted import NO_COMMIT, BranchAhead, PendingCommit
+from lockwarden.core.workspace.changes.uncommitted import NO_COMMIT, BranchAhead, PendingCommit
 from lockwarden.tui.state import session as transitions
 from lockwarden.tui.state.history import Write
 from lockwarden.tui.state.ports import AuditGroup

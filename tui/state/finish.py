@@ -5,9 +5,9 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.added_sources import add_origin
-from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.commands.commit_verdict import Answer, CommitVerdict
+from lockwarden.core.audit.source_selection.added_sources import add_origin
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
+from lockwarden.core.commands.commit_preview.commit_verdict import Answer, CommitVerdict
 from lockwarden.core.policy.model import SavedSources
 from lockwarden.core.reports.model.commit_concerns import is_rejection
 from lockwarden.core.reports.model.concerns import Attention, Concern
@@ -44,7 +44,9 @@ def find_finish(files: Files, verdict: CommitVerdict, change: Summary, entries: 
     # A package mismatch stays a warning after the user has approved it.
     if any(write.approved for write in files.history):
         remaining = [concern for concern in remaining if concern.code is not ProblemCode.OTHER_BYTES]
-    from lockwarden.core.commands.commit_steps import list_git_commands  # Not needed for the first screen.
+    from lockwarden.core.commands.commit_preview.commit_steps import (
+        list_git_commands,  # Not needed for the first screen.
+    )
 
     if commands := list_git_commands(files.commit, needs_rules_first=needs_rules_first):
         return Finish(commands, work.left_out, is_solved=not remaining)

@@ -9,7 +9,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.commands.commit_verdict import CommitJudge, CommitVerdict, ReviewedFile
+from lockwarden.core.commands.commit_preview.commit_verdict import CommitJudge, CommitVerdict, ReviewedFile
 from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.reports.model.commit_concerns import (
     CommitChecker,
@@ -34,8 +34,8 @@ from lockwarden.core.reports.model.summary import RootProblems, Summary, list_ro
 from lockwarden.core.reports.model.upgrades import LockedVersions, Upgrade, index_locked_versions, summarize_upgrade
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
-from lockwarden.core.workspace.edited_files import FileKind
-from lockwarden.core.workspace.uncommitted import NO_COMMIT, PendingCommit
+from lockwarden.core.workspace.changes.edited_files import FileKind
+from lockwarden.core.workspace.changes.uncommitted import NO_COMMIT, PendingCommit
 from lockwarden.tui.state.edit_notes import describe_edit, describe_rule_problem
 from lockwarden.tui.state.files import Files
 from lockwarden.tui.state.finish import Finish, find_finish, is_git_step, without_git_steps

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Final, Protocol
 
 from msgspec import Struct
 
-from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.audit.source_specs import SourceSpec
-from lockwarden.core.audit.user_settings import COLUMNS
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.settings.user_settings import COLUMNS
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.commands.loading import LoadedState, Selection
 from lockwarden.core.evidence.events import AuditEvent, EventCallback
 from lockwarden.core.fix.model import FixedFile, FixResult
@@ -30,11 +30,11 @@ from lockwarden.core.values import ClientSettings, Platform, ProviderAddress
 from lockwarden.core.values.errors import LockwardenError
 from lockwarden.core.values.oci_references import OciRepository
 from lockwarden.core.values.terminals import GlyphSet
-from lockwarden.core.workspace.uncommitted import NO_COMMIT, PendingCommit
+from lockwarden.core.workspace.changes.uncommitted import NO_COMMIT, PendingCommit
 
 if TYPE_CHECKING:
     from lockwarden.core.approvals.model import Approvals
-    from lockwarden.core.commands.compare_builds import UpgradeBuilds
+    from lockwarden.core.commands.packages.compare_builds import UpgradeBuilds
     from lockwarden.core.conflicts.merge import MergeChoices
     from lockwarden.core.conflicts.resolution import ResolvedFile
     from lockwarden.core.fix.version_choices import VersionChoice

@@ -7,8 +7,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.requested_platforms import add_policy_platforms
-from lockwarden.core.audit.reuse import covers_hashes, describe_audit_inputs, has_earlier_audits
+from lockwarden.core.audit.release_scope.requested_platforms import add_policy_platforms
+from lockwarden.core.audit.release_scope.reuse import covers_hashes, describe_audit_inputs, has_earlier_audits
 from lockwarden.core.commands.loading import LoadedState
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockFile
@@ -18,9 +18,9 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.model.rule_comparison import RuleComparison
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ClientSettings, ProblemCode
-from lockwarden.core.workspace.edited_files import EditedFile, FileKind
-from lockwarden.core.workspace.lock_files import LoadedLockFile
-from lockwarden.core.workspace.uncommitted import PendingCommit
+from lockwarden.core.workspace.changes.edited_files import EditedFile, FileKind
+from lockwarden.core.workspace.changes.uncommitted import PendingCommit
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 from lockwarden.tui.state.advice import remove_advice
 from lockwarden.tui.state.edit_notes import report_staged_copy, report_unstaged_files
 from lockwarden.tui.state.file_comparison import compare_files

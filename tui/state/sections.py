@@ -18,7 +18,7 @@ from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.runs.skipped_entries import find_skipped_providers
 from lockwarden.core.values import ClientSettings, ProviderAddress, Severity
-from lockwarden.core.workspace.uncommitted import PendingCommit
+from lockwarden.core.workspace.changes.uncommitted import PendingCommit
 from lockwarden.tui.state.session import Session
 
 

@@ -9,8 +9,8 @@ from typing import Final, Self, assert_never
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import Platform

@@ -13,7 +13,7 @@ from lockwarden.core.reports.model.upgrades import Upgrade
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
 from lockwarden.core.values import ProviderAddress
-from lockwarden.core.workspace.uncommitted import BranchAhead
+from lockwarden.core.workspace.changes.uncommitted import BranchAhead
 from lockwarden.tui.state import review_state as transitions
 from lockwarden.tui.state.files import Files, select_file
 from lockwarden.tui.state.listing import Listing, ListOptions, Row, RowKind, build_listing

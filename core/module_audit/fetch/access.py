@@ -10,8 +10,8 @@ from typing import Final, TypeVar
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.known_hosts import KnownHosts, get_contacted_host
 from lockwarden.core.audit.network import Network
+from lockwarden.core.audit.settings.known_hosts import KnownHosts, get_contacted_host
 from lockwarden.core.http.client import HttpClient
 from lockwarden.core.module_audit.fetch.hosts import get_request_host
 from lockwarden.core.modules.model.resolution import (

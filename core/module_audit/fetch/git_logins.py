@@ -1,6 +1,6 @@
 """Find and remove the Git logins that name no host. Git would send them to any server that a module's `source` names.
 
-`core/audit/login_hosts.py` decides which hosts may receive them.
+`core/audit/settings/login_hosts.py` decides which hosts may receive them.
 """
 
 import re
@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from enum import Enum
 from typing import Final
 
-from lockwarden.core.audit.login_hosts import get_login_host
+from lockwarden.core.audit.settings.login_hosts import get_login_host
 from lockwarden.core.module_audit.fetch.git_netrc import has_default_entry
 from lockwarden.core.module_audit.fetch.git_settings import GitSetting
 

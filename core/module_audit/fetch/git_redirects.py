@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from typing import Final
 from urllib.parse import urljoin, urlsplit
 
-from lockwarden.core.audit.known_hosts import get_contacted_host
+from lockwarden.core.audit.settings.known_hosts import get_contacted_host
 from lockwarden.core.git.process import GitOutput
 from lockwarden.core.http.redirect_policy import REDIRECT_STATUSES
 from lockwarden.core.module_audit.fetch.access import TRUST_HINT

@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.audit.login_hosts import get_login_host
+from lockwarden.core.audit.settings.login_hosts import get_login_host
 from lockwarden.core.git.executable import find_git
 from lockwarden.core.git.process import GitOutput, run_git_process
 from lockwarden.core.module_audit.fetch.git_anonymous import remove_logins

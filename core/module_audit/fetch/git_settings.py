@@ -14,8 +14,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from lockwarden.core.audit.login_hosts import LoginHosts
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.login_hosts import LoginHosts
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.system.processes import get_search_path
 

@@ -10,7 +10,7 @@ from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT, read_committed_requirements
-from lockwarden.core.workspace.roots import RepositoryModel
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 
 class CommittedRoots:

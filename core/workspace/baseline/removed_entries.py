@@ -33,7 +33,7 @@ from lockwarden.core.values.hints import suggest_fix
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.workspace.baseline.baselines import HEAD
 from lockwarden.core.workspace.files.tracked_lock_files import find_ignore_rules
-from lockwarden.core.workspace.roots import RepositoryModel
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 _SHORT_ID_LENGTH: Final = 12
 _MAX_CALLER_FILES: Final = 500

@@ -37,17 +37,17 @@ from lockwarden.api.results import (
     convert_result,
 )
 from lockwarden.core.archives.inspection import inspect_open_archive
-from lockwarden.core.audit.options import AuditOptions, RawOptions, parse_audit_options
 from lockwarden.core.audit.process_runtime import build_guarded_runtime, prepare_cache
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions, RawOptions, parse_audit_options
 from lockwarden.core.cache.package_files import OpenFile
 from lockwarden.core.cache.unpacked_packages import inspect_directory
-from lockwarden.core.commands import fill_mirror as mirroring
 from lockwarden.core.commands import list_providers as listing
 from lockwarden.core.commands import lock as locking
 from lockwarden.core.commands.check import run_check
 from lockwarden.core.commands.fix import fix_lock_files
 from lockwarden.core.commands.loading import Selection
+from lockwarden.core.commands.mirrors import fill_mirror as mirroring
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.reports.filled_mirror import MirroredPackage
@@ -69,7 +69,7 @@ from lockwarden.core.values.errors import ArchiveError, InputError, LockwardenEr
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
-from lockwarden.core.workspace.recursion import (
+from lockwarden.core.workspace.layout.recursion import (
     WithoutLockFile,
     add_ignored_lock_files,
     add_own_lock_files,

@@ -14,8 +14,8 @@ from adversarial.scene import BOTH
 from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
-from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.process_runtime import build_guarded_runtime
+from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
 from lockwarden.core.values.platforms import Platform
 from lockwarden.tui.screens.base_picker import BasePickerScreen
 

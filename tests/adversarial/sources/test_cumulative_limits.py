@@ -23,7 +23,7 @@ from lockwarden.core.archives import inspection
 from lockwarden.core.archives.inspection import ArchiveFacts, inspect_open_archive
 from lockwarden.core.lockfile.tokens import LockScanner
 from lockwarden.core.values.errors import InputError
-from lockwarden.core.workspace import lock_files
+from lockwarden.core.workspace.discovery import lock_files
 from lockwarden.demo.packages import format_archive_name
 from lockwarden.demo.world import Response
 

@@ -15,11 +15,11 @@ from contract.oci.harness import HOST, ORIGIN, FakeCredentials, OciHarness, make
 from contract.oci.kinds import MemoryRepository
 from servers.oci_registry import PASSWORD, Registry, TokenGate, basic
 
-from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.release_plans import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.runner import open_audit_runner
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import parse_source_spec
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.source_specs import parse_source_spec
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.values.clients import ClientSettings

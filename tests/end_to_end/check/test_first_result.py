@@ -19,7 +19,7 @@ from end_to_end.fix_project import (
 from servers.https import ConnectionFault, FaultMode
 from servers.installed import COMMAND_TIMEOUT
 
-from lockwarden.core.commands.partial_check import PartialCheck
+from lockwarden.core.commands.check_steps.partial_check import PartialCheck
 from lockwarden.core.evidence.events import ProviderPartlyAudited
 from lockwarden.core.values import Severity
 from lockwarden.demo.world import Response, World
@@ -205,7 +205,7 @@ def test_early_errors_are_errors_of_the_report(project: Project, monkeypatch, pr
             seen.update(finding.code for finding in findings if finding.severity is Severity.ERROR)
 
     monkeypatch.setattr(PartialCheck, "record", record_and_list)
-    monkeypatch.setattr("lockwarden.core.audit.release_queue.SLOW_RUN_SECONDS", 0)
+    monkeypatch.setattr("lockwarden.core.audit.scheduling.release_queue.SLOW_RUN_SECONDS", 0)
     output = project.check("--no-cache", *arguments, expected=int(bool(early | late))).out
 
     assert seen == early

@@ -34,7 +34,7 @@ def mirror(tmp_path: Path) -> Path:
 
 @pytest.fixture(autouse=True)
 def _run_on_linux(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("lockwarden.core.commands.fill_mirror.current_platform", lambda: Platform.parse(LINUX))
+    monkeypatch.setattr("lockwarden.core.commands.mirrors.fill_mirror.current_platform", lambda: Platform.parse(LINUX))
 
 
 def run_for_report(project: Project, mirror: Path, *arguments: str, expected: int = 0):

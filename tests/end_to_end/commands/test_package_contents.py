@@ -18,19 +18,19 @@ from fakes.driver import Driver
 from servers.https import make_world_handler
 
 from lockwarden.core.audit.batch import audit_files
-from lockwarden.core.audit.options import RawOptions, parse_audit_options
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import parse_source_spec
-from lockwarden.core.commands.compare_builds import compare_upgrade_builds
-from lockwarden.core.commands.compare_mirror import MirrorComparer
-from lockwarden.core.commands.release_arguments import resolve_release
+from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
+from lockwarden.core.audit.source_selection.source_specs import parse_source_spec
+from lockwarden.core.commands.mirrors.compare_mirror import MirrorComparer
+from lockwarden.core.commands.packages.compare_builds import compare_upgrade_builds
+from lockwarden.core.commands.packages.release_arguments import resolve_release
 from lockwarden.core.evidence.events import PackageProgress, ignore_event
 from lockwarden.core.review.contents.verified_packages import UnavailablePackage
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
 from lockwarden.core.review.model.context import EMPTY_CONTEXT
 from lockwarden.core.values import Client, Platform
-from lockwarden.core.workspace.lock_files import load_lock_file
+from lockwarden.core.workspace.discovery.lock_files import load_lock_file
 from lockwarden.demo.mirrors import MirroredRelease, write_packed, write_unpacked
 from lockwarden.demo.packages import zip_package
 from lockwarden.demo.releases import Release, sign_release

@@ -17,8 +17,8 @@ from servers.installed import COMMAND_TIMEOUT, Lockwarden
 
 from lockwarden.cli.interactive import review as review_command
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
-from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
 from lockwarden.core.values.platforms import Platform
 from lockwarden.demo.keys import KeyMaker
 from lockwarden.demo.releases import Release

@@ -12,7 +12,7 @@ from end_to_end.rule_changes import BACKEND, POLICY
 
 from lockwarden.core.fix.constraint_users import Reason
 from lockwarden.core.tfconfig.files import ConfigurationLimits
-from lockwarden.core.workspace.roots import RepositoryModel
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 MODULE = "modules/shared"
 EXEMPTION = 'ignore {\n  codes = ["lock-file-missing"]\n  paths = ["prod/**"]\n  reason = "A template"\n}\n'
@@ -168,7 +168,7 @@ def test_directory_of_symlink_targets_is_a_root_only_with_a_file_of_its_own(root
 
 
 def test_search_for_readers_goes_beyond_its_limit(roots: PinnedRoots, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("lockwarden.core.workspace.roots._MAX_OTHER_DIRECTORIES", 1)
+    monkeypatch.setattr("lockwarden.core.workspace.layout.roots._MAX_OTHER_DIRECTORIES", 1)
     roots.merge()
     roots.share("prod")
     top = roots.project.directory

@@ -31,7 +31,7 @@ from end_to_end.fix_project import (
 from end_to_end.incidents import POLICY, deny_versions
 from servers.https import make_world_handler
 
-from lockwarden.core.commands import fix_saving
+from lockwarden.core.commands.fix_steps import saving
 from lockwarden.core.values.errors import SaveError
 from lockwarden.demo.world import Response
 
@@ -239,7 +239,7 @@ def test_required_lock_file_that_git_ignores_fails(project: Project) -> None:
 def test_incomplete_write_names_the_changed_files(
     project: Project, monkeypatch, fault: str, code: int, written: str
 ) -> None:
-    save = fix_saving.save_lock_file
+    save = saving.save_lock_file
 
     def save_with_fault(path, data, *, expected) -> None:
         if fault == "disk" and path.parent.name == "b":
@@ -248,7 +248,7 @@ def test_incomplete_write_names_the_changed_files(
         if fault == "signal":
             signal.raise_signal(signal.SIGINT)
 
-    monkeypatch.setattr(fix_saving, "save_lock_file", save_with_fault)
+    monkeypatch.setattr(saving, "save_lock_file", save_with_fault)
     for root in "abc":
         project.write({f"{root}/main.tf": require_widget(), f"{root}/{LOCK_FILE}": project.render("old")})
     output = project.run("fix", "a", "b", "c", *UPGRADE, expected=code).out

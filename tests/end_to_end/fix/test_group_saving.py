@@ -11,10 +11,10 @@ from end_to_end.fix_project import (
 )
 from end_to_end.pinned_roots import EDIT, SHARED, PinnedRoots
 
-from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
 from lockwarden.core.commands.fix import fix_lock_files
-from lockwarden.core.commands.fix_saving import save_fixes
+from lockwarden.core.commands.fix_steps.saving import save_fixes
 from lockwarden.core.fix.model import FixResult
 from lockwarden.core.values import Platform
 from lockwarden.demo.transport import WorldTransport

@@ -11,7 +11,7 @@ from builders.versioned_releases import LOCK_FILE, PLATFORMS
 from end_to_end.fix_project import UPGRADE, Project, drop_zh, list_codes, list_commands, list_hints, require_widget
 from servers.terraform import Workspace, require_terraform
 
-from lockwarden.core.audit import installed_copies
+from lockwarden.core.audit.release_scope import installed_copies
 from lockwarden.core.cache.unpacked_packages import inspect_directory
 from lockwarden.core.values.platforms import current_platform
 

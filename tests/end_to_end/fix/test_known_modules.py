@@ -10,7 +10,7 @@ from end_to_end.remote_modules import GIT_MODULE, MODULE_HOST, REGISTRY_MODULE, 
 from end_to_end.rule_changes import BACKEND, Team
 from servers.https import make_world_handler
 
-from lockwarden.core.audit.known_hosts import get_contacted_host
+from lockwarden.core.audit.settings.known_hosts import get_contacted_host
 from lockwarden.demo.world import Response
 
 OTHER_HOST = "other.example.test"

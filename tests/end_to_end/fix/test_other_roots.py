@@ -223,7 +223,7 @@ def test_roots_that_agree_cost_no_download(project: Project, source: str) -> Non
 
 def test_other_roots_are_not_read_if_no_package_is_added(project: Project) -> None:
     prepare(project, "other platforms")
-    with patch("lockwarden.core.audit.release_evidence.LockRecords") as records:
+    with patch("lockwarden.core.audit.replacements.release_evidence.LockRecords") as records:
         project.run("lock", "dev")
         project.run("fix", "dev")
         project.check("dev", "--base=HEAD")

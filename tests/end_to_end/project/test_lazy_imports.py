@@ -53,7 +53,7 @@ OTHER_SCREEN_MODULES = {
     for name in (
         "cli.commands.check",
         "core.conflicts.loading",
-        "core.workspace.removed_lock_files",
+        "core.workspace.discovery.removed_lock_files",
         "core.module_audit.trees",
         "core.audit.network",
         "tui.modules.controller",
@@ -133,7 +133,7 @@ def test_help_and_version_import_no_heavy_libraries(list_imports: Callable[..., 
 
 
 def test_hook_imports_no_network_code_or_planner_before_it_finds_a_root() -> None:
-    code = "import sys, lockwarden.cli.commands.check, lockwarden.core.commands.hooks; print(*sys.modules)"
+    code = "import sys, lockwarden.cli.commands.check, lockwarden.core.commands.hooks.check_hook; print(*sys.modules)"
     result = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert set(result.stdout.split()) & {*HEAVY, "ssl", "lockwarden.core.review.hints.planner"} == set()
 

@@ -10,7 +10,7 @@ from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from end_to_end.tui_state import audit_in_tui_state
 from fakes.driver import Driver
 
-from lockwarden.core.commands.commit_verdict import Answer
+from lockwarden.core.commands.commit_preview.commit_verdict import Answer
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.tui.render.result_line import describe_older_problems, rate_result
 from lockwarden.tui.render.run_result import state_commit_verdict

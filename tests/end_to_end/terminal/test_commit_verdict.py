@@ -18,7 +18,7 @@ from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from end_to_end.tui_state import audit_in_tui_state, tui_without_screen
 from msgspec.structs import replace
 
-from lockwarden.core.commands.commit_verdict import Answer, CommitJudge, ReviewedFile
+from lockwarden.core.commands.commit_preview.commit_verdict import Answer, CommitJudge, ReviewedFile
 from lockwarden.core.values import Client, ClientSettings
 from lockwarden.tui.state import files as transitions
 from lockwarden.tui.state.overview import OverviewBuilder

@@ -11,7 +11,7 @@ from lockwarden.cli.shared.audits import run_audits
 from lockwarden.core.audit.process_runtime import create_context_loader
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.summary import summarize_run
-from lockwarden.core.workspace.lock_files import load_lock_files
+from lockwarden.core.workspace.discovery.lock_files import load_lock_files
 from lockwarden.demo.story import ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, build_story
 
 

@@ -32,7 +32,7 @@ def test_facts_appear_during_the_downloads_but_nothing_passes(project: Project, 
         return await respond(transport, request)
 
     monkeypatch.setattr(WorldTransport, "handle_async_request", hold_packages)
-    monkeypatch.setattr("lockwarden.core.audit.release_queue.SLOW_RUN_SECONDS", 600)
+    monkeypatch.setattr("lockwarden.core.audit.scheduling.release_queue.SLOW_RUN_SECONDS", 600)
 
     async def scenario(d: Driver) -> None:
         key_id = repository.fingerprint("old")[-16:]

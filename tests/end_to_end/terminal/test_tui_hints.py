@@ -9,8 +9,8 @@ from pathlib import Path
 from fakes.driver import Driver, drive
 
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
-from lockwarden.core.audit.options import RawOptions, parse_audit_options
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options
 from lockwarden.core.sources.offline import QUERY_ONLINE_HINT
 from lockwarden.core.values.platforms import Platform
 from lockwarden.tui.render.hints import render_hint_text

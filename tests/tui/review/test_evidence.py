@@ -12,7 +12,7 @@ from fakes.lock_files import every_verdict
 from msgspec.structs import replace
 
 from lockwarden.cli.interactive.launch import LaunchOptions, build_app
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import DIRECT, SourceKind
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.rereleases.download_records import DownloadOutcome, DownloadRecord

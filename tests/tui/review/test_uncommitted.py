@@ -11,10 +11,10 @@ from fakes.loading import load_from_disk
 from fakes.pull_request import GAUGE, KILN, NULL, POLICY, base, change_app, changed
 from msgspec.structs import replace
 
+from lockwarden.core.workspace.changes.uncommitted import attach_head
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.discovery.lock_files import attach_context, load_lock_file
 from lockwarden.core.workspace.files.lock_file_saving import save_lock_file
-from lockwarden.core.workspace.lock_files import attach_context, load_lock_file
-from lockwarden.core.workspace.uncommitted import attach_head
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.state.review_state import Tab
 

@@ -8,8 +8,8 @@ from threading import Barrier, BrokenBarrierError, Thread
 
 import pytest
 
-from lockwarden.core.audit import client_configuration as operator_configuration
-from lockwarden.core.audit.client_configuration import ClientConfiguration
+from lockwarden.core.audit.settings import client_configuration as operator_configuration
+from lockwarden.core.audit.settings.client_configuration import ClientConfiguration
 from lockwarden.core.cli_config.credentials.oci_credentials import OciCredentialStore
 from lockwarden.core.cli_config.credentials.stores import create_oci_credential_store
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 from fakes.git_commands import git
 
-from lockwarden.core.audit.login_hosts import LoginHosts
+from lockwarden.core.audit.settings.login_hosts import LoginHosts
 from lockwarden.core.git.untrusted_paths import UntrustedPaths
 from lockwarden.core.module_audit.fetch.git_logins import UnscopedLogin, find_unscoped_logins, rewrite_url
 from lockwarden.core.module_audit.fetch.git_netrc import hide_default_entry

@@ -4,8 +4,8 @@ import asyncio
 
 import pytest
 
-from lockwarden.core.audit.known_hosts import KnownHosts
-from lockwarden.core.audit.login_hosts import LoginHosts
+from lockwarden.core.audit.settings.known_hosts import KnownHosts
+from lockwarden.core.audit.settings.login_hosts import LoginHosts
 from lockwarden.core.git.untrusted_paths import NO_UNTRUSTED_PATHS
 from lockwarden.core.module_audit.fetch.access import decide_call_access, decide_package_access, explain_withheld_login
 from lockwarden.core.module_audit.fetch.git_anonymous import remove_logins

@@ -15,7 +15,7 @@ from lockwarden.core.organisation.committed_lock_files import CommittedFile, Com
 from lockwarden.core.organisation.repositories import RepositoryRef
 from lockwarden.core.reports.model.result import FileResult, RunResult
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.workspace.lock_files import LoadedLockFile
+from lockwarden.core.workspace.discovery.lock_files import LoadedLockFile
 
 TODAY = date(2026, 6, 1)
 ONE, TWO, THREE = (Hash(f"zh:{digit * 64}") for digit in "123")

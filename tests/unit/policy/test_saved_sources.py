@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.audit.added_sources import add_origin, add_saved_sources
+from lockwarden.core.audit.source_selection.added_sources import add_origin, add_saved_sources
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.policy.edit import with_sources
 from lockwarden.core.policy.model import NO_POLICY, Policy

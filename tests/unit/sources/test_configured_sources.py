@@ -6,9 +6,14 @@ from pathlib import Path
 
 from builders.audits import ADDRESS, VERSION
 
-from lockwarden.core.audit.configured_sources import ORIGINS, apply_dev_override, list_configured_sources, with_sources
-from lockwarden.core.audit.release_plans import ReleasePlan
-from lockwarden.core.audit.source_specs import SourceSpec, name_sources
+from lockwarden.core.audit.release_scope.release_plans import ReleasePlan
+from lockwarden.core.audit.source_selection.configured_sources import (
+    ORIGINS,
+    apply_dev_override,
+    list_configured_sources,
+    with_sources,
+)
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
 from lockwarden.core.cli_config.loading import load_cli_config
 from lockwarden.core.cli_config.method_selection import resolve_installation
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment

@@ -14,9 +14,9 @@ from builders.audits import ADDRESS, LINUX, MIRROR, ORIGIN, VERSION, audit, zh
 from builders.stored_packages import receive
 
 from lockwarden.core.audit.network import open_network
-from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.cache.fresh_packages import FreshPackageStore
 from lockwarden.core.cache.packages import PackageStore
 from lockwarden.core.evidence.events import ignore_event

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from builders.tables import table
 
-from lockwarden.core.audit.source_specs import SourceSpec, name_sources, parse_source_spec
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources, parse_source_spec
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.mirror_locations import MAX_LENGTH

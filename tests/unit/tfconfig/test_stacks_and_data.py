@@ -10,7 +10,7 @@ from unit.tfconfig.test_configuration_on_disk import write_files
 from lockwarden.core.tfconfig.data_files import decode_json, decode_yaml
 from lockwarden.core.tfconfig.expressions import MAX_LENGTH, list_term_values, to_string
 from lockwarden.core.values import Client
-from lockwarden.core.workspace.roots import RepositoryModel
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 PROVIDERS = 'terraform {\n  required_providers {\n    a = { source = "acme/a", version = "%s" }\n  }\n}\n'
 GENERATE = 'generate "v" {\n  path = "v.tf"\n  if_exists = "overwrite"\n  contents = <<EOT\n' + PROVIDERS + "EOT\n}\n"

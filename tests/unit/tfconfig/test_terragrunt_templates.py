@@ -9,7 +9,7 @@ from unit.tfconfig.test_requirements import required
 from unit.tfconfig.test_root_requirements import UNIT, declare, generate
 
 from lockwarden.core.tfconfig.editing import VersionLiteral, find_version_spans
-from lockwarden.core.workspace.template_readers import list_possible_templates
+from lockwarden.core.workspace.layout.template_readers import list_possible_templates
 
 PIN = declare("1.0.0")
 ENTRY = 'cloud = { source = "acme/cloud", version = "1.0.0" }'

@@ -13,7 +13,7 @@ from lockwarden.core.system.configuration_files import read_requirements_from_di
 from lockwarden.core.tfconfig.placements import Placement
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client
-from lockwarden.core.workspace.roots import RepositoryModel
+from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 STACK, NESTED = "live/terragrunt.stack.hcl", "catalog/stack/terragrunt.stack.hcl"
 SOURCE, VALUES = "../catalog/unit", 'values = { v = "2.0.0" }\n'

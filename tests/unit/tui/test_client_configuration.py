@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.audit.client_configuration import ClientConfiguration, ConfiguredOciCredentials
-from lockwarden.core.audit.configured_sources import ORIGINS
-from lockwarden.core.audit.options import AuditOptions
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.audit.runtime import Runtime
-from lockwarden.core.audit.source_specs import parse_source_spec
+from lockwarden.core.audit.settings.client_configuration import ClientConfiguration, ConfiguredOciCredentials
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.configured_sources import ORIGINS
+from lockwarden.core.audit.source_selection.source_specs import parse_source_spec
 from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 from lockwarden.core.http.transport.settings import HttpSettings
 from lockwarden.core.system.environment import get_utc_now

@@ -6,8 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from lockwarden.core.audit.options import AuditOptions, build_raw_options, parse_audit_options, parse_platform_choice
-from lockwarden.core.audit.release_plans import DEFAULT_JOBS, PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import DEFAULT_JOBS, PlatformChoice
+from lockwarden.core.audit.settings.options import (
+    AuditOptions,
+    build_raw_options,
+    parse_audit_options,
+    parse_platform_choice,
+)
 from lockwarden.core.system.budget import AuditLimits
 from lockwarden.core.values.errors import InputError, InvalidPlatformError
 from lockwarden.core.values.platforms import Platform

@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from lockwarden.core.audit.source_specs import build_mirror_spec, name_sources
+from lockwarden.core.audit.source_selection.source_specs import build_mirror_spec, name_sources
 from lockwarden.core.http.server_messages import extract_server_message
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.mirror_locations import oci_mirror_location

@@ -13,8 +13,8 @@ from builders.sigstore import ISSUER, SUBJECT, Json, SigstoreWorld
 from builders.tables import table
 from msgspec.structs import replace
 
-from lockwarden.core.audit import attestation_files
-from lockwarden.core.audit.attestation_files import read_attestations
+from lockwarden.core.audit.settings import attestation_files
+from lockwarden.core.audit.settings.attestation_files import read_attestations
 from lockwarden.core.evidence.observations import ListShape
 from lockwarden.core.evidence.source_answers import SourceResult
 from lockwarden.core.policy.applied_policy import apply_policy

@@ -10,7 +10,7 @@ from fakes.pull_request import ANVIL, GAUGE, KILN, LENS, UNPUBLISHED_H1, build_c
 from fakes.sessions import load_session
 from msgspec.structs import replace
 
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.review.model.decisions import Decision
 from lockwarden.core.review.model.provider_review import ProviderReview

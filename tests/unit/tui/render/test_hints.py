@@ -54,17 +54,17 @@ COMMAND_LINE: Final = re.compile(
 MAY_CONTAIN_HINT: Final = re.compile(r"--|lockwarden(?!\.)|\bHint\(|quote_command")
 """A quick check that avoids parsing files without hints."""
 CLI_ONLY_PATHS: Final = (
-    "core/audit/options.py",  # command line errors
+    "core/audit/settings/options.py",  # command line errors
     "core/registry_metadata/",  # `registry` only
     "core/http/rate_limits.py",
     "core/bundles/",  # errors occur before the TUI starts
-    "core/audit/evidence_files.py",
-    "core/audit/evidence_replay.py",
-    "core/audit/attestation_files.py",
+    "core/audit/bundle_files.py",
+    "core/audit/bundle_replay.py",
+    "core/audit/settings/attestation_files.py",
     "core/organisation/",  # `organisation` only
     "core/backfill/",  # `registry` only
     "core/workspace/files/policy_files.py",
-    "core/audit/user_settings.py",  # errors occur before the TUI starts
+    "core/audit/settings/user_settings.py",  # errors occur before the TUI starts
     "core/reports/",
     "core/values/hints.py",  # renders the commands of a `Hint`
     "core/values/remedies.py",
@@ -84,7 +84,7 @@ CLI_ONLY_TERMS: Final = {
     "core/workspace/baseline/context.py": "--affected-only",  # describes the check in CI
     "core/modules/rules/findings.py": "lockwarden modules",  # a maintainer runs it in another clone
     "core/review/verdicts/recorded_evidence.py": "lockwarden bundle",  # runs on another machine
-    "core/audit/base_warnings.py": "--base",  # only a run with this option gets the warning
+    "core/audit/settings/base_warnings.py": "--base",  # only a run with this option gets the warning
     "core/review/hints/missing_own_releases.py": "--base",  # only a run with a base gets the hint
     "core/values/approval_remedies.py": "lockwarden fix, --upgrade",  # no key locks several versions in one write
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
@@ -94,7 +94,7 @@ CLI_ONLY_TERMS: Final = {
     "core/fix/summary.py": "--exclude",  # only `upgrade` has this option
     "core/fix/upgrades.py": "--exclude",
     "core/review/gate/replacement_messages.py": "--accept-unmatched-mirror",  # the hint names the TUI too
-    "core/audit/unfinished_audits.py": "--timeout",  # interpolated into a `Hint`
+    "core/audit/scheduling/unfinished_audits.py": "--timeout",  # interpolated into a `Hint`
     "core/review/runs/skipped_entries.py": "lockwarden check",  # only the hooks print this warning
     "core/review/hints/planner.py": "--upgrade",  # replaces a command inside a `Hint`
     "core/review/gate/platforms.py": "--drop-platform",  # interpolated into a `Hint`

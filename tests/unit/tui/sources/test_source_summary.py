@@ -9,7 +9,7 @@ from fakes.repositories import AMD, ARM, NEW_KEY, OLD, WIDGET, Root, audit_roots
 from fakes.sessions import SETTINGS
 from msgspec.structs import replace
 
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.cli_config.parser.settings import FilesystemMirror
 from lockwarden.core.evidence.events import ProviderAudited, ProviderPartlyAudited
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceKind, SourceRef

@@ -35,7 +35,7 @@ from fakes.sessions import Loaded, create_files, load_files
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.read import read_approvals
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.evidence.events import (
     AuditFinished,
     AuditPlanned,

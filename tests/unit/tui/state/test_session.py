@@ -17,7 +17,7 @@ from fakes.sessions import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.audit.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
 from lockwarden.core.review.model.decisions import Decision, Decisions, HashKey
 from lockwarden.core.review.verdicts.rules import Verdict
 from lockwarden.core.values.errors import ToolError

@@ -7,8 +7,8 @@ from fakes.audit_runner import AUTO, LINUX, SOURCES
 from fakes.lock_files import every_verdict
 from msgspec.structs import replace
 
-from lockwarden.core.audit.release_plans import PlatformChoice
-from lockwarden.core.audit.source_specs import SourceSpec
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import SourceKind
 from lockwarden.core.review.review import Review
 from lockwarden.core.values.clients import ClientSettings

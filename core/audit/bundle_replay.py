@@ -1,0 +1,150 @@
+"""Replay an audit from an evidence bundle, and mark its results as recorded."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
+from lockwarden.core.audit.scheduling.scheduler import AuditPlan, run_audit
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.audit.source_selection.configured_sources import build_no_source_problem
+from lockwarden.core.audit.source_selection.source_specs import SourceSpec, name_sources
+from lockwarden.core.bundles.directories import ReplayedDirectory
+from lockwarden.core.bundles.model import DirectoryRecord
+from lockwarden.core.bundles.replay import Replayer
+from lockwarden.core.bundles.replayed_source import ReplayedSource
+from lockwarden.core.evidence.events import AuditEvent, EventCallback, ProviderAudited, ProviderPartlyAudited
+from lockwarden.core.evidence.recorded import RecordedEvidence
+from lockwarden.core.evidence.source_answers import Audit, SourceKind, SourceRef
+from lockwarden.core.review.verdicts.recorded_evidence import mark_as_recorded
+from lockwarden.core.sources.interface import Source
+from lockwarden.core.sources.local.reading import DirectoryReader
+from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values.errors import InputError
+from lockwarden.core.values.oci_references import OciRepository
+
+if TYPE_CHECKING:
+    from lockwarden.core.bundles.replay import ReleaseSources
+
+
+class OpenedEvidence(Struct, frozen=True, kw_only=True):
+    """A parsed evidence bundle and its authentication status."""
+
+    name: str
+    replayer: Replayer
+    recorded: RecordedEvidence
+    mirrors: tuple[SourceSpec, ...] = ()
+    """Sources to query and check against the bundle."""
+
+    @property
+    def sources(self) -> tuple[SourceSpec, ...]:
+        """The recorded sources, followed by the live mirrors."""
+        records = self.replayer.plan.sources
+        recorded = (
+            SourceSpec(kind=source.kind, location=source.location, id=source.id, unproxied_host=source.unproxied_host)
+            for source in records
+        )
+        return (*recorded, *self.mirrors)
+
+    def with_mirrors(self, specs: Iterable[SourceSpec]) -> OpenedEvidence:
+        """Add mirrors to query, with IDs that differ from the recorded ones."""
+        mirrors = tuple(specs)
+        ids = tuple(ref.id for ref in name_sources((*self.sources, *mirrors))[len(self.sources) :])
+        return replace(
+            self,
+            mirrors=tuple(replace(spec, id=id_, added=True) for spec, id_ in zip(mirrors, ids, strict=True)),
+            recorded=replace(self.recorded, live_sources=ids),
+        )
+
+    def limit_source(self, source: Source) -> Source:
+        """A recorded source knows only the recorded releases. A live mirror can be queried for any."""
+        if source.ref.id in self.recorded.live_sources:
+            return source
+        return ReplayedSource(source, self.replayer.plan)
+
+    def build_replay_options(self, options: AuditOptions, *, platforms_named: bool) -> AuditOptions:
+        """Return options with the bundle's sources and platforms instead of the user's settings.
+
+        Explicitly requested platforms are preserved.
+        """
+        plan = self.replayer.plan
+        choice = PlatformChoice(requested=plan.platforms, explain=plan.explain, all_platforms=plan.all_platforms)
+        return replace(
+            options,
+            sources=self.sources,
+            platforms=options.platforms if platforms_named else choice,
+            settings=None,
+            offline=False,
+            use_cache=False,
+        )
+
+    @property
+    def note(self) -> str:
+        """A notice that the run uses recorded evidence."""
+        message = f"using evidence bundle {self.name}, recorded on {self.recorded.when}"
+        return message if self.recorded.vouched else f"{message}; {self.recorded.doubt}"
+
+    def get_repository_names(self, ref: SourceRef) -> RecordedNames:
+        return RecordedNames(ref.location.removeprefix("oci://"), self.replayer.plan.repositories[ref.id])
+
+    def get_directory_reader(self, ref: SourceRef) -> DirectoryReader:
+        reader = self.replayer.directories.get(ref.id)
+        return reader or ReplayedDirectory(DirectoryRecord(source=ref.id, searches=[]))
+
+
+class RecordedNames(Struct, frozen=True):
+    text: str
+    repositories: Mapping[ProviderAddress, OciRepository]
+
+    def expand(self, address: ProviderAddress) -> OciRepository:
+        """Return the provider's repository. Raises InputError if none was recorded."""
+        if address not in self.repositories:
+            raise InputError("the provider's OCI repository is not recorded in the evidence bundle")
+        return self.repositories[address]
+
+
+def restore_recorded_sources(
+    release: ReleasePlan, served: ReleaseSources | None, specs: Mapping[str, SourceSpec], live: Iterable[str]
+) -> ReleasePlan:
+    """Restrict the plan to its recorded and `live` sources. A release that was not recorded uses all sources."""
+    if release.is_in_house:
+        return _restore_mirrors(release, served, specs, live)
+    if served is None:
+        return release
+    problems = release.problems if served.sources else (*release.problems, build_no_source_problem(release))
+    return replace(release, sources=served.sources.union(live), chain=served.chain, problems=problems)
+
+
+def _restore_mirrors(
+    release: ReleasePlan, served: ReleaseSources | None, specs: Mapping[str, SourceSpec], live: Iterable[str]
+) -> ReleasePlan:
+    """A bundle that is older than the declaration has a registry's response, which must not apply."""
+    mirrors = frozenset(source_id for source_id, spec in specs.items() if spec.kind is not SourceKind.DIRECT)
+    if served is not None:
+        mirrors &= served.sources.union(live)
+    if not mirrors:
+        release = replace(release, problems=(*release.problems, build_no_source_problem(release)))
+    return replace(release, sources=mirrors)
+
+
+async def run_recorded(plan: AuditPlan, report: EventCallback, evidence: OpenedEvidence) -> tuple[Audit, ...]:
+    """Call `run_audit` and attach the evidence bundle's details to each audit."""
+    recorded = evidence.recorded
+    mirrors = frozenset(source.ref.id for source in plan.sources if source.ref.kind.traits.is_mirror)
+    plan = replace(
+        plan,
+        sources=tuple(map(evidence.limit_source, plan.sources)),
+        recorded_mirrors=mirrors.difference(recorded.live_sources),
+    )
+
+    def report_recorded(event: AuditEvent) -> None:
+        if isinstance(event, ProviderAudited | ProviderPartlyAudited):
+            event = replace(event, audit=mark_as_recorded(event.audit, recorded))
+        report(event)
+
+    audits = await run_audit(plan, report_recorded)
+    return tuple(mark_as_recorded(audit, recorded) for audit in audits)

@@ -1,0 +1,16 @@
+"""Decide where the `h1` hashes that an origin registry reports may replace downloads. Performs no I/O."""
+
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, RegistryTrust
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.values import ProviderAddress
+
+
+def decide_registry_trust(address: ProviderAddress, choice: PlatformChoice, context: ReviewContext) -> RegistryTrust:
+    """Return how far one lock file's policy and the user's options trust the registry for a provider."""
+    policies = (*context.deciding_policies, context.proposed_policy or context.policy)
+    if choice.all_platforms or any(policy.requires_signed_hashes(address) for policy in policies):
+        return RegistryTrust.UNAVAILABLE
+    # Only the policy in force grants trust, so that a pull request cannot lower the bar for its own hashes.
+    if choice.trust_registry_hashes or context.policy.trusts_registry_hashes(address):
+        return RegistryTrust.ON
+    return RegistryTrust.OFF

@@ -1,0 +1,60 @@
+"""Decide whether a finished audit still applies after a lock file or its context was read again."""
+
+from collections.abc import Hashable
+
+from lockwarden.core.audit.release_scope.approved_hashes import find_approved_hashes
+from lockwarden.core.audit.release_scope.registry_trust import decide_registry_trust
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice
+from lockwarden.core.audit.release_scope.requested_platforms import add_policy_platforms
+from lockwarden.core.evidence.observations import ComputedLocally
+from lockwarden.core.lockfile.model import LockedProvider
+from lockwarden.core.review.model.context import ReviewContext
+from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.rules import Verdict
+from lockwarden.core.values import Hash
+
+
+def describe_audit_inputs(entry: LockedProvider, context: ReviewContext, choice: PlatformChoice) -> Hashable:
+    """Return what decides the requests of an audit, apart from its sources and the locked hashes."""
+    return (
+        entry.address,
+        entry.version,
+        add_policy_platforms(choice, [context]).requested,
+        decide_registry_trust(entry.address, choice, context),
+        context.needs_release_date(entry),
+    )
+
+
+def has_earlier_audits(entry: LockedProvider, context: ReviewContext) -> bool:
+    """Return whether the versions that the base locked have been audited, so that signers can be compared."""
+    return all(side.find_audit(old) for side in context.sides for old in side.list_compared_entries(entry))
+
+
+def covers_hashes(provider: ProviderReview, context: ReviewContext, searched: frozenset[Hash]) -> bool:
+    """Return whether the audit can judge every hash. `searched` are the hashes that it tried to explain.
+
+    The audit stopped downloading once it had explained those, so another hash may belong to a package that it skipped.
+    """
+    confirmed = {row.hash for row in provider.rows if row.verdict is Verdict.CONFIRMED}
+    if not provider.entry.hash_set <= searched | confirmed:
+        return False
+    if _has_outdated_search(provider, context):
+        return False
+    removed = context.change.find_removed_hashes(provider.entry)
+    explained = {row.hash for row in provider.rows if row.observations}
+    return removed <= searched | explained
+
+
+def _has_outdated_search(provider: ProviderReview, context: ReviewContext) -> bool:
+    """Return whether an approval or a trusted mirror has changed where the search for a mirror's own build ends."""
+    assert provider.audit is not None  # noqa: S101 - the caller has evaluated the entry with an audit
+    approved = find_approved_hashes(provider.entry, context)
+    evidence = Evidence(provider.audit)
+    mirrors = (result for result in provider.audit.source_answers if result.source.kind.traits.is_mirror)
+    for hash_, observation in (pair for result in mirrors for pair in result.observations):
+        if isinstance(observation, ComputedLocally) and hash_ in provider.entry.hash_set:
+            has_changed = observation.may_end_search != approved.may_end_search(hash_)
+            if has_changed and evidence.is_absent_from_origin(hash_, observation.platform):
+                return True
+    return False

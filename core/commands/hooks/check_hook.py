@@ -1,0 +1,145 @@
+"""The steps of the check hook. `names` are the hook's own path arguments and the files that pre-commit names."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import cache, partial
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from lockwarden.core.audit.process_runtime import create_checking_loader
+from lockwarden.core.audit.runtime import Runtime
+from lockwarden.core.audit.settings.options import AuditOptions
+from lockwarden.core.commands.hooks.commit_range import is_checked_out, read_hook_range
+from lockwarden.core.commands.hooks.file_names import resolve_hook_baseline, select_changed_names
+from lockwarden.core.commands.hooks.installed_modules import check_skipped_roots
+from lockwarden.core.commands.hooks.offline_checks import (
+    find_missing_lock_files,
+    names_only_changes,
+    open_changed_paths,
+    validate_edited_rules,
+)
+from lockwarden.core.commands.hooks.root_selection import (
+    Survey,
+    filter_in_scope,
+    require_committed,
+    select_for_check,
+    survey_commit,
+)
+from lockwarden.core.commands.loading import Selection
+from lockwarden.core.commands.rule_edits import find_rule_edits
+from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.git.paths import resolve_parent
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.values.errors import ApprovalsError, PolicyError
+from lockwarden.core.workspace.changes.governing_files import GoverningFiles
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
+
+if TYPE_CHECKING:
+    from lockwarden.core.commands.check import StepRunner
+    from lockwarden.core.review.model.rule_comparison import RuleComparison
+
+
+def run_check_hook(
+    names: Sequence[str],
+    options: AuditOptions,
+    runtime: Runtime,
+    check: Callable[[tuple[str, ...], AuditOptions], RunResult],
+    *,
+    recursive: bool,
+    with_modules: bool,
+    run_step: StepRunner,
+    warn: Callable[[RunResult], None] | None = None,
+) -> RunResult | None:
+    """Call `check` with the paths that the change affects. Return None if there is nothing to report.
+
+    `warn` gets the warnings about skipped roots, which are not part of the result.
+    Raises InputError if the change makes a policy or the approvals invalid, or is not in the working tree.
+    """
+    finder = create_checking_loader(options, runtime)
+    commits = read_hook_range(runtime.environ)
+    if commits is not None and not is_checked_out(commits, finder):
+        return None
+    checks_everything = recursive and not names  # The user has set up the hook like this.
+    names = select_changed_names(names, finder)
+    survey = cache(partial(survey_commit, names, finder))
+    if commits is not None:
+        require_committed(names, survey(), finder)
+    changed = open_changed_paths(names, finder)
+    validate_edited_rules(changed, finder)
+    if checks_everything:
+        result: RunResult | None = check((), options)
+    else:
+        result = _check_affected(names, survey(), finder, options, runtime, check, with_modules=with_modules)
+        if warn is not None and (skipped := tuple(check_skipped_roots(names, survey(), finder))):
+            warn(replace(build_empty_result(options, runtime), files=skipped))
+
+    # The rules also govern roots that the commit leaves alone, so they are compared for the hook's whole scope.
+    scope = Selection(paths=tuple(filter(is_directory, names)), recursive=True)
+    rules = _find_rule_edits(names, result, scope, changed, finder)
+    if rules is None:
+        return result
+    from lockwarden.core.commands.check_steps.rule_comparison import add_outcomes
+
+    if result is None:
+        result = build_empty_result(options, runtime)
+    rules = replace(rules, is_merged=_are_merged(rules, finder))
+    return result.with_rules(run_step(partial(add_outcomes, rules, scope, finder, options), runtime))
+
+
+def _are_merged(rules: RuleComparison, finder: ContextFinder) -> bool:
+    baseline = resolve_hook_baseline(finder)
+    sides = [ChangedPaths(baseline.repository, [commit]) for commit in baseline.merged]
+    paths = (resolve_parent(Path(edit.path)) for edit in rules.edits)
+    return all(any(not side.touches(path) for side in sides) for path in paths)
+
+
+def _find_rule_edits(
+    names: Sequence[str], result: RunResult | None, scope: Selection, changed: ChangedPaths, finder: ContextFinder
+) -> RuleComparison | None:
+    if not finder.base:
+        return None
+    # A key file that a policy names is in or below the policy's directory.
+    lock_files = [str(Path(name).parent / LOCK_FILE_NAME) for name in names if not is_directory(name)]
+    if result is not None:
+        lock_files += (file.path for file in result.files)
+    files = GoverningFiles(changed, changed.repository.root, finder)
+    try:
+        return find_rule_edits(filter_in_scope(lock_files, names), scope.searched_paths, finder, lambda _: files)
+    except (PolicyError, ApprovalsError):
+        return None  # The edited files are valid. One that was already invalid must not block unrelated commits.
+
+
+def _check_affected(
+    names: Sequence[str],
+    survey: Survey,
+    finder: ContextFinder,
+    options: AuditOptions,
+    runtime: Runtime,
+    check: Callable[[tuple[str, ...], AuditOptions], RunResult],
+    *,
+    with_modules: bool,
+) -> RunResult | None:
+    paths = select_for_check(names, survey, finder, with_modules=with_modules)
+    missing = find_missing_lock_files(names, survey, finder, policy_base=options.base)
+    if paths and finder.base and names_only_changes(names, finder):
+        result = check(paths, replace(options, changed_only=True))  # CI verifies the same entries.
+    elif paths:
+        result = check(paths, options)
+    elif missing:
+        result = build_empty_result(options, runtime)
+    else:
+        return None
+    # With `--recursive`, the check has already reported the roots in the directories among `names`.
+    unlocked_roots = {root.path: root for root in (*result.unlocked_roots, *missing)}
+    return replace(result, unlocked_roots=tuple(unlocked_roots.values()), is_partial=True)
+
+
+def build_empty_result(options: AuditOptions, runtime: Runtime) -> RunResult:
+    from lockwarden.core.audit.plan import build_run_result  # Slow to import, and most commits report nothing.
+
+    return build_run_result((), (), options, runtime)

@@ -1,0 +1,130 @@
+"""The checks of a pre-commit hook that do not start from a lock file. They need no network."""
+
+import os
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from lockwarden.core.approvals.model import APPROVALS_FILE
+from lockwarden.core.commands.hooks.root_selection import (
+    Survey,
+    filter_in_scope,
+    is_draft,
+    iter_tracked,
+    list_edited_files,
+)
+from lockwarden.core.git.changes import ChangedPaths
+from lockwarden.core.git.listing import list_tracked_files
+from lockwarden.core.git.repository import Repository
+from lockwarden.core.lockfile.model import LOCK_FILE_NAME
+from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME
+from lockwarden.core.reports.model.result import FileResult
+from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.system.project_files import read_project_file
+from lockwarden.core.values import ProblemCode
+from lockwarden.core.values.errors import InputError, PolicyError
+from lockwarden.core.workspace.changes.affected_roots import AffectedRoots
+from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.discovery.unlocked_roots import check_unlocked_roots
+from lockwarden.core.workspace.files.approvals_files import read_approvals_file
+from lockwarden.core.workspace.files.lock_file_reading import is_directory
+from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path
+from lockwarden.core.workspace.files.policy_named_files import create_disk_reader
+from lockwarden.core.workspace.files.tracked_lock_files import TrackedLockFiles
+
+_TOP = Path()
+_MERGE_WARNINGS = frozenset({ProblemCode.ENTRY_REMOVED, ProblemCode.MERGED_RULES_USED})
+
+
+def open_changed_paths(names: Sequence[str], finder: ContextFinder) -> ChangedPaths:
+    return compare_with_base(finder, list_edited_files(names))
+
+
+def names_only_changes(names: Sequence[str], finder: ContextFinder) -> bool:
+    """Return False for `pre-commit run --all-files` and for a directory in `args`. Both ask for a full check."""
+    if any(map(is_directory, names)):
+        return False
+    changed = compare_with_base(finder, None)
+    return all(map(changed.touches, list_edited_files(names)))
+
+
+def compare_with_base(finder: ContextFinder, edited_files: Sequence[Path] | None, top: Path = _TOP) -> ChangedPaths:
+    lock_file = top / LOCK_FILE_NAME
+    repository = finder.require_repository(lock_file)
+    commits = []
+    if finder.base:
+        baseline = finder.resolve_baselines(lock_file, repository, finder.base)[-1]
+        commits = [commit.id for _, commit in baseline.sides]
+    return ChangedPaths(repository, commits, edited_files)
+
+
+def validate_edited_rules(changed: ChangedPaths, finder: ContextFinder) -> None:
+    """Raise InputError if the change makes a policy or the approvals invalid, even if no root uses them yet."""
+    repository = changed.repository
+    for policy in _iter_policies(repository, finder):
+        validate_policy(policy, changed)
+    approvals = repository.root / APPROVALS_FILE
+    if os.path.lexists(approvals) and changed.touches(approvals):
+        read_approvals_file(_TOP / LOCK_FILE_NAME, root=repository.root)
+
+
+def _iter_policies(repository: Repository, finder: ContextFinder) -> Iterator[Path]:
+    if explicit := get_explicit_policy(finder.policy, finder.environ):
+        path = resolve_policy_path(finder.directory, explicit[0])
+        if path.is_relative_to(repository.root):
+            yield path
+        return
+    name = os.fsencode(POLICY_FILE_NAME)
+    for file in list_tracked_files(repository.git, lambda path: path.endswith(name)):
+        if file.path.rpartition(b"/")[2] == name:
+            yield repository.root / os.fsdecode(file.path)
+
+
+def validate_policy(policy: Path, changed: ChangedPaths) -> list[str]:
+    """Return the policy's files. The keys and trusted roots that it names are part of it."""
+    name = str(policy.relative_to(changed.repository.root))
+    read_from_disk = create_disk_reader(policy.parent, follow_links=False)
+    parts = [str(policy)]
+
+    def read(part: str) -> bytes:
+        parts.append(os.path.normpath(policy.parent / part))
+        return read_from_disk(part)
+
+    try:
+        data = read_project_file(policy, name=name, limit=MAX_BYTES, error=PolicyError)
+        if data is not None:
+            build_policy(data, path=name, directory=policy.parent, files=read, environ=changed.repository.git.environ)
+    except InputError:
+        # A policy that was already invalid must not block unrelated commits.
+        if any(map(changed.touches, parts)):
+            raise
+    return parts
+
+
+def find_missing_lock_files(
+    names: Sequence[str], survey: Survey, finder: ContextFinder, *, policy_base: str
+) -> tuple[FileResult, ...]:
+    """Report the affected roots whose policy requires a lock file that the change does not include.
+
+    With an empty `policy_base`, the working tree's policy applies.
+    """
+    tree, affected = survey
+    roots = check_required_lock_files(tree, list(iter_tracked(tree)), affected, finder.with_base(policy_base))
+    reported = {root.path: root for root in roots if _is_news(root)}
+    in_scope = filter_in_scope(reported, names)
+    return tuple(reported[path] for path in in_scope if not is_draft(Path(path), names, finder))
+
+
+def _is_news(root: FileResult) -> bool:
+    """A root that has never had a lock file, and needs none, is not worth a warning at every commit."""
+    has_merge_warning = any(problem.code in _MERGE_WARNINGS for problem in root.problems)
+    return has_merge_warning or root.exit_code is not ExitCode.OK
+
+
+def check_required_lock_files(
+    tree: TrackedLockFiles, tracked: Sequence[str], affected: AffectedRoots, finder: ContextFinder
+) -> tuple[FileResult, ...]:
+    """Report the affected roots that use none of the `tracked` lock files. The TUI also calls this."""
+    untracked = {Path(path) for path in set(tree.selected.values()).difference(tracked)}
+    return check_unlocked_roots(
+        [str(tree.top)], tracked, finder, is_selected=affected.affects_root, untracked=untracked
+    )

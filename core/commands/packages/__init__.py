@@ -1,0 +1,1 @@
+"""The commands that read the contents of provider packages, for a diff or an SBOM."""
