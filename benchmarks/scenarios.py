@@ -6,6 +6,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from benchmarks.approved_build import PATCHED_PROVIDER, measure_approved_build
 from benchmarks.bumps import measure_opentofu_bump, measure_small_bump, measure_terraform_bump
 from benchmarks.everyday import EVERYDAY_PROVIDERS, measure_everyday_checks
 from benchmarks.fill_mirror import MIRRORED_PROVIDERS, measure_fill_mirror
@@ -196,6 +197,7 @@ SCENARIOS: Final = {
     "tree": Scenario(_SHARED, _measure_large_tree),
     "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),
     "fill-mirror": Scenario(MIRRORED_PROVIDERS, measure_fill_mirror),
+    "approved-build": Scenario(PATCHED_PROVIDER, measure_approved_build),
     "organisation": Scenario(_SHARED, _measure_organisation),
     "backfill": Scenario(ProviderSet("backfill", 1, PLATFORMS[:5], 2 * _MB), _measure_backfill),
     "tui": Scenario(_SHARED, measure_tui),
