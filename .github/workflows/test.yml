@@ -24,7 +24,7 @@ jobs:
           - { os: ubuntu-latest, python: "3.15", command: make test }
           - { os: macos-latest, python: "3.13", command: make test INTEGRATION=1 }
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 45
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
