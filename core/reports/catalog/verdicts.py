@@ -179,10 +179,14 @@ VERDICTS: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.MERGED_ENTRY_SKIPPED: ProblemDescription(
         "merged entry not verified",
-        "A merge or a push inherits this entry from another commit, and a registry or mirror did not respond or needs "
-        "a token. Or the entry fails, but the remote's default branch already has it. The hook skips the entry.",
-        "Repair a failing entry on the default branch. If CI has not checked the merged branch, check it with the "
-        "token.",
+        "Your merge or push includes an entry from another commit, and the hook let it through although it did not "
+        "pass the check. Either its registry or mirror could not be queried, or the entry fails and the remote's "
+        "default branch already has it. For example, you merge a colleague's branch that locks a private provider, "
+        "and you have no token for its registry. Or you merge main, which locks a release that the publisher has "
+        "since withdrawn.",
+        "If a source could not be queried, make sure that CI has checked the merged branch, or run `lockwarden check` "
+        "once you have access. If the entry fails, run `lockwarden check` in its root for the details, and repair it "
+        "on the default branch.",
     ),
     ProblemCode.MERGED_RULES_USED: ProblemDescription(
         "merged rules differ",
