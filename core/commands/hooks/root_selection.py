@@ -130,7 +130,12 @@ def list_unstaged_parts(names: Sequence[str], repository: Repository, finder: Co
         finder = finder.with_base(HEAD)
     roots = StagedRoots(finder, repository, staged)
     lock_files = filter_in_scope(iter_tracked(search_for_commit(_TOP, finder.open_repository)), names)
-    missing = {file for path in lock_files for file in roots.compare(Path(path)).missing}
+    missing: set[Path] = set()
+    for path in map(Path, lock_files):
+        left_out = roots.compare(path).missing
+        # The start of the next task must not block a complete upgrade.
+        if left_out and not roots.lacks_only_new_calls(path):
+            missing.update(left_out)
     return sorted(format_path_from(_TOP, file) for file in missing)
 
 

@@ -17,16 +17,19 @@ from msgspec.structs import replace
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.staging import UnstagedPaths
+from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.system.configuration_files import DirectoryFiles, IgnoreTest
 from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing
 from lockwarden.core.tfconfig.names import is_configuration
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client
+from lockwarden.core.values.errors import LockFileError
 from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
 from lockwarden.core.workspace.changes.affected_roots import AffectedRoots
 from lockwarden.core.workspace.changes.edited_files import MAX_FILE_BYTES
 from lockwarden.core.workspace.configuration_checks import summarize_requirements
 from lockwarden.core.workspace.context_finder import ContextFinder
+from lockwarden.core.workspace.files.lock_file_reading import read_lock_file_path
 from lockwarden.core.workspace.layout.file_trees import WorkingTree
 from lockwarden.core.workspace.layout.roots import RepositoryModel, resolve_path
 
@@ -85,6 +88,30 @@ class StagedRoots:
         if not has_new_lock_file and not any(starmap(self._differs_from_head, staged_roots)):
             return RootStaging(Staged.NOTHING)
         return RootStaging(Staged.PART, tuple(dict.fromkeys(missing)))
+
+    def lacks_only_new_calls(self, lock_file: Path) -> bool:
+        """Return whether the commit leaves out only new calls to remote modules, which its lock file does not need.
+
+        A check of the working tree then covers everything that the commit requires.
+        """
+        if self._unstaged.needs_adding(resolve_path(lock_file)):
+            return False
+        try:
+            entries = read_lock_file_path(lock_file, SecondReader()).entries
+        except LockFileError:
+            return False
+
+        for root in self._model.find_use(lock_file).roots:
+            client = self._model.guess_client(root)
+            on_disk = self._model.read(root, client)
+            in_index = self._read_root(root, client, self._read_hidden_files(on_disk))
+            calls = {unread.origin for unread in on_disk.unread_calls} | on_disk.installed_calls
+            if summarize_requirements(in_index) | calls != summarize_requirements(on_disk):
+                return False
+            # `init -lockfile=readonly` rejects an entry that only an unstaged module uses.
+            if not all(in_index.requires(entry.address) for entry in entries):
+                return False
+        return True
 
     def _is_draft(self, lock_file: Path) -> bool:
         """Return whether Git tracks nothing in the directories of the lock file and its roots."""

@@ -8,7 +8,7 @@ import sys
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.checkouts import run_shell
-from end_to_end.fix_project import PLANTED_ZH, list_codes, require_widget
+from end_to_end.fix_project import PLANTED_ZH, REMOTE_MODULE, list_codes, require_widget
 from end_to_end.rule_changes import BACKEND, POLICY, ROOT, Team
 
 HOOK = ("check", "--names-follow", "--base=HEAD", "--")
@@ -161,3 +161,29 @@ def test_unstaged_requirement_does_not_block_a_clean_merge(two_roots: Team) -> N
     install_documented_hook(two_roots)
     two_roots.project.write({"dev/main.tf": require_widget(">= 1.0") + BACKEND})
     assert run_shell(two_roots, "git merge --no-edit origin/main", check=False).returncode == 0
+
+
+class TestUnstagedModuleCall:
+    def stage(self, team: Team, files: dict[str, str], *, then: str = REMOTE_MODULE) -> None:
+        team.project.write(files)
+        team.git("add", "--all")
+        team.project.write({"dev/main.tf": require_widget() + BACKEND + then})
+
+    def test_complete_upgrade_passes(self, two_roots: Team) -> None:
+        self.stage(two_roots, {LOCK: two_roots.project.render("new")})
+        assert not two_roots.run(*HOOK).err
+
+    def test_planted_hash_is_still_found(self, two_roots: Team) -> None:
+        self.stage(two_roots, {LOCK: two_roots.project.render("new", PLANTED_ZH)})
+        assert "disowned" in list_codes(two_roots.run(*HOOK, expected=1).out)
+
+    def test_entry_for_that_module_is_blocked(self, two_roots: Team) -> None:
+        two_roots.project.publish("old", "old gadget")
+        self.stage(two_roots, {LOCK: two_roots.project.render("old gadget") + two_roots.project.render("old")})
+        assert "git add -- dev/main.tf" in two_roots.run(*HOOK, expected=1).err
+
+    @pytest.mark.parametrize("edited", ["", REMOTE_MODULE.replace("acme/vpc", "acme/network")], ids=["deleted", "new"])
+    def test_edit_of_a_staged_call_is_blocked(self, two_roots: Team, edited: str) -> None:
+        staged = {LOCK: two_roots.project.render("new"), "dev/main.tf": require_widget() + BACKEND + REMOTE_MODULE}
+        self.stage(two_roots, staged, then=edited)
+        assert "git add -- dev/main.tf" in two_roots.run(*HOOK, expected=1).err
