@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 from builders.registry_metadata import Registry, load_journal_by_url, target
-from end_to_end.registry_runs import registry_run
+from end_to_end.support.registries.registry_runs import registry_run
 from servers.authority import Authority
 from servers.terraform import Workspace, require_terraform
 

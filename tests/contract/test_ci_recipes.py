@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 import yaml
-from end_to_end.ci_action import ACTION, CHECK_STEP, INSTALL_STEP, ROOT, Runner, Step
+from end_to_end.support.ci.ci_action import ACTION, CHECK_STEP, INSTALL_STEP, ROOT, Runner, Step
 from jsonschema.validators import validator_for
 
 ZIZMOR = Path(sys.executable).with_name("zizmor")

@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 from builders.document_signing import ed25519
 from builders.three_providers import ThreeProviders
-from end_to_end.cli_config_helpers import OCI_HOST, MakeLockFile
-from end_to_end.company import OPENTOFU_HOST, Company, make_public_releases
-from end_to_end.compared_mirror import ComparedMirror, make_wide_releases
-from end_to_end.fix_project import Project, make_releases
-from end_to_end.oci_mirrors import create_locked_project, push_providers
-from end_to_end.registry_runs import RegistryRun, registry_run
-from end_to_end.rule_changes import Team
+from end_to_end.support.mirrors.company import OPENTOFU_HOST, Company, make_public_releases
+from end_to_end.support.mirrors.compared_mirror import ComparedMirror, make_wide_releases
+from end_to_end.support.mirrors.discovered_config import OCI_HOST, MakeLockFile
+from end_to_end.support.mirrors.oci_mirrors import create_locked_project, push_providers
+from end_to_end.support.registries.registry_runs import RegistryRun, registry_run
+from end_to_end.support.repositories.fix_project import Project, make_releases
+from end_to_end.support.repositories.rule_changes import Team
 from servers.authority import Authority
 from servers.https import ConnectionFault, FaultMode, HttpsServer, make_world_handler
 from servers.installed import Lockwarden
@@ -195,8 +195,8 @@ def opentofu_releases(key_maker: KeyMaker) -> dict[tuple[str, str], Release]:
 @pytest.fixture
 def tofu_company(project: Project, opentofu_releases, monkeypatch) -> Company:
     """The same company with OpenTofu as its client, which can install from an OCI mirror."""
-    for module in ("company", "company_review"):
-        monkeypatch.setattr(f"end_to_end.{module}.HOST", OPENTOFU_HOST)
+    for module in ("mirrors.company", "tui.company_review"):
+        monkeypatch.setattr(f"end_to_end.support.{module}.HOST", OPENTOFU_HOST)
     return Company(project, opentofu_releases)
 
 

@@ -12,7 +12,7 @@ import pytest
 from builders.document_signing import NAMESPACE, ed25519
 from builders.thorough import THOROUGH
 from builders.versioned_releases import LOCK_FILE, render_configuration
-from end_to_end.fix_project import PLANTED_H1, Project, render_rule
+from end_to_end.support.repositories.fix_project import PLANTED_H1, Project, render_rule
 from fakes.git_commands import git
 
 SEEDS = range(int(os.environ.get("AFFECTED_CASES", "500" if THOROUGH else "8")))

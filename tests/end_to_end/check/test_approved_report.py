@@ -4,8 +4,18 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE
-from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, POLICY, PROVIDERS, REZIPPED, Company, find_codes
-from end_to_end.fix_project import MIRROR_URL, Project, list_codes, render_rule
+from end_to_end.support.mirrors.company import (
+    IN_HOUSE,
+    NEW,
+    OLD,
+    PATCHED,
+    POLICY,
+    PROVIDERS,
+    REZIPPED,
+    Company,
+    find_codes,
+)
+from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, render_rule
 
 APPROVER = "ada@example.test"
 WARNINGS = {"other-bytes", "not-at-origin"}

@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from end_to_end.doc_walkthroughs import create_signing_home
-from end_to_end.fix_project import MIRROR_URL, Project, drop_zh, render_rule
-from end_to_end.incidents import POLICY, pin
+from end_to_end.support.documentation.doc_walkthroughs import create_signing_home
+from end_to_end.support.registries.incidents import POLICY, pin
+from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, drop_zh, render_rule
 
 from lockwarden.demo.world import Response
 

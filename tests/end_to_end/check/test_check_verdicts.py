@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 import pytest
 from builders.three_providers import MIRROR, PLATFORMS, ThreeProviders, another_package
-from end_to_end.cli_config_helpers import MakeLockFile
+from end_to_end.support.mirrors.discovered_config import MakeLockFile
 from servers.https import ConnectionFault, FaultMode, HttpsServer, Respond, make_world_handler
 from servers.installed import Lockwarden
 from servers.terraform import Workspace

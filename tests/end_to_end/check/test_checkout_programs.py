@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.checkouts import run_shell
-from end_to_end.rule_changes import POLICY, Team
+from end_to_end.support.repositories.checkouts import run_shell
+from end_to_end.support.repositories.rule_changes import POLICY, Team
 
 HOOK = "check --names-follow --base=HEAD"
 COMMITTED = "git commit -m Change"

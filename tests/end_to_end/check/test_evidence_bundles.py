@@ -12,8 +12,8 @@ import pytest
 from builders.document_signing import ed25519
 from builders.evidence import strip_replay_details
 from builders.three_providers import HOST, MIRROR, ThreeProviders
-from end_to_end.cli_config_helpers import OCI_HOST
-from end_to_end.oci_mirrors import write_oci_credentials
+from end_to_end.support.mirrors.discovered_config import OCI_HOST
+from end_to_end.support.mirrors.oci_mirrors import write_oci_credentials
 from servers.https import HttpsServer
 from servers.installed import CommandResult, Lockwarden
 from servers.oci_registry import PASSWORD, USER, basic

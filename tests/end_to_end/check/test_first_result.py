@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     LOCK_FILE,
     MIRROR_URL,
     PLANTED_H1,

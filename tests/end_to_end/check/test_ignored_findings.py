@@ -4,8 +4,8 @@ import json
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS
-from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, Project, list_codes, require_widget
-from end_to_end.rule_changes import BACKEND, POLICY, Team
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, Project, list_codes, require_widget
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 
 FEWER_H1 = "change-protection-removed"
 

@@ -4,7 +4,14 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, render_entry, render_header
-from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, REMOTE_MODULE, Project, list_codes, render_rule
+from end_to_end.support.repositories.fix_project import (
+    MIRROR_URL,
+    PLANTED_ZH,
+    REMOTE_MODULE,
+    Project,
+    list_codes,
+    render_rule,
+)
 from fakes.git_commands import git
 from servers.https import make_world_handler
 

@@ -4,7 +4,7 @@ import shutil
 import subprocess
 
 import pytest
-from end_to_end.fix_project import Project
+from end_to_end.support.repositories.fix_project import Project
 from fakes.git_commands import git
 from servers.installed import COMMAND_TIMEOUT, PROGRAM
 

@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from end_to_end.pull_requests import PullRequest
+from end_to_end.support.repositories.pull_requests import PullRequest
 from servers.installed import Lockwarden
 
 LOCK_FILE = ".terraform.lock.hcl"

@@ -12,9 +12,16 @@ from typing import NamedTuple
 import pytest
 from builders.thorough import THOROUGH
 from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS, render_configuration, render_header
-from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, REMOTE_MODULE, Project, render_rule, require_widget
-from end_to_end.remote_modules import render_call
-from end_to_end.tui_state import audit_in_tui_state
+from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.repositories.fix_project import (
+    PLANTED_H1,
+    PLANTED_ZH,
+    REMOTE_MODULE,
+    Project,
+    render_rule,
+    require_widget,
+)
+from end_to_end.support.tui.tui_state import audit_in_tui_state
 
 from lockwarden import api
 from lockwarden.core.reports.model.findings import collect_run_findings

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import HOST, ThreeProviders
-from end_to_end.cli_config_helpers import run
+from end_to_end.support.mirrors.discovered_config import run
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 

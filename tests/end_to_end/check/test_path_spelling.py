@@ -3,7 +3,7 @@
 import unicodedata
 
 import pytest
-from end_to_end.fix_project import LOCK_FILE, Project, list_codes, render_rule, require_widget
+from end_to_end.support.repositories.fix_project import LOCK_FILE, Project, list_codes, render_rule, require_widget
 from fakes.git_commands import git
 
 FORBIDDING_POLICY = render_rule("require", 'namespaces = ["hashicorp"]')

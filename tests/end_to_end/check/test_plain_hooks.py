@@ -7,9 +7,9 @@ import sys
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.checkouts import run_shell
-from end_to_end.fix_project import PLANTED_ZH, list_codes, require_widget
-from end_to_end.rule_changes import BACKEND, POLICY, ROOT, Team
+from end_to_end.support.repositories.checkouts import run_shell
+from end_to_end.support.repositories.fix_project import PLANTED_ZH, list_codes, require_widget
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, ROOT, Team
 
 HOOK = ("check", "--names-follow", "--base=HEAD", "--")
 FIX_HOOK = ("fix", "--names-follow", "--")

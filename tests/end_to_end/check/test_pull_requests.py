@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import MIRROR, ThreeProviders, another_package
-from end_to_end.pull_requests import PullRequest, lock_text
+from end_to_end.support.repositories.pull_requests import PullRequest, lock_text
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import CommandResult, Lockwarden
 

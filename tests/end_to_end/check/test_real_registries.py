@@ -9,7 +9,7 @@ from uuid import uuid4
 
 import pytest
 from builders.versioned_releases import list_hashes, make_release, render_entry, render_header
-from end_to_end.fix_project import ADDRESS, LINUX, Project, list_codes, render_rule
+from end_to_end.support.repositories.fix_project import ADDRESS, LINUX, Project, list_codes, render_rule
 from servers.https import ConnectionFault, FaultMode
 
 from lockwarden.core.policy.edit import parse_generated_policy

@@ -10,7 +10,7 @@ import zipfile
 from io import BytesIO
 
 import pytest
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     DARWIN,
     LINUX,

@@ -3,7 +3,7 @@
 from collections import Counter
 
 import pytest
-from end_to_end.fix_project import LOCK_FILE, Project, render_rule, require_widget
+from end_to_end.support.repositories.fix_project import LOCK_FILE, Project, render_rule, require_widget
 
 SHARED = ("terraform.json", "versions")
 

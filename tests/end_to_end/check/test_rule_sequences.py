@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from builders.thorough import THOROUGH
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
-from end_to_end.fix_project import ADDRESS, PLANTED_H1, Project, render_rule, require_widget
-from end_to_end.rule_changes import APPROVALS, BACKEND, POLICY, Team, list_effects
+from end_to_end.support.repositories.fix_project import ADDRESS, PLANTED_H1, Project, render_rule, require_widget
+from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, Team, list_effects
 
 SEEDS = range(int(os.environ.get("RULE_CASES", "200" if THOROUGH else "4")))
 RELEASES = ("old", "new, other key")

@@ -2,9 +2,9 @@
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.checkouts import run_shell
-from end_to_end.fix_project import PLANTED_ZH, list_codes, render_rule, require_widget
-from end_to_end.rule_changes import APPROVALS, BACKEND, POLICY, Team, render_ban
+from end_to_end.support.repositories.checkouts import run_shell
+from end_to_end.support.repositories.fix_project import PLANTED_ZH, list_codes, render_rule, require_widget
+from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, Team, render_ban
 
 INSTANCE = f"vpc/.dev-vpc{LOCK_FILE}"
 GENERATED = f"cdktf.out/{LOCK_FILE}"

@@ -4,10 +4,10 @@ from typing import NamedTuple
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
-from end_to_end.company import OLD, PACKED, POLICY, UNPACKED, find_codes
-from end_to_end.company_review import open_review
-from end_to_end.compared_mirror import DIRECT, KINDS, LISTED, Downloads
-from end_to_end.fix_project import render_rule
+from end_to_end.support.mirrors.company import OLD, PACKED, POLICY, UNPACKED, find_codes
+from end_to_end.support.mirrors.compared_mirror import DIRECT, KINDS, LISTED, Downloads
+from end_to_end.support.repositories.fix_project import render_rule
+from end_to_end.support.tui.company_review import open_review
 from servers.in_process import run_in_process, skip_retry_delays
 from textual.widgets import Input
 

@@ -2,7 +2,7 @@
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, render_configuration
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, Project, list_codes
+from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, Project, list_codes
 
 from lockwarden import api
 from lockwarden.demo.world import Response

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from builders.document_signing import ed25519
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, render_configuration, render_header
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     MIRROR_URL,
     PLANTED_H1,

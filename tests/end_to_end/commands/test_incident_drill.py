@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, make_release
-from end_to_end.doc_examples import ROOT, find_examples
-from end_to_end.fix_project import ADDRESS, Project, list_codes, require_widget
-from end_to_end.incidents import POLICY, deny_key, deny_versions, get_fingerprint, pin
+from end_to_end.support.documentation.doc_examples import ROOT, find_examples
+from end_to_end.support.registries.incidents import POLICY, deny_key, deny_versions, get_fingerprint, pin
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_codes, require_widget
 from fakes.git_commands import git
 from servers.https import make_world_handler
 from servers.terraform import require_terraform

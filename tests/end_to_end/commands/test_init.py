@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import ThreeProviders
-from end_to_end.fix_project import list_codes, list_commands, list_hints
+from end_to_end.support.repositories.fix_project import list_codes, list_commands, list_hints
 from servers.installed import Lockwarden
 from servers.terraform import Workspace
 

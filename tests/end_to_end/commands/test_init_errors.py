@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.fix_project import ADDRESS, Project, list_commands, list_hints, require_widget
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_commands, list_hints, require_widget
 from servers.terraform import require_terraform
 
 from lockwarden.core.values.platforms import current_platform

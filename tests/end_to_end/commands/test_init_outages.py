@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, render_entry
-from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, Project
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_ZH, Project
 from servers.https import make_world_handler
 
 from lockwarden.demo.world import Response

@@ -4,7 +4,7 @@ import re
 
 import pytest
 from builders.versioned_releases import render_entry, render_header
-from end_to_end.fix_project import Project
+from end_to_end.support.repositories.fix_project import Project
 
 
 @pytest.mark.parametrize(("locked", "expected"), [("old", "3"), ("darwin replaced", "2"), ("all replaced", "none")])

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import HOST, MIRROR, PLATFORMS, ThreeProviders
-from end_to_end.cli_config_helpers import MakeLockFile
+from end_to_end.support.mirrors.discovered_config import MakeLockFile
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 from servers.terraform import Workspace, render_mirror_config

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX
-from end_to_end.fix_project import PLANTED_H1, Project
-from end_to_end.live_review import LiveRepository
-from end_to_end.remote_modules import MODULE_HOST, render_call
+from end_to_end.support.modules.remote_modules import MODULE_HOST, render_call
+from end_to_end.support.repositories.fix_project import PLANTED_H1, Project
+from end_to_end.support.tui.live_review import LiveRepository
 from fakes.driver import Driver
 from servers.https import make_world_handler
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX
-from end_to_end.fix_project import Project
-from end_to_end.remote_modules import GIT_MODULE, MODULE_HOST, render_call
+from end_to_end.support.modules.remote_modules import GIT_MODULE, MODULE_HOST, render_call
+from end_to_end.support.repositories.fix_project import Project
 from servers.authority import Authority
 from servers.https import ConnectionFault, FaultMode
 from servers.proxy import run_proxy

@@ -5,8 +5,8 @@ import re
 from functools import partial
 
 from builders.versioned_releases import LINUX
-from end_to_end.fix_project import DARWIN, Project, require_widget
-from end_to_end.organisations import LOCK, Clones
+from end_to_end.support.repositories.fix_project import DARWIN, Project, require_widget
+from end_to_end.support.repositories.organisations import LOCK, Clones
 
 UPGRADE = re.compile(r"upgrade acme/widget=1\.1\.0(?! --edit-constraints)")
 

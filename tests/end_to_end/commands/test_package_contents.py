@@ -11,9 +11,9 @@ from builders.go_executables import executable
 from builders.reading import SECOND_READER
 from builders.sboms import Sbom
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS, make_key
-from end_to_end.doc_examples import build_oci_registry
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, Project, drop_zh, render_rule
-from end_to_end.live_review import LiveRepository
+from end_to_end.support.documentation.doc_examples import build_oci_registry
+from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, Project, drop_zh, render_rule
+from end_to_end.support.tui.live_review import LiveRepository
 from fakes.driver import Driver
 from servers.https import make_world_handler
 

@@ -6,7 +6,14 @@ import click
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from command_docs import walk_commands
-from end_to_end.fix_project import UPGRADE, Project, list_codes, list_commands, list_hints, require_widget
+from end_to_end.support.repositories.fix_project import (
+    UPGRADE,
+    Project,
+    list_codes,
+    list_commands,
+    list_hints,
+    require_widget,
+)
 
 from lockwarden.cli.definitions.review import review_
 

@@ -10,7 +10,17 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import ThreeProviders
-from end_to_end.merges import AMD, ARM, HEADER, LOCK, WINDOWS, Merge, block, build_registry, next_release
+from end_to_end.support.repositories.merges import (
+    AMD,
+    ARM,
+    HEADER,
+    LOCK,
+    WINDOWS,
+    Merge,
+    block,
+    build_registry,
+    next_release,
+)
 from fakes.driver import Driver, drive
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import COMMAND_TIMEOUT, Lockwarden

@@ -9,7 +9,7 @@ import pytest
 from builders.cosign import P256, fingerprint, pem
 from builders.reviews import HEADER, entry_text
 from builders.three_providers import MIRROR, ThreeProviders, another_package
-from end_to_end.oci_mirrors import http_source_args
+from end_to_end.support.mirrors.oci_mirrors import http_source_args
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 from servers.oci_registry import Registry

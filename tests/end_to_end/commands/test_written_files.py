@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import ThreeProviders
-from end_to_end.pull_requests import PullRequest, lock_text
+from end_to_end.support.repositories.pull_requests import PullRequest, lock_text
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 

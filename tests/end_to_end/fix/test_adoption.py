@@ -16,7 +16,7 @@ from builders.versioned_releases import (
     render_header,
 )
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, configure
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     PLANTED_H1,
     PLANTED_ZH,
@@ -28,8 +28,8 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.live_review import LiveRepository
-from end_to_end.rule_changes import BACKEND, POLICY, Team, render_ban
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team, render_ban
+from end_to_end.support.tui.live_review import LiveRepository
 from fakes.driver import Driver
 
 from lockwarden.demo.keys import KeyMaker

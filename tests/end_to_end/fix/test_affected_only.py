@@ -4,8 +4,8 @@ import shutil
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import Project, list_codes, render_rule, require_widget
-from end_to_end.remote_modules import render_call
+from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.repositories.fix_project import Project, list_codes, render_rule, require_widget
 from fakes.git_commands import git
 
 from lockwarden import api

@@ -6,8 +6,17 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX
-from end_to_end.company import HOST, IN_HOUSE, OLD, PATCHED, POLICY, REZIPPED, build_package, render_declaration
-from end_to_end.fix_project import MIRROR_URL
+from end_to_end.support.mirrors.company import (
+    HOST,
+    IN_HOUSE,
+    OLD,
+    PATCHED,
+    POLICY,
+    REZIPPED,
+    build_package,
+    render_declaration,
+)
+from end_to_end.support.repositories.fix_project import MIRROR_URL
 
 from lockwarden.demo.world import World
 

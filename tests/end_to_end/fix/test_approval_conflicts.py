@@ -3,8 +3,8 @@
 import subprocess
 
 import pytest
-from end_to_end.company import APPROVALS, HOST, NEW, NEWEST, PATCHED, REZIPPED
-from end_to_end.company_review import read_records
+from end_to_end.support.mirrors.company import APPROVALS, HOST, NEW, NEWEST, PATCHED, REZIPPED
+from end_to_end.support.tui.company_review import read_records
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.read import read_approvals

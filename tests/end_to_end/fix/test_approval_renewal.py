@@ -4,10 +4,20 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.company import APPROVALS, IN_HOUSE, NEW, OLD, PATCHED, PROVIDERS, REZIPPED, list_problems, zip_again
-from end_to_end.company_review import open_review, read_records
-from end_to_end.fix_project import MIRROR_URL, render_rule
-from end_to_end.hint_following import approve
+from end_to_end.support.mirrors.company import (
+    APPROVALS,
+    IN_HOUSE,
+    NEW,
+    OLD,
+    PATCHED,
+    PROVIDERS,
+    REZIPPED,
+    list_problems,
+    zip_again,
+)
+from end_to_end.support.repositories.fix_project import MIRROR_URL, render_rule
+from end_to_end.support.tui.company_review import open_review, read_records
+from end_to_end.support.tui.hint_following import approve
 
 EXPIRING, EXPIRED = 355, 370
 """Ages in days."""

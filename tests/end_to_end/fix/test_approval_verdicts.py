@@ -2,10 +2,10 @@
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_entry, render_header
-from end_to_end.company import APPROVALS, HOST, IN_HOUSE, NEW, OLD, PATCHED, REZIPPED, ROOTS, find_codes
-from end_to_end.company_review import open_review, read_records
-from end_to_end.fix_project import MIRROR_URL, render_rule
-from end_to_end.hint_following import approve
+from end_to_end.support.mirrors.company import APPROVALS, HOST, IN_HOUSE, NEW, OLD, PATCHED, REZIPPED, ROOTS, find_codes
+from end_to_end.support.repositories.fix_project import MIRROR_URL, render_rule
+from end_to_end.support.tui.company_review import open_review, read_records
+from end_to_end.support.tui.hint_following import approve
 
 TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")
 

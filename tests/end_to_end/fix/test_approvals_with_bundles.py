@@ -2,8 +2,8 @@
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.company import IN_HOUSE, MAC_BUILD, OLD, PATCHED, REZIPPED, find_codes, list_problems
-from end_to_end.fix_project import MIRROR_URL, render_rule
+from end_to_end.support.mirrors.company import IN_HOUSE, MAC_BUILD, OLD, PATCHED, REZIPPED, find_codes, list_problems
+from end_to_end.support.repositories.fix_project import MIRROR_URL, render_rule
 
 
 def record(company, path, *options):

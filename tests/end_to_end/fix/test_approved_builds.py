@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, WITH_ORIGIN, configure
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     MIRROR_URL,
     list_codes,
@@ -14,7 +14,7 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.rule_changes import APPROVALS, BACKEND, POLICY, Team
+from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, Team
 
 OWN = "linux replaced"
 PLATFORM = f"--platform={LINUX}"

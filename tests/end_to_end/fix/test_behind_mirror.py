@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS
-from end_to_end.doc_walkthroughs import create_signing_home
-from end_to_end.fix_project import (
+from end_to_end.support.documentation.doc_walkthroughs import create_signing_home
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     MIRROR_URL,
     PLANTED_H1,
@@ -21,7 +21,7 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.rule_changes import POLICY, Team, render_ban
+from end_to_end.support.repositories.rule_changes import POLICY, Team, render_ban
 from servers.https import make_world_handler
 
 from lockwarden.core.values.platforms import current_platform

@@ -4,8 +4,8 @@ import shutil
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, render_configuration, render_header
-from end_to_end.fix_project import REMOTE_MODULE, Project, list_codes, render_rule, require_widget
-from end_to_end.remote_modules import render_call
+from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.repositories.fix_project import REMOTE_MODULE, Project, list_codes, render_rule, require_widget
 from fakes.git_commands import git
 
 BACKEND = 'terraform {\n  backend "local" {}\n}\n'

@@ -13,7 +13,8 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
-from end_to_end.fix_project import (
+from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.repositories.fix_project import (
     LOCKED,
     MIRROR_URL,
     PLANTED_H1,
@@ -25,7 +26,6 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.remote_modules import render_call
 from servers.https import make_world_handler
 
 from lockwarden.demo.releases import HashesShape

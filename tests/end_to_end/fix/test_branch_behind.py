@@ -4,7 +4,7 @@ import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE
 from end_to_end.fix.test_approved_builds import OWN, PLATFORM, has_own_build, render_approval
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, WITH_ORIGIN, configure
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     PLANTED_H1,
     PLANTED_ZH,
     drop_zh,
@@ -13,7 +13,7 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.rule_changes import APPROVALS, BACKEND, MAIN, POLICY, Team, render_ban
+from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, MAIN, POLICY, Team, render_ban
 
 NEWER = require_widget(">= 1.1.0") + BACKEND
 

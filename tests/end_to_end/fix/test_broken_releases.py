@@ -4,7 +4,17 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, render_header
-from end_to_end.fix_project import (
+from end_to_end.support.registries.incidents import (
+    POLICY,
+    deny_versions,
+    find_named_versions,
+    get_fingerprint,
+    list_problems,
+    make_revoked_release,
+    pin,
+    publish_without_files,
+)
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     PLANTED_ZH,
     UPGRADE,
@@ -14,16 +24,6 @@ from end_to_end.fix_project import (
     list_hints,
     render_rule,
     require_widget,
-)
-from end_to_end.incidents import (
-    POLICY,
-    deny_versions,
-    find_named_versions,
-    get_fingerprint,
-    list_problems,
-    make_revoked_release,
-    pin,
-    publish_without_files,
 )
 from servers.https import make_world_handler
 

@@ -2,8 +2,8 @@
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, render_entry, render_header
-from end_to_end.fix_project import Project, list_codes, require_widget
-from end_to_end.rule_changes import MAIN, Team
+from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
+from end_to_end.support.repositories.rule_changes import MAIN, Team
 
 EXCLUDED = "version-not-allowed"
 PARTLY_READ = "requirements-incomplete"

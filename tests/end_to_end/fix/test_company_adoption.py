@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, make_key, make_release, render_configuration
-from end_to_end.company import (
+from end_to_end.support.mirrors.company import (
     APPROVALS,
     HOST,
     IN_HOUSE,
@@ -23,7 +23,7 @@ from end_to_end.company import (
     find_codes,
     list_problems,
 )
-from end_to_end.fix_project import list_codes, render_rule
+from end_to_end.support.repositories.fix_project import list_codes, render_rule
 
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.policy.read import read_policy

@@ -4,7 +4,7 @@ import json
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import Project, list_codes, require_widget
+from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
 
 CHANGE = ("-r", "--affected-only", "--base", "HEAD")
 

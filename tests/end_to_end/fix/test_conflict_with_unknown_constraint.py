@@ -1,7 +1,7 @@
 """`resolve` does not choose between two versions while a constraint is unknown."""
 
 import pytest
-from end_to_end.fix_project import Project
+from end_to_end.support.repositories.fix_project import Project
 
 
 def write_conflict(project: Project) -> str:

@@ -5,10 +5,10 @@ import os
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import Project, list_commands, require_widget
-from end_to_end.incidents import deny_versions
-from end_to_end.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
-from end_to_end.rule_changes import BACKEND, POLICY
+from end_to_end.support.registries.incidents import deny_versions
+from end_to_end.support.repositories.fix_project import Project, list_commands, require_widget
+from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY
 
 from lockwarden.core.fix.constraint_users import Reason
 from lockwarden.core.tfconfig.files import ConfigurationLimits

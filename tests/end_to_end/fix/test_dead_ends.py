@@ -5,7 +5,8 @@ from pathlib import Path
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, make_key, make_release, render_entry
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, WITH_ORIGIN, configure
-from end_to_end.fix_project import (
+from end_to_end.support.registries.incidents import deny, deny_key, deny_versions
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     MIRROR_URL,
     PLANTED_H1,
@@ -17,8 +18,7 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.incidents import deny, deny_key, deny_versions
-from end_to_end.rule_changes import BACKEND, POLICY, Team
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 
 MISSING = "lock-file-missing"
 

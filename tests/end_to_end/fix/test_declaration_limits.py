@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_configuration
-from end_to_end.company import (
+from end_to_end.support.mirrors.company import (
     APPROVALS,
     HOST,
     IN_HOUSE,
@@ -19,7 +19,7 @@ from end_to_end.company import (
     list_problems,
     render_declaration,
 )
-from end_to_end.fix_project import MIRROR_URL, list_commands, list_hints, render_rule
+from end_to_end.support.repositories.fix_project import MIRROR_URL, list_commands, list_hints, render_rule
 
 NOT_EXCLUDED = "in-house-not-excluded"
 MIRROR = f'network_mirror {{ url = "{MIRROR_URL}" }}'

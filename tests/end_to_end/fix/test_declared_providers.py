@@ -4,7 +4,7 @@ import json
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, list_hashes, render_entry, render_header
-from end_to_end.company import (
+from end_to_end.support.mirrors.company import (
     APPROVALS,
     IN_HOUSE,
     NEW,
@@ -15,9 +15,9 @@ from end_to_end.company import (
     find_codes,
     render_declaration,
 )
-from end_to_end.company_review import choose_latest, open_review, read_records
-from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, PLANTED_ZH, render_rule
-from end_to_end.hint_following import approve
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, PLANTED_ZH, render_rule
+from end_to_end.support.tui.company_review import choose_latest, open_review, read_records
+from end_to_end.support.tui.hint_following import approve
 
 TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")
 

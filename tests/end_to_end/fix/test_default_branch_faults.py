@@ -2,8 +2,8 @@
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, PLATFORMS
-from end_to_end.fix.hook_histories import History
-from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, Project, drop_zh
+from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, Project, drop_zh
+from end_to_end.support.repositories.hook_histories import History
 
 ON_MAIN = ("commit the rule", "commit the entry", "git push origin main")
 ON_COLLEAGUES_BRANCH = ("git switch other", "commit the entry", "git push origin other")

@@ -4,19 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS, make_release, render_entry, render_header
-from end_to_end.fix_project import (
-    ADDRESS,
-    MIRROR_URL,
-    REMOTE_MODULE,
-    UPGRADE,
-    Project,
-    drop_zh,
-    list_codes,
-    list_commands,
-    list_hints,
-    render_rule,
-)
-from end_to_end.incidents import (
+from end_to_end.support.registries.incidents import (
     POLICY,
     REASON,
     deny,
@@ -27,6 +15,18 @@ from end_to_end.incidents import (
     list_problems,
     pin,
     publish_without_files,
+)
+from end_to_end.support.repositories.fix_project import (
+    ADDRESS,
+    MIRROR_URL,
+    REMOTE_MODULE,
+    UPGRADE,
+    Project,
+    drop_zh,
+    list_codes,
+    list_commands,
+    list_hints,
+    render_rule,
 )
 
 from lockwarden import api

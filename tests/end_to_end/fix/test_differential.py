@@ -27,7 +27,7 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
-from end_to_end.remote_modules import GIT_MODULE, REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.modules.remote_modules import GIT_MODULE, REGISTRY_MODULE, build_module_site, render_call
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 

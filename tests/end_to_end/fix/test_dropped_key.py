@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, Project, list_codes, render_rule
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, Project, list_codes, render_rule
 
 
 def drop_pinned_key(project: Project, release: str, *, has_other_key: bool = True) -> None:

@@ -6,7 +6,8 @@ import jsonschema
 import pytest
 from builders.versioned_releases import LOCK_FILE, make_key, make_release, render_configuration
 from end_to_end.fix.test_upgrade import SCHEMA, render_gadget
-from end_to_end.fix_project import (
+from end_to_end.support.registries.incidents import deny_versions, publish_without_files
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     REMOTE_MODULE,
     Project,
@@ -14,9 +15,8 @@ from end_to_end.fix_project import (
     list_hints,
     require_widget,
 )
-from end_to_end.incidents import deny_versions, publish_without_files
-from end_to_end.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
-from end_to_end.rule_changes import BACKEND, POLICY
+from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY
 from fakes.git_commands import git
 
 

@@ -3,10 +3,10 @@
 import pytest
 from end_to_end.fix.test_unknown_constraints_in_upgrades import S3_MODULE
 from end_to_end.fix.test_upgrade_advice import follow
-from end_to_end.fix_project import Project, list_commands, require_widget
-from end_to_end.incidents import deny_versions
-from end_to_end.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
-from end_to_end.rule_changes import POLICY
+from end_to_end.support.registries.incidents import deny_versions
+from end_to_end.support.repositories.fix_project import Project, list_commands, require_widget
+from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
+from end_to_end.support.repositories.rule_changes import POLICY
 
 GENERATED = "// GENERATED AUTOMATICALLY DO NOT EDIT\n" + require_widget("1.0.0")
 

@@ -2,8 +2,8 @@
 
 import pytest
 from end_to_end.fix.test_unknown_constraints_in_upgrades import S3_MODULE
-from end_to_end.fix_project import REMOTE_MODULE, Project, require_widget
-from end_to_end.pinned_roots import PinnedRoots
+from end_to_end.support.repositories.fix_project import REMOTE_MODULE, Project, require_widget
+from end_to_end.support.repositories.pinned_roots import PinnedRoots
 
 
 @pytest.fixture

@@ -4,9 +4,17 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS, make_key, make_release
-from end_to_end.company import zip_again
 from end_to_end.fix.test_write_gate_roots import DEV, PROD, prepare
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, Project, drop_zh, list_codes, require_widget
+from end_to_end.support.mirrors.company import zip_again
+from end_to_end.support.repositories.fix_project import (
+    ADDRESS,
+    MIRROR_URL,
+    PLANTED_H1,
+    Project,
+    drop_zh,
+    list_codes,
+    require_widget,
+)
 
 INTEL_MAC = "darwin_amd64"
 RARE = [f"{system}_{processor}" for system in ("freebsd", "openbsd") for processor in ("386", "amd64", "arm", "arm64")]

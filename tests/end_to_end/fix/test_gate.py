@@ -17,7 +17,8 @@ from builders.versioned_releases import (
     render_configuration,
     render_header,
 )
-from end_to_end.fix_project import (
+from end_to_end.support.registries.incidents import POLICY, deny_versions
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     MIRROR_URL,
     PLANTED_H1,
@@ -28,7 +29,6 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.incidents import POLICY, deny_versions
 from servers.https import make_world_handler
 
 from lockwarden.core.commands.fix_steps import saving

@@ -3,8 +3,8 @@
 import textwrap
 
 import pytest
-from end_to_end.fix_project import Project, list_codes, require_widget
-from end_to_end.pinned_roots import EDIT, PinnedRoots, list_obstacles
+from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
+from end_to_end.support.repositories.pinned_roots import EDIT, PinnedRoots, list_obstacles
 from servers.terraform import Workspace, require_terraform
 
 # The two units render the pin on different lines.

@@ -5,11 +5,11 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     Project,
     list_codes,
 )
-from end_to_end.pinned_roots import EDIT, SHARED, PinnedRoots
+from end_to_end.support.repositories.pinned_roots import EDIT, SHARED, PinnedRoots
 
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import RawOptions, parse_audit_options

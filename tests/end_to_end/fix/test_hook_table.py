@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix.hook_histories import HOOKS, History
-from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, Project
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_ZH, Project
+from end_to_end.support.repositories.hook_histories import HOOKS, History
 from simulation.reports import Run
 
 TABLE = tomllib.loads(Path(__file__).with_name("hook_table.toml").read_text())

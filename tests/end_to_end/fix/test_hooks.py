@@ -13,8 +13,15 @@ import pytest
 import yaml
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ed25519
-from end_to_end.ci_action import ROOT
-from end_to_end.fix_project import LOCK_FILE, PLANTED_H1, Project, list_codes, render_rule, require_widget
+from end_to_end.support.ci.ci_action import ROOT
+from end_to_end.support.repositories.fix_project import (
+    LOCK_FILE,
+    PLANTED_H1,
+    Project,
+    list_codes,
+    render_rule,
+    require_widget,
+)
 from fakes.git_commands import git
 from servers.installed import PROGRAM, CommandResult
 from servers.terraform import require_terraform

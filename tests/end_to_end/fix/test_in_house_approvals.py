@@ -5,11 +5,20 @@ import socket
 import httpx
 import pytest
 from builders.versioned_releases import LINUX, render_configuration
-from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, POLICY, ROOTS, find_codes, render_declaration
-from end_to_end.company_review import choose_latest, give_reason, open_review, read_records
-from end_to_end.fix_project import render_rule
-from end_to_end.hint_following import approve
-from end_to_end.live_review import BACKEND, follow_disk
+from end_to_end.support.mirrors.company import (
+    IN_HOUSE,
+    NEW,
+    OLD,
+    PATCHED,
+    POLICY,
+    ROOTS,
+    find_codes,
+    render_declaration,
+)
+from end_to_end.support.repositories.fix_project import render_rule
+from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review, read_records
+from end_to_end.support.tui.hint_following import approve
+from end_to_end.support.tui.live_review import BACKEND, follow_disk
 
 from lockwarden.demo.transport import WorldTransport
 from lockwarden.tui.mirrors.screen import MirrorScreen
@@ -27,8 +36,8 @@ def on_made_up_host(company, monkeypatch):
         return await respond(transport, request)
 
     monkeypatch.setattr(WorldTransport, "handle_async_request", resolve)
-    for module in ("company", "company_review"):
-        monkeypatch.setattr(f"end_to_end.{module}.HOST", MADE_UP_HOST)
+    for module in ("mirrors.company", "tui.company_review"):
+        monkeypatch.setattr(f"end_to_end.support.{module}.HOST", MADE_UP_HOST)
     company.start(IN_HOUSE)
     configuration = render_configuration({IN_HOUSE: ""}).replace(IN_HOUSE, f"{MADE_UP_HOST}/{IN_HOUSE}")
     company.project.write({f"{root}/main.tf": configuration + BACKEND for root in ROOTS})

@@ -6,7 +6,7 @@ import shutil
 
 import pytest
 from builders.versioned_releases import render_configuration, render_entry, render_header
-from end_to_end.fix_project import LOCKED, MIRROR_URL, Project, list_codes, render_rule
+from end_to_end.support.repositories.fix_project import LOCKED, MIRROR_URL, Project, list_codes, render_rule
 
 from lockwarden.demo.mirrors import MirroredRelease, write_packed, write_unpacked
 

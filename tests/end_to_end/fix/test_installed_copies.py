@@ -8,7 +8,15 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, PLATFORMS
-from end_to_end.fix_project import UPGRADE, Project, drop_zh, list_codes, list_commands, list_hints, require_widget
+from end_to_end.support.repositories.fix_project import (
+    UPGRADE,
+    Project,
+    drop_zh,
+    list_codes,
+    list_commands,
+    list_hints,
+    require_widget,
+)
 from servers.terraform import Workspace, require_terraform
 
 from lockwarden.core.audit.release_scope import installed_copies

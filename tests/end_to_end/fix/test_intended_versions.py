@@ -4,10 +4,10 @@ import json
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, make_key, make_release, render_configuration
-from end_to_end.fix_project import ADDRESS, Project, list_codes, list_commands, require_widget
-from end_to_end.incidents import deny_versions
-from end_to_end.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
-from end_to_end.rule_changes import POLICY
+from end_to_end.support.registries.incidents import deny_versions
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_codes, list_commands, require_widget
+from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
+from end_to_end.support.repositories.rule_changes import POLICY
 
 from lockwarden.core.fix.holds import KEPT_CEILING
 

@@ -4,10 +4,16 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import list_codes, list_commands, require_widget
-from end_to_end.module_packages import build_zip
-from end_to_end.remote_modules import GIT_MODULE, MODULE_HOST, REGISTRY_MODULE, build_module_site, render_call
-from end_to_end.rule_changes import BACKEND, Team
+from end_to_end.support.modules.module_packages import build_zip
+from end_to_end.support.modules.remote_modules import (
+    GIT_MODULE,
+    MODULE_HOST,
+    REGISTRY_MODULE,
+    build_module_site,
+    render_call,
+)
+from end_to_end.support.repositories.fix_project import list_codes, list_commands, require_widget
+from end_to_end.support.repositories.rule_changes import BACKEND, Team
 from servers.https import make_world_handler
 
 from lockwarden.core.audit.settings.known_hosts import get_contacted_host

@@ -14,8 +14,16 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, UPGRADE, Project, list_commands, render_rule, require_widget
-from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.modules.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.repositories.fix_project import (
+    ADDRESS,
+    MIRROR_URL,
+    UPGRADE,
+    Project,
+    list_commands,
+    render_rule,
+    require_widget,
+)
 from servers.in_process import run_in_process
 
 from lockwarden import api

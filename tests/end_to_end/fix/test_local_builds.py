@@ -5,8 +5,8 @@ import shlex
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, render_entry, render_header
-from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, Project, drop_zh
-from end_to_end.rule_changes import MAIN, Team
+from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, Project, drop_zh
+from end_to_end.support.repositories.rule_changes import MAIN, Team
 
 
 def relock(project: Project, other_entries: str = "") -> None:

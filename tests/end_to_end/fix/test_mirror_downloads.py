@@ -4,11 +4,11 @@ import shutil
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
-from end_to_end.company import NEW, OCI, OLD, PACKED, POLICY, UNPACKED, find_codes, zip_again
-from end_to_end.company_review import open_review
-from end_to_end.compared_mirror import DIRECT, LISTED, PLATFORMS, UNLISTED, Downloads
-from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, render_rule
-from end_to_end.live_review import follow_disk
+from end_to_end.support.mirrors.company import NEW, OCI, OLD, PACKED, POLICY, UNPACKED, find_codes, zip_again
+from end_to_end.support.mirrors.compared_mirror import DIRECT, LISTED, PLATFORMS, UNLISTED, Downloads
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, render_rule
+from end_to_end.support.tui.company_review import open_review
+from end_to_end.support.tui.live_review import follow_disk
 
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.demo.world import Response

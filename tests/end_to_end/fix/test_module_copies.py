@@ -5,11 +5,11 @@ import re
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import Project, list_codes, list_commands, list_hints, require_widget
-from end_to_end.incidents import deny_versions
-from end_to_end.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
-from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
-from end_to_end.rule_changes import POLICY
+from end_to_end.support.modules.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.registries.incidents import deny_versions
+from end_to_end.support.repositories.fix_project import Project, list_codes, list_commands, list_hints, require_widget
+from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
+from end_to_end.support.repositories.rule_changes import POLICY
 
 INSTALLED = "dev/.terraform/modules/net"
 CHECK_HOOK = "check", "--names-follow", "--base=HEAD", "--"

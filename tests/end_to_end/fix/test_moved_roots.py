@@ -1,7 +1,7 @@
 """A root cannot lose its lock file through the edits that an ordinary move needs."""
 
-from end_to_end.fix_project import render_rule, require_widget
-from end_to_end.rule_changes import POLICY, Team
+from end_to_end.support.repositories.fix_project import render_rule, require_widget
+from end_to_end.support.repositories.rule_changes import POLICY, Team
 
 
 def list_errors(team: Team) -> set[str]:

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.versioned_releases import LINUX, render_configuration
-from end_to_end.fix_project import MIRROR_URL, REMOTE_MODULE, Project, list_codes, render_rule
+from end_to_end.support.repositories.fix_project import MIRROR_URL, REMOTE_MODULE, Project, list_codes, render_rule
 from servers.terraform import Workspace, require_terraform
 
 from lockwarden.core.values import official_keys

@@ -4,8 +4,8 @@ import shutil
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import render_rule, require_widget
-from end_to_end.rule_changes import BACKEND, POLICY, Team, render_ban
+from end_to_end.support.repositories.fix_project import render_rule, require_widget
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team, render_ban
 
 
 def list_alerts(team: Team, expected: int = 0) -> set[str]:

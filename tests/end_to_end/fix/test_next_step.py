@@ -8,7 +8,8 @@ from datetime import UTC, datetime
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_header
-from end_to_end.fix_project import (
+from end_to_end.support.registries.incidents import deny_key
+from end_to_end.support.repositories.fix_project import (
     PLANTED_H1,
     REMOTE_MODULE,
     UPGRADE,
@@ -20,8 +21,7 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.incidents import deny_key
-from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
+from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
 from servers.https import make_world_handler
 
 from lockwarden.core.values.remedies import NO_RELEASE_HINT

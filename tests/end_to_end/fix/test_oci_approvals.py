@@ -2,10 +2,10 @@
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.company import NETWORK, NEW, OCI, OLD, PATCHED, POLICY, REZIPPED, ROOTS, find_codes
-from end_to_end.company_review import open_review
-from end_to_end.fix_project import render_rule
-from end_to_end.hint_following import approve
+from end_to_end.support.mirrors.company import NETWORK, NEW, OCI, OLD, PATCHED, POLICY, REZIPPED, ROOTS, find_codes
+from end_to_end.support.repositories.fix_project import render_rule
+from end_to_end.support.tui.company_review import open_review
+from end_to_end.support.tui.hint_following import approve
 
 
 @pytest.mark.parametrize("name", [PATCHED, REZIPPED])

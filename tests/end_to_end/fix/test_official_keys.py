@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from builders.versioned_releases import list_hashes, make_release, render_entry, render_header
-from end_to_end.fix_project import ADDRESS, LINUX, UPGRADE, Project, list_codes, render_rule
+from end_to_end.support.repositories.fix_project import ADDRESS, LINUX, UPGRADE, Project, list_codes, render_rule
 
 from lockwarden.core.values import ProviderAddress, official_keys
 from lockwarden.core.values.official_keys import OfficialKey, find_official_key

@@ -8,9 +8,16 @@ from builders.conflicts import conflict_markers
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS, render_header
 from end_to_end.fix.test_replaced_packages import MIRROR, TRUSTED_MIRROR, publish_without_windows_package
 from end_to_end.fix.test_write_gate_roots import COMMANDS, DEV, PROD, REPLACED, prepare
-from end_to_end.fix_project import PLANTED_H1, Project, drop_zh, list_codes, list_commands, require_widget
-from end_to_end.incidents import POLICY, pin
-from end_to_end.tui_state import audit_in_tui_state
+from end_to_end.support.registries.incidents import POLICY, pin
+from end_to_end.support.repositories.fix_project import (
+    PLANTED_H1,
+    Project,
+    drop_zh,
+    list_codes,
+    list_commands,
+    require_widget,
+)
+from end_to_end.support.tui.tui_state import audit_in_tui_state
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
 

@@ -5,9 +5,9 @@ import json
 import pytest
 from builders.versioned_releases import LOCK_FILE, render_configuration
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, configure
-from end_to_end.fix_project import Project, render_rule
 from end_to_end.project.test_scheduled_upgrade import fail_requests
-from end_to_end.remote_modules import MODULE_HOST, render_call
+from end_to_end.support.modules.remote_modules import MODULE_HOST, render_call
+from end_to_end.support.repositories.fix_project import Project, render_rule
 
 from lockwarden.core.git.process import GitOutput
 from lockwarden.core.module_audit.fetch.git_failures import describe_git_failure

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
-from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, Project, list_codes, render_rule
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, Project, list_codes, render_rule
 from servers.installed import CommandResult
 
 from lockwarden.demo.world import Response

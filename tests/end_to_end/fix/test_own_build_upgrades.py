@@ -2,7 +2,7 @@
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, make_key, make_release, render_configuration
-from end_to_end.company import (
+from end_to_end.support.mirrors.company import (
     APPROVALS,
     HOST,
     IN_HOUSE,
@@ -16,10 +16,10 @@ from end_to_end.company import (
     ROOTS,
     find_codes,
 )
-from end_to_end.company_review import choose_latest, give_reason, open_review, read_records
-from end_to_end.fix_project import MIRROR_URL, render_rule
-from end_to_end.hint_following import approve, confirm
-from end_to_end.live_review import BACKEND
+from end_to_end.support.repositories.fix_project import MIRROR_URL, render_rule
+from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review, read_records
+from end_to_end.support.tui.hint_following import approve, confirm
+from end_to_end.support.tui.live_review import BACKEND
 
 from lockwarden.tui.mirrors.screen import MirrorScreen
 from lockwarden.tui.review.fix_preview import FixScreen

@@ -20,7 +20,7 @@ from builders.versioned_releases import (
     render_configuration,
     render_header,
 )
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     MIRROR_URL,
     PLANTED_H1,
     PLANTED_ZH,

@@ -4,8 +4,8 @@ import json
 
 import pytest
 from builders.versioned_releases import render_configuration, render_header
-from end_to_end.fix_project import Project, list_codes, list_hints, require_widget
-from end_to_end.remote_modules import GIT_MODULE, REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.modules.remote_modules import GIT_MODULE, REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.repositories.fix_project import Project, list_codes, list_hints, require_widget
 
 VERSIONS = {
     "1.0.0": {"main.tf": require_widget()},

@@ -12,9 +12,16 @@ from builders.versioned_releases import (
     render_entry,
 )
 from end_to_end.fix.test_behind_mirror import configure
-from end_to_end.fix_project import ADDRESS, Project, list_codes, list_commands, list_hints, require_widget
-from end_to_end.incidents import POLICY, deny_key, deny_versions
-from end_to_end.rule_changes import Team
+from end_to_end.support.registries.incidents import POLICY, deny_key, deny_versions
+from end_to_end.support.repositories.fix_project import (
+    ADDRESS,
+    Project,
+    list_codes,
+    list_commands,
+    list_hints,
+    require_widget,
+)
+from end_to_end.support.repositories.rule_changes import Team
 
 from lockwarden.demo.world import Response
 

@@ -5,7 +5,8 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LOCK_FILE
-from end_to_end.fix_project import (
+from end_to_end.support.registries.incidents import POLICY, deny, deny_key, deny_versions
+from end_to_end.support.repositories.fix_project import (
     MIRROR_URL,
     PLANTED_ZH,
     REMOTE_MODULE,
@@ -17,8 +18,7 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.incidents import POLICY, deny, deny_key, deny_versions
-from end_to_end.rule_changes import BACKEND, Team
+from end_to_end.support.repositories.rule_changes import BACKEND, Team
 from fakes.git_commands import git
 
 MISSING = "lock-file-missing"

@@ -13,7 +13,7 @@ from builders.versioned_releases import (
     render_configuration,
     render_header,
 )
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, Project, drop_zh, list_codes, list_commands
+from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, Project, drop_zh, list_codes, list_commands
 
 from lockwarden.core.values import official_keys
 from lockwarden.core.values.official_keys import OfficialKey

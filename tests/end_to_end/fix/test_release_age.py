@@ -6,7 +6,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from builders.versioned_releases import make_key, make_release
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     LOCK_FILE,
     MIRROR_URL,

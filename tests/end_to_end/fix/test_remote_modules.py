@@ -4,8 +4,14 @@ from collections import Counter
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE
-from end_to_end.fix_project import REMOTE_MODULE, UPGRADE, Project, list_codes, require_widget
-from end_to_end.remote_modules import GIT_MODULE, MODULE_HOST, REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.modules.remote_modules import (
+    GIT_MODULE,
+    MODULE_HOST,
+    REGISTRY_MODULE,
+    build_module_site,
+    render_call,
+)
+from end_to_end.support.repositories.fix_project import REMOTE_MODULE, UPGRADE, Project, list_codes, require_widget
 from fakes.driver import Driver, drive
 from fakes.git_commands import git
 

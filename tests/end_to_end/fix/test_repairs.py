@@ -20,7 +20,7 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     LOCKED,
     MIRROR_URL,

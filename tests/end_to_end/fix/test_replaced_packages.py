@@ -7,7 +7,8 @@ import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry, render_header
 from end_to_end.fix.test_gate import MIRROR, TRUSTED_MIRROR
 from end_to_end.fix.test_write_gate import read_accepted_hashes
-from end_to_end.fix_project import (
+from end_to_end.support.registries.incidents import POLICY
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     PLANTED_H1,
     PLANTED_ZH,
@@ -17,7 +18,6 @@ from end_to_end.fix_project import (
     list_commands,
     require_widget,
 )
-from end_to_end.incidents import POLICY
 from fakes.driver import Driver, drive
 from servers.https import make_world_handler
 

@@ -4,12 +4,20 @@ import re
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE
-from end_to_end.company import zip_again
 from end_to_end.fix.test_replaced_packages import TRUSTED_MIRROR
 from end_to_end.fix.test_write_gate_roots import DEV, PROD, REPLACED, prepare
-from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, Project, drop_zh, list_codes, list_commands, list_hints
-from end_to_end.incidents import POLICY
-from end_to_end.tui_state import audit_in_tui_state, tui_without_screen
+from end_to_end.support.mirrors.company import zip_again
+from end_to_end.support.registries.incidents import POLICY
+from end_to_end.support.repositories.fix_project import (
+    MIRROR_URL,
+    PLANTED_ZH,
+    Project,
+    drop_zh,
+    list_codes,
+    list_commands,
+    list_hints,
+)
+from end_to_end.support.tui.tui_state import audit_in_tui_state, tui_without_screen
 from fakes.git_commands import git
 
 ADDED = "replacement-added"

@@ -2,8 +2,16 @@
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, render_header
-from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, UPGRADE, Project, list_codes, render_rule, require_widget
-from end_to_end.remote_modules import render_call
+from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.repositories.fix_project import (
+    MIRROR_URL,
+    PLANTED_ZH,
+    UPGRADE,
+    Project,
+    list_codes,
+    render_rule,
+    require_widget,
+)
 from fakes.driver import Driver, drive
 
 from lockwarden.tui.app import LockwardenApp

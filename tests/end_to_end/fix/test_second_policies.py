@@ -2,9 +2,9 @@
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import list_codes, list_hints, render_rule, require_widget
-from end_to_end.incidents import POLICY, deny_versions
-from end_to_end.rule_changes import BACKEND
+from end_to_end.support.registries.incidents import POLICY, deny_versions
+from end_to_end.support.repositories.fix_project import list_codes, list_hints, render_rule, require_widget
+from end_to_end.support.repositories.rule_changes import BACKEND
 
 from lockwarden.core.values.errors import ToolError
 

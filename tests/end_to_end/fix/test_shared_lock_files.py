@@ -3,8 +3,8 @@
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.fix.test_affected_only import BACKEND, append, list_checked
 from end_to_end.fix.test_unknown_inputs import render_unit, start
-from end_to_end.fix_project import Project, list_codes, require_widget
-from end_to_end.remote_modules import render_call
+from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
 
 
 def test_unit_affects_the_lock_file_that_it_inherits(project: Project) -> None:

@@ -7,9 +7,16 @@ from types import SimpleNamespace
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, make_release, render_configuration
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, UPGRADE, Project, drop_zh
-from end_to_end.incidents import POLICY, find_named_versions, get_fingerprint, list_problems, pin, publish_without_files
-from end_to_end.rule_changes import Team
+from end_to_end.support.registries.incidents import (
+    POLICY,
+    find_named_versions,
+    get_fingerprint,
+    list_problems,
+    pin,
+    publish_without_files,
+)
+from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, UPGRADE, Project, drop_zh
+from end_to_end.support.repositories.rule_changes import Team
 from servers.https import make_world_handler
 
 from lockwarden.demo.keys import SigningPart

@@ -1,6 +1,6 @@
 """What `fix` says about its changes."""
 
-from end_to_end.fix_project import LOCK_FILE, UPGRADE, Project, require_widget
+from end_to_end.support.repositories.fix_project import LOCK_FILE, UPGRADE, Project, require_widget
 
 
 def test_reformatted_files_share_one_line(project: Project) -> None:

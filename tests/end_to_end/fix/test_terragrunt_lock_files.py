@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import Project, list_codes, require_widget
+from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
 from fakes.git_commands import git
 
 CHANGE = ("-r", "--affected-only", "--base", "HEAD")

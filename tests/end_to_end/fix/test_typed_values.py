@@ -2,7 +2,7 @@
 
 import pytest
 from builders.versioned_releases import DARWIN, LOCK_FILE, PLATFORMS, WINDOWS, render_configuration, render_header
-from end_to_end.fix_project import Project
+from end_to_end.support.repositories.fix_project import Project
 
 
 def render(project: Project, gadget: str, widget: str) -> str:

@@ -4,7 +4,8 @@ import json
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import (
+from end_to_end.support.registries.incidents import deny_versions, publish_without_files
+from end_to_end.support.repositories.fix_project import (
     REMOTE_MODULE,
     Project,
     list_codes,
@@ -12,9 +13,8 @@ from end_to_end.fix_project import (
     list_hints,
     require_widget,
 )
-from end_to_end.incidents import deny_versions, publish_without_files
-from end_to_end.pinned_roots import EDIT, PinnedRoots
-from end_to_end.rule_changes import POLICY
+from end_to_end.support.repositories.pinned_roots import EDIT, PinnedRoots
+from end_to_end.support.repositories.rule_changes import POLICY
 
 
 @pytest.fixture

@@ -5,8 +5,8 @@ import shutil
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.fix.test_affected_only import AUTHOR, BACKEND, append, check, list_checked, restore
-from end_to_end.fix_project import REMOTE_MODULE, Project, list_codes, require_widget
-from end_to_end.remote_modules import MODULE_HOST, build_module_site, render_call
+from end_to_end.support.modules.remote_modules import MODULE_HOST, build_module_site, render_call
+from end_to_end.support.repositories.fix_project import REMOTE_MODULE, Project, list_codes, require_widget
 from fakes.git_commands import git
 
 GENERATE = 'generate "a" {\n  path = "versions.tf"\n  if_exists = "overwrite"\n  contents = <<EOT\n%sEOT\n}\n'

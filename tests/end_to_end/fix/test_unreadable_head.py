@@ -2,7 +2,7 @@
 
 import pytest
 from builders.versioned_releases import DARWIN
-from end_to_end.fix_project import Project, drop_zh, list_codes
+from end_to_end.support.repositories.fix_project import Project, drop_zh, list_codes
 
 
 def commit_conflict(project: Project) -> None:

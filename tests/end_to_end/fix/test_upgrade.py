@@ -17,7 +17,9 @@ from builders.versioned_releases import (
     render_entry,
 )
 from end_to_end.fix.test_release_age import publish as publish_with_ages
-from end_to_end.fix_project import (
+from end_to_end.support.modules.remote_modules import MODULE_HOST, REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.registries.incidents import deny_key, deny_versions, pin
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     MIRROR_URL,
     PLANTED_ZH,
@@ -27,9 +29,7 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.incidents import deny_key, deny_versions, pin
-from end_to_end.remote_modules import MODULE_HOST, REGISTRY_MODULE, build_module_site, render_call
-from end_to_end.rule_changes import BACKEND, POLICY, Team
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 
 SCHEMA = json.loads((Path(__file__).parents[3] / "docs/report.schema.json").read_text())
 GADGET = "registry.terraform.io/acme/gadget"

@@ -6,7 +6,8 @@ from pathlib import Path
 import pytest
 from builders.versioned_releases import LOCK_FILE, make_key, make_release
 from end_to_end.fix.test_upgrade import render_gadget
-from end_to_end.fix_project import (
+from end_to_end.support.registries.incidents import deny_versions, find_named_versions, make_revoked_release
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     MIRROR_URL,
     Project,
@@ -14,9 +15,8 @@ from end_to_end.fix_project import (
     list_commands,
     require_widget,
 )
-from end_to_end.incidents import deny_versions, find_named_versions, make_revoked_release
-from end_to_end.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
-from end_to_end.rule_changes import POLICY
+from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
+from end_to_end.support.repositories.rule_changes import POLICY
 
 
 @pytest.fixture

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, render_configuration, render_header
-from end_to_end.fix_project import (
+from end_to_end.support.modules.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     MIRROR_URL,
     REMOTE_MODULE,
@@ -18,7 +19,6 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
 from servers.https import make_world_handler
 
 from lockwarden.demo.world import Response

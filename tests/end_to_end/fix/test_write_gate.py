@@ -14,10 +14,10 @@ from builders.conflicts import conflict_markers
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, list_hashes, render_entry, render_header
 from end_to_end.fix.test_approved_builds import render_approval
 from end_to_end.fix.test_release_age import V2_PATH, build_dates_response
-from end_to_end.fix_project import LOCKED, MIRROR_URL, Project, render_rule
-from end_to_end.incidents import POLICY, deny_versions, pin
-from end_to_end.rule_changes import APPROVALS
-from end_to_end.tui_state import accept_all
+from end_to_end.support.registries.incidents import POLICY, deny_versions, pin
+from end_to_end.support.repositories.fix_project import LOCKED, MIRROR_URL, Project, render_rule
+from end_to_end.support.repositories.rule_changes import APPROVALS
+from end_to_end.support.tui.tui_state import accept_all
 
 from lockwarden import api
 from lockwarden.core.commands.loading import Selection

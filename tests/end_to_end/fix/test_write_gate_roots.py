@@ -15,9 +15,9 @@ import pytest
 from builders.conflicts import conflict_markers
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry, render_header
 from end_to_end.fix.test_approved_builds import OWN, render_approval
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, Project, drop_zh, require_widget
-from end_to_end.rule_changes import APPROVALS
-from end_to_end.tui_state import accept_all, audit_in_tui_state
+from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, Project, drop_zh, require_widget
+from end_to_end.support.repositories.rule_changes import APPROVALS
+from end_to_end.support.tui.tui_state import accept_all, audit_in_tui_state
 from msgspec.structs import replace
 
 from lockwarden import api

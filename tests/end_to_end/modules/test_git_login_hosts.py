@@ -7,8 +7,14 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import pytest
-from end_to_end.fix_project import Project, require_widget
-from end_to_end.remote_modules import GIT_MODULE, MODULE_HOST, REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.modules.remote_modules import (
+    GIT_MODULE,
+    MODULE_HOST,
+    REGISTRY_MODULE,
+    build_module_site,
+    render_call,
+)
+from end_to_end.support.repositories.fix_project import Project, require_widget
 from fakes.git_commands import git
 
 from lockwarden.demo.world import Response

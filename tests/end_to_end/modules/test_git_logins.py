@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from end_to_end.fix_project import Project, require_widget
-from end_to_end.remote_modules import GIT_MODULE, MODULE_HOST, build_module_site, render_call
+from end_to_end.support.modules.remote_modules import GIT_MODULE, MODULE_HOST, build_module_site, render_call
+from end_to_end.support.repositories.fix_project import Project, require_widget
 from fakes.git_commands import git
 from servers.terraform import Workspace
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
-from end_to_end.module_check_helpers import (
+from end_to_end.support.modules.module_checks import (
     GIT,
     LOCK,
     OCI,
@@ -18,8 +18,8 @@ from end_to_end.module_check_helpers import (
     create_repository,
     install_modules,
 )
-from end_to_end.module_packages import HOST, add_module, build_zip, call
-from end_to_end.pull_requests import PullRequest
+from end_to_end.support.modules.module_packages import HOST, add_module, build_zip, call
+from end_to_end.support.repositories.pull_requests import PullRequest
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 from servers.oci_registry import OCI_MANIFEST, Registry

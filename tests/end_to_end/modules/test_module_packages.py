@@ -13,8 +13,8 @@ from typing import Any
 
 import pytest
 from contract.oci.kinds import MemoryRepository, image
-from end_to_end.module_packages import HOST, ZIP, Change, add_module, build_zip, read_tree, serve
-from end_to_end.oci_mirrors import assert_no_secret, write_oci_credentials
+from end_to_end.support.mirrors.oci_mirrors import assert_no_secret, write_oci_credentials
+from end_to_end.support.modules.module_packages import HOST, ZIP, Change, add_module, build_zip, read_tree, serve
 from servers.https import ConnectionFault, FaultMode, HttpsServer
 from servers.installed import CommandResult, Lockwarden
 from servers.oci_registry import (

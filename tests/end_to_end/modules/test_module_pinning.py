@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from builders.module_calls import build_finder
 from contract.oci.kinds import MemoryRepository
-from end_to_end.module_packages import HOST, ZIP, BareRepository, add_module, call, serve
+from end_to_end.support.modules.module_packages import HOST, ZIP, BareRepository, add_module, call, serve
 from msgspec.structs import replace
 from servers.https import HttpsServer
 from servers.installed import Lockwarden

@@ -2,9 +2,15 @@
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import Project, list_codes, require_widget
-from end_to_end.module_packages import build_zip
-from end_to_end.remote_modules import GIT_MODULE, MODULE_HOST, REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.modules.module_packages import build_zip
+from end_to_end.support.modules.remote_modules import (
+    GIT_MODULE,
+    MODULE_HOST,
+    REGISTRY_MODULE,
+    build_module_site,
+    render_call,
+)
+from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
 from fakes.git_commands import git
 
 from lockwarden.demo.world import Response

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 from builders.schema import violations
 from contract.oci.kinds import MemoryRepository
-from end_to_end.module_packages import HOST, ZIP, BareRepository, add_module, build_zip, call, serve
+from end_to_end.support.modules.module_packages import HOST, ZIP, BareRepository, add_module, build_zip, call, serve
 from servers.https import ConnectionFault, FaultMode, HttpsServer
 from servers.installed import Lockwarden
 from servers.oci_registry import compute_oci_digest

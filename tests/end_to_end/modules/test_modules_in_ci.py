@@ -5,7 +5,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 import pytest
-from end_to_end.module_check_helpers import (
+from end_to_end.support.modules.module_checks import (
     GIT,
     LOCK,
     OCI,
@@ -16,8 +16,8 @@ from end_to_end.module_check_helpers import (
     edit_locked_files,
     install_modules,
 )
-from end_to_end.module_packages import HOST, build_zip, call
-from end_to_end.pull_requests import PullRequest
+from end_to_end.support.modules.module_packages import HOST, build_zip, call
+from end_to_end.support.repositories.pull_requests import PullRequest
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from contract.oci.kinds import CONFIG, OTHER, MemoryRepository, image, index
-from end_to_end.module_packages import MODULE_FILES, ZIP, add_module, build_zip, read_tree
+from end_to_end.support.modules.module_packages import MODULE_FILES, ZIP, add_module, build_zip, read_tree
 from servers.installed import Lockwarden
 from servers.oci_registry import (
     MODULE,

@@ -1,8 +1,8 @@
 """What `check` concludes about a module that it could not read."""
 
 import pytest
-from end_to_end.fix_project import Project, list_codes
-from end_to_end.remote_modules import GIT_MODULE, MODULE_HOST, REGISTRY_MODULE, render_call
+from end_to_end.support.modules.remote_modules import GIT_MODULE, MODULE_HOST, REGISTRY_MODULE, render_call
+from end_to_end.support.repositories.fix_project import Project, list_codes
 
 from lockwarden.demo.world import Response
 

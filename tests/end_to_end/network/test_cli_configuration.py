@@ -8,8 +8,15 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import HOST, MIRROR, ThreeProviders
-from end_to_end.cli_config_helpers import MIRROR_HOST, OCI_CREDENTIALS, OCI_HOST, SECRET, THREE_METHODS, run
-from end_to_end.oci_mirrors import ON_LINUX
+from end_to_end.support.mirrors.discovered_config import (
+    MIRROR_HOST,
+    OCI_CREDENTIALS,
+    OCI_HOST,
+    SECRET,
+    THREE_METHODS,
+    run,
+)
+from end_to_end.support.mirrors.oci_mirrors import ON_LINUX
 from servers.https import HttpsServer
 from servers.installed import CommandResult, Lockwarden
 from servers.journal import Request

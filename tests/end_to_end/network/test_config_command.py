@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from builders.schema import load_published_schema, violations
 from builders.three_providers import HOST, MIRROR
-from end_to_end.cli_config_helpers import OCI_CREDENTIALS, OCI_HOST, SECRET, THREE_METHODS, run
+from end_to_end.support.mirrors.discovered_config import OCI_CREDENTIALS, OCI_HOST, SECRET, THREE_METHODS, run
 from servers.https import HttpsServer
 from servers.installed import CommandResult, Lockwarden
 

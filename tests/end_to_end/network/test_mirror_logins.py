@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import pytest
-from end_to_end.fix_project import MIRROR_URL, Project, drop_zh, render_rule
+from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, drop_zh, render_rule
 from servers.installed import COMMAND_TIMEOUT, CommandResult
 from servers.terraform import require_terraform
 

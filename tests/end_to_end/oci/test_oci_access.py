@@ -12,7 +12,7 @@ import pytest
 from builders.three_providers import ThreeProviders
 from contract.oci.harness import ScriptedRegistry
 from contract.oci.kinds import MemoryRepository, entry, index
-from end_to_end.oci_mirrors import (
+from end_to_end.support.mirrors.oci_mirrors import (
     HOST,
     ON_LINUX,
     PATTERN,

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from builders.three_providers import ThreeProviders
 from contract.oci.kinds import KINDS, MemoryRepository
-from end_to_end.oci_mirrors import (
+from end_to_end.support.mirrors.oci_mirrors import (
     HOST,
     ON_LINUX,
     PATTERN,

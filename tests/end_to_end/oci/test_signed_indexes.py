@@ -12,7 +12,7 @@ from builders.three_providers import ThreeProviders
 from contract.oci.kinds import MemoryRepository
 from contract.oci.signing import WithReferrers, add_referrers_tag, attach_bundle, sign_legacy, sign_with_bundle
 from cryptography.x509 import UniformResourceIdentifier
-from end_to_end.oci_mirrors import create_locked_project, http_source_args, https_source_args
+from end_to_end.support.mirrors.oci_mirrors import create_locked_project, http_source_args, https_source_args
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 from servers.oci_registry import Registry

@@ -3,9 +3,9 @@
 from pathlib import Path
 
 import pytest
-from end_to_end.ci_action import ROOT, Runner
-from end_to_end.ci_cache import CacheService, Event, run_action
-from end_to_end.fix_project import LOCK_FILE, PLANTED_H1, PLATFORMS, Project, require_widget
+from end_to_end.support.ci.ci_action import ROOT, Runner
+from end_to_end.support.ci.ci_cache import CacheService, Event, run_action
+from end_to_end.support.repositories.fix_project import LOCK_FILE, PLANTED_H1, PLATFORMS, Project, require_widget
 
 PUSH = Event("push")
 REQUIRED_CHECK = Event("pull_request_target", target="main")

@@ -7,8 +7,8 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from end_to_end.ci_action import CHECK_STEP, ROOT, Runner
-from end_to_end.fix_project import Project
+from end_to_end.support.ci.ci_action import CHECK_STEP, ROOT, Runner
+from end_to_end.support.repositories.fix_project import Project
 from fakes.git_commands import git
 
 

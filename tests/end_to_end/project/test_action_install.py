@@ -5,8 +5,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from end_to_end.ci_action import CHECK_STEP, INSTALL_STEP, OFFLINE_PIP, ROOT, RUN_WHEELS, Runner
-from end_to_end.fix_project import Project
+from end_to_end.support.ci.ci_action import CHECK_STEP, INSTALL_STEP, OFFLINE_PIP, ROOT, RUN_WHEELS, Runner
+from end_to_end.support.repositories.fix_project import Project
 
 pytestmark = pytest.mark.needs(RUN_WHEELS)
 

@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import MIRROR, ThreeProviders
-from end_to_end.oci_mirrors import create_locked_project
+from end_to_end.support.mirrors.oci_mirrors import create_locked_project
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 

@@ -2,7 +2,7 @@
 
 import pytest
 from builders.versioned_releases import LINUX, render_configuration
-from end_to_end.fix_project import ADDRESS, Project
+from end_to_end.support.repositories.fix_project import ADDRESS, Project
 
 from lockwarden import api
 

@@ -6,9 +6,9 @@ import shlex
 from pathlib import Path
 
 from builders.versioned_releases import render_configuration, render_header
-from end_to_end.ci_action import ROOT
-from end_to_end.fix_project import Project, require_widget
-from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.ci.ci_action import ROOT
+from end_to_end.support.modules.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.repositories.fix_project import Project, require_widget
 from fakes.git_commands import git
 from servers.terraform import Workspace
 

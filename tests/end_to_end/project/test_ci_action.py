@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 import yaml
 from builders.three_providers import ThreeProviders
-from end_to_end.ci_action import (
+from end_to_end.support.ci.ci_action import (
     CHECK_STEP,
     INSTALL_STEP,
     ROOT,
@@ -23,8 +23,8 @@ from end_to_end.ci_action import (
     read_input_default,
     read_steps,
 )
-from end_to_end.hostile_checkout import create_offline_action, hostile_environment, make_hostile
-from end_to_end.pull_requests import PullRequest, lock_text
+from end_to_end.support.ci.hostile_checkout import create_offline_action, hostile_environment, make_hostile
+from end_to_end.support.repositories.pull_requests import PullRequest, lock_text
 from servers.https import HttpsServer
 from servers.installed import PROGRAM, CommandResult, Lockwarden
 

@@ -11,7 +11,7 @@ from typing import Any, Final
 
 import click
 import pytest
-from end_to_end.doc_examples import (
+from end_to_end.support.documentation.doc_examples import (
     PAGES,
     ROOT,
     Example,
@@ -24,7 +24,7 @@ from end_to_end.doc_examples import (
     run_git_step,
     world,
 )
-from end_to_end.doc_walkthroughs import (
+from end_to_end.support.documentation.doc_walkthroughs import (
     WALKTHROUGHS,
     create_signing_home,
     create_walkthrough_repository,

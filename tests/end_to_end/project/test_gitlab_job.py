@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 import yaml
-from end_to_end.ci_action import OFFLINE_PIP, ROOT
-from end_to_end.fix_project import LOCK_FILE, PLANTED_H1, Project
+from end_to_end.support.ci.ci_action import OFFLINE_PIP, ROOT
+from end_to_end.support.repositories.fix_project import LOCK_FILE, PLANTED_H1, Project
 from fakes.git_commands import git, prepare_repository
 
 PROGRAM = ROOT / "build/gitlab-ci-local/node_modules/.bin/gitlab-ci-local"

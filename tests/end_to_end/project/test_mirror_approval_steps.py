@@ -6,8 +6,8 @@ from contextlib import chdir
 
 import pytest
 from builders.versioned_releases import LINUX
-from end_to_end.fix_project import MIRROR_URL, Project, list_codes, render_rule
-from end_to_end.rule_changes import MAIN, POLICY, ROOT, Team
+from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, render_rule
+from end_to_end.support.repositories.rule_changes import MAIN, POLICY, ROOT, Team
 from fakes.driver import Driver, drive
 
 from lockwarden.tui.app import LockwardenApp

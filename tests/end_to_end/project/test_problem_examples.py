@@ -6,10 +6,18 @@ import shlex
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS, render_header
 from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, configure
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, PLANTED_ZH, drop_zh, render_rule, require_widget
-from end_to_end.incidents import deny_versions
-from end_to_end.remote_modules import MODULE_HOST, build_module_site, render_call
-from end_to_end.rule_changes import BACKEND, POLICY, Team
+from end_to_end.support.modules.remote_modules import MODULE_HOST, build_module_site, render_call
+from end_to_end.support.registries.incidents import deny_versions
+from end_to_end.support.repositories.fix_project import (
+    ADDRESS,
+    MIRROR_URL,
+    PLANTED_H1,
+    PLANTED_ZH,
+    drop_zh,
+    render_rule,
+    require_widget,
+)
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 
 from lockwarden.core.reports.catalog.examples import EXAMPLES
 from lockwarden.core.reports.catalog.lookup import get_help_path

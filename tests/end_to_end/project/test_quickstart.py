@@ -6,8 +6,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from end_to_end.doc_examples import ROOT
-from end_to_end.fix_project import Project, list_codes
+from end_to_end.support.documentation.doc_examples import ROOT
+from end_to_end.support.repositories.fix_project import Project, list_codes
 from fakes.git_commands import git
 
 # Fixtures may replace the environment, but pip needs the settings that lead to the package index.

@@ -6,9 +6,16 @@ from collections.abc import Iterator
 
 import pytest
 import yaml
-from end_to_end.ci_action import CHECK_STEP, ROOT, Runner
-from end_to_end.fix_project import DARWIN, LOCK_FILE, PLANTED_H1, PLANTED_ZH, Project, require_widget
-from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.ci.ci_action import CHECK_STEP, ROOT, Runner
+from end_to_end.support.modules.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.repositories.fix_project import (
+    DARWIN,
+    LOCK_FILE,
+    PLANTED_H1,
+    PLANTED_ZH,
+    Project,
+    require_widget,
+)
 from fakes.git_commands import git
 
 DOCS = "\n".join((ROOT / "docs" / name).read_text() for name in ("ci.md", "renovate.md", "fix.md"))

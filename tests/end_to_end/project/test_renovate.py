@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import make_key, make_release, render_configuration
-from end_to_end.ci_action import ROOT
-from end_to_end.fix_project import LOCK_FILE, Project
-from end_to_end.incidents import POLICY, get_fingerprint
-from end_to_end.remote_modules import render_call
+from end_to_end.support.ci.ci_action import ROOT
+from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.registries.incidents import POLICY, get_fingerprint
+from end_to_end.support.repositories.fix_project import LOCK_FILE, Project
 from fakes.git_commands import git
 from servers.gitea import USER, Gitea, running_gitea
 from servers.proxy import Proxy

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import make_key, make_release, render_configuration
-from end_to_end.fix_project import ADDRESS, LOCK_FILE, Project, list_codes, require_widget
-from end_to_end.incidents import POLICY, get_fingerprint
-from end_to_end.module_packages import build_zip
-from end_to_end.remote_modules import MODULE_HOST, render_call
-from end_to_end.scheduled_upgrade import BRANCH, UpgradeJob
+from end_to_end.support.ci.scheduled_upgrade import BRANCH, UpgradeJob
+from end_to_end.support.modules.module_packages import build_zip
+from end_to_end.support.modules.remote_modules import MODULE_HOST, render_call
+from end_to_end.support.registries.incidents import POLICY, get_fingerprint
+from end_to_end.support.repositories.fix_project import ADDRESS, LOCK_FILE, Project, list_codes, require_widget
 from fakes.git_commands import git
 
 from lockwarden.demo.world import Response, World

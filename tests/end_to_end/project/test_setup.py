@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import trustme
 import truststore
-from end_to_end.ci_action import ROOT, RUN_WHEELS
+from end_to_end.support.ci.ci_action import ROOT, RUN_WHEELS
 
 from lockwarden.core.http.transport.tls import create_tls_context
 from lockwarden.core.signatures.gpg import kill_group

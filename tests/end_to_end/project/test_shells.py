@@ -7,7 +7,7 @@ import textwrap
 from pathlib import Path
 
 import pytest
-from end_to_end.doc_examples import PAGES, ROOT
+from end_to_end.support.documentation.doc_examples import PAGES, ROOT
 
 from lockwarden.core.reports.model.suggested_commands import complete_commands
 from lockwarden.core.values.hints import quote_command

@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 import pytest
-from end_to_end.ci_action import ROOT
+from end_to_end.support.ci.ci_action import ROOT
 from tiers import QUICK_TESTS
 
 

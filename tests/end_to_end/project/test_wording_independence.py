@@ -14,7 +14,7 @@ from xml.etree import ElementTree as ET
 
 import pytest
 from builders.three_providers import HOST, MIRROR, ThreeProviders
-from end_to_end import scrambled
+from end_to_end.support.commands import scrambled
 from servers.https import HttpsServer
 from servers.installed import COMMAND_TIMEOUT, Lockwarden
 

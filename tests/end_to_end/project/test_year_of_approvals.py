@@ -9,7 +9,7 @@ from tempfile import mkdtemp
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.company import (
+from end_to_end.support.mirrors.company import (
     HOST,
     IN_HOUSE,
     NETWORK,
@@ -27,9 +27,9 @@ from end_to_end.company import (
     list_problems,
     render_declaration,
 )
-from end_to_end.company_review import choose_latest, give_reason, open_review
-from end_to_end.fix_project import list_commands, render_rule
-from end_to_end.hint_following import approve, confirm
+from end_to_end.support.repositories.fix_project import list_commands, render_rule
+from end_to_end.support.tui.company_review import choose_latest, give_reason, open_review
+from end_to_end.support.tui.hint_following import approve, confirm
 from servers.terraform import Workspace, render_mirror_config, require_terraform
 
 from lockwarden.demo.mirrors import MirroredRelease, write_packed

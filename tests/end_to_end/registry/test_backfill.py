@@ -25,7 +25,7 @@ from builders.registry_metadata import (
     sample_package,
     target,
 )
-from end_to_end.registry_runs import JOURNAL, RegistryRun
+from end_to_end.support.registries.registry_runs import JOURNAL, RegistryRun
 from servers.https import ConnectionFault, FaultMode
 
 from lockwarden.core.backfill.journals import JournalWriter

@@ -15,7 +15,7 @@ import psutil
 import pytest
 from builders.registry_metadata import Registry, load_comparable_journal, target
 from builders.thorough import THOROUGH
-from end_to_end.registry_runs import Gate, RegistryRun, registry_run
+from end_to_end.support.registries.registry_runs import Gate, RegistryRun, registry_run
 from servers.authority import Authority
 from servers.installed import COMMAND_TIMEOUT
 

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 from builders.registry_metadata import Registry, load_comparable_journal, target
 from builders.three_providers import ThreeProviders
-from end_to_end.organisations import LOCK, Clones
-from end_to_end.pull_requests import PLATFORM_ARGS, lock_text
-from end_to_end.registry_runs import RegistryRun
+from end_to_end.support.registries.registry_runs import RegistryRun
+from end_to_end.support.repositories.organisations import LOCK, Clones
+from end_to_end.support.repositories.pull_requests import PLATFORM_ARGS, lock_text
 from servers.cluster import Cluster, running_cluster
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden

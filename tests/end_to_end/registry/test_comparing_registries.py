@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import ThreeProviders
-from end_to_end.merges import AMD, ARM, HEADER, LOCK, WINDOWS, block, build_registry
+from end_to_end.support.repositories.merges import AMD, ARM, HEADER, LOCK, WINDOWS, block, build_registry
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import Lockwarden
 

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 from builders.three_providers import ThreeProviders
-from end_to_end.organisations import LOCK, Clones
-from end_to_end.pull_requests import PLATFORM_ARGS, lock_text
+from end_to_end.support.repositories.organisations import LOCK, Clones
+from end_to_end.support.repositories.pull_requests import PLATFORM_ARGS, lock_text
 from servers.https import HttpsServer
 from servers.installed import Lockwarden
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from builders.registry_metadata import HOST, SAMPLE_H1, Registry, target
-from end_to_end.registry_runs import RegistryRun
+from end_to_end.support.registries.registry_runs import RegistryRun
 from servers.installed import CommandResult
 
 from lockwarden.demo.keys import KeyMaker

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from builders.three_providers import HOST, ThreeProviders, another_package
-from end_to_end.merges import AMD, HEADER, LOCK, block, build_registry
+from end_to_end.support.repositories.merges import AMD, HEADER, LOCK, block, build_registry
 from servers.https import HttpsServer, make_world_handler
 from servers.installed import COMMAND_TIMEOUT, PROGRAM, Lockwarden
 from servers.terminal import run_in_terminal

@@ -6,9 +6,17 @@ import httpx
 import pytest
 from builders.registry_metadata import Registry, target
 from builders.versioned_releases import LINUX, LOCK_FILE
-from end_to_end.company import APPROVALS, PATCHED, POLICY
-from end_to_end.fix_project import PLANTED_ZH
-from end_to_end.module_packages import HOST, MODULE_FILES, ZIP, MemoryRepository, add_module, call, serve
+from end_to_end.support.mirrors.company import APPROVALS, PATCHED, POLICY
+from end_to_end.support.modules.module_packages import (
+    HOST,
+    MODULE_FILES,
+    ZIP,
+    MemoryRepository,
+    add_module,
+    call,
+    serve,
+)
+from end_to_end.support.repositories.fix_project import PLANTED_ZH
 from servers.installed import PROGRAM
 
 from lockwarden.cli.main import COMMAND_GROUPS

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE
-from end_to_end.fix_project import ADDRESS, Project, render_rule, require_widget
-from end_to_end.live_review import POLICY, LiveRepository, follow_disk
-from end_to_end.pinned_roots import CALL, SHARED
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, render_rule, require_widget
+from end_to_end.support.repositories.pinned_roots import CALL, SHARED
+from end_to_end.support.tui.live_review import POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
 from fakes.git_commands import git
 from tiers import report_missing_tool

@@ -2,10 +2,10 @@
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.company import IN_HOUSE, NEW, OLD, PATCHED, PROVIDERS, REZIPPED
-from end_to_end.company_review import choose_latest, open_review
-from end_to_end.hint_following import approve
-from end_to_end.live_review import follow_disk
+from end_to_end.support.mirrors.company import IN_HOUSE, NEW, OLD, PATCHED, PROVIDERS, REZIPPED
+from end_to_end.support.tui.company_review import choose_latest, open_review
+from end_to_end.support.tui.hint_following import approve
+from end_to_end.support.tui.live_review import follow_disk
 
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.tui.render.run_result import conclude_session

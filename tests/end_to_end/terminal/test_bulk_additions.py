@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS
-from end_to_end.fix_project import ADDRESS, Project, drop_zh
-from end_to_end.live_review import LiveRepository
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, drop_zh
+from end_to_end.support.tui.live_review import LiveRepository
 from fakes.driver import Driver
 
 from lockwarden.core.values import ProviderAddress

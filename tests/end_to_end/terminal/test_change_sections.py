@@ -4,10 +4,10 @@ from contextlib import chdir
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, render_configuration
-from end_to_end.fix_project import PLANTED_ZH, Project, render_rule, require_widget
-from end_to_end.live_review import LiveRepository
-from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
-from end_to_end.tui_state import audit_in_tui_state
+from end_to_end.support.repositories.fix_project import PLANTED_ZH, Project, render_rule, require_widget
+from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
+from end_to_end.support.tui.live_review import LiveRepository
+from end_to_end.support.tui.tui_state import audit_in_tui_state
 from fakes.driver import Driver
 
 from lockwarden.core.commands.commit_preview.commit_verdict import Answer

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, list_hashes, render_entry, render_header
-from end_to_end.fix_project import (
+from end_to_end.support.repositories.fix_project import (
     LOCKED,
     MIRROR_URL,
     PLANTED_ZH,
@@ -14,8 +14,8 @@ from end_to_end.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
-from end_to_end.tui_state import audit_in_tui_state, tui_without_screen
+from end_to_end.support.repositories.rule_changes import BACKEND, MAIN, POLICY, Team, render_ban
+from end_to_end.support.tui.tui_state import audit_in_tui_state, tui_without_screen
 from msgspec.structs import replace
 
 from lockwarden.core.commands.commit_preview.commit_verdict import Answer, CommitJudge, ReviewedFile

@@ -2,8 +2,8 @@
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS
-from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, Project, drop_zh
-from end_to_end.hint_following import open_repository
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, Project, drop_zh
+from end_to_end.support.tui.hint_following import open_repository
 from fakes.driver import Driver
 
 from lockwarden.demo.world import Response

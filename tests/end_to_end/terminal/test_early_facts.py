@@ -4,8 +4,8 @@ import asyncio
 from contextlib import chdir
 
 from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.fix_project import MIRROR_URL, Project
-from end_to_end.hint_following import approve, open_repository
+from end_to_end.support.repositories.fix_project import MIRROR_URL, Project
+from end_to_end.support.tui.hint_following import approve, open_repository
 from fakes.driver import Driver, drive
 from msgspec.structs import replace
 

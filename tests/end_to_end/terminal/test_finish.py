@@ -5,11 +5,11 @@ from contextlib import chdir
 
 import pytest
 from builders.versioned_releases import DARWIN, LOCK_FILE
-from end_to_end.fix_project import MIRROR_URL, PLANTED_ZH, Project, drop_zh, require_widget
-from end_to_end.hint_following import approve
-from end_to_end.live_review import LiveRepository
-from end_to_end.rule_changes import BACKEND, POLICY, Team
-from end_to_end.tui_state import audit_in_tui_state
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_ZH, Project, drop_zh, require_widget
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
+from end_to_end.support.tui.hint_following import approve
+from end_to_end.support.tui.live_review import LiveRepository
+from end_to_end.support.tui.tui_state import audit_in_tui_state
 from fakes.driver import Driver
 from msgspec.structs import replace
 

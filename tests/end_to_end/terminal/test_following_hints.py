@@ -8,10 +8,17 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS
-from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, Project, drop_zh, render_rule, require_widget
-from end_to_end.hint_following import approve, confirm, deny_version, follow, open_repository, read_approved
-from end_to_end.live_review import POLICY
-from end_to_end.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.modules.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.repositories.fix_project import (
+    MIRROR_URL,
+    PLANTED_H1,
+    Project,
+    drop_zh,
+    render_rule,
+    require_widget,
+)
+from end_to_end.support.tui.hint_following import approve, confirm, deny_version, follow, open_repository, read_approved
+from end_to_end.support.tui.live_review import POLICY
 from fakes.conflicts import conflict_app
 from fakes.driver import Driver, drive
 from fakes.modules import configuration, get_module_lock_path, modules_app, open_modules_screen

@@ -4,9 +4,9 @@ from contextlib import suppress
 from subprocess import CalledProcessError
 
 import pytest
-from end_to_end.fix_project import PLANTED_ZH, Project
-from end_to_end.hint_following import confirm, deny_version, open_repository
-from end_to_end.live_review import POLICY
+from end_to_end.support.repositories.fix_project import PLANTED_ZH, Project
+from end_to_end.support.tui.hint_following import confirm, deny_version, open_repository
+from end_to_end.support.tui.live_review import POLICY
 from fakes.driver import Driver
 
 from lockwarden.core.review.verdicts.reasons import format_fingerprint

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import ADDRESS, PLANTED_H1, PLANTED_ZH, Project
-from end_to_end.live_review import BACKEND, POLICY, LiveRepository, follow_disk
+from end_to_end.support.repositories.fix_project import ADDRESS, PLANTED_H1, PLANTED_ZH, Project
+from end_to_end.support.tui.live_review import BACKEND, POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
 from fakes.repositories import build_view
 

@@ -11,8 +11,8 @@ import shutil
 import pytest
 from builders.thorough import THOROUGH
 from builders.versioned_releases import LINUX, LOCK_FILE
-from end_to_end.fix_project import PLANTED_H1, PLANTED_ZH, Project, render_rule
-from end_to_end.live_review import POLICY, LiveRepository, find_counts, follow_disk
+from end_to_end.support.repositories.fix_project import PLANTED_H1, PLANTED_ZH, Project, render_rule
+from end_to_end.support.tui.live_review import POLICY, LiveRepository, find_counts, follow_disk
 from fakes.driver import Driver
 
 from lockwarden.core.reports.model.concerns import WOULD_FAIL

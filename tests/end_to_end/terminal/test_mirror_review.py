@@ -7,9 +7,9 @@ from functools import partial
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS, render_configuration
-from end_to_end.fix_project import MIRROR_URL, PLANTED_H1, Project, render_rule
-from end_to_end.hint_following import approve, confirm, deny_version, open_repository, read_approved
-from end_to_end.live_review import BACKEND, POLICY, LiveRepository
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, Project, render_rule
+from end_to_end.support.tui.hint_following import approve, confirm, deny_version, open_repository, read_approved
+from end_to_end.support.tui.live_review import BACKEND, POLICY, LiveRepository
 from fakes.driver import Driver
 from msgspec.structs import replace
 

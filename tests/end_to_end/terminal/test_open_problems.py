@@ -1,8 +1,8 @@
 """After a write, the cursor, the header and the text on quitting name what is still open."""
 
 import pytest
-from end_to_end.fix_project import PLANTED_H1, Project
-from end_to_end.hint_following import confirm, open_repository
+from end_to_end.support.repositories.fix_project import PLANTED_H1, Project
+from end_to_end.support.tui.hint_following import confirm, open_repository
 from fakes.driver import Driver
 
 from lockwarden.core.values import ProblemCode

@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import MIRROR_URL, PLANTED_H1
-from end_to_end.hint_following import confirm, open_repository
+from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1
+from end_to_end.support.tui.hint_following import confirm, open_repository
 
 from lockwarden.core.reports.model.diffs import compute_diff
 from lockwarden.tui.render.run_result import state_commit_verdict

@@ -5,9 +5,9 @@ import re
 from pathlib import Path
 
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, render_configuration
-from end_to_end.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, Project
-from end_to_end.hint_following import approve, confirm, deny_version, follow, open_repository, read_approved
-from end_to_end.live_review import BACKEND, POLICY
+from end_to_end.support.repositories.fix_project import ADDRESS, MIRROR_URL, PLANTED_H1, Project
+from end_to_end.support.tui.hint_following import approve, confirm, deny_version, follow, open_repository, read_approved
+from end_to_end.support.tui.live_review import BACKEND, POLICY
 from fakes.driver import Driver
 from msgspec.structs import replace
 

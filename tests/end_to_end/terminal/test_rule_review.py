@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from end_to_end.fix_project import Project, render_rule
-from end_to_end.live_review import POLICY, LiveRepository, follow_disk
+from end_to_end.support.repositories.fix_project import Project, render_rule
+from end_to_end.support.tui.live_review import POLICY, LiveRepository, follow_disk
 from fakes.driver import Driver
 
 from lockwarden.tui.render.run_result import build_run_result

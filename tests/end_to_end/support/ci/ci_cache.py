@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import yaml
-from end_to_end.ci_action import ACTION, CACHE_STEP, CHECK_STEP, Runner, evaluate_expression, expand
+from end_to_end.support.ci.ci_action import ACTION, CACHE_STEP, CHECK_STEP, Runner, evaluate_expression, expand
 
 MAIN = "refs/heads/main"
 _STEPS = yaml.safe_load(ACTION)["runs"]["steps"]

@@ -7,8 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from end_to_end.ci_action import ROOT
-from end_to_end.fix_project import LOCK_FILE, Project
+from end_to_end.support.ci.ci_action import ROOT
+from end_to_end.support.repositories.fix_project import LOCK_FILE, Project
 from fakes.git_commands import git
 from servers.warm import CLIENT, ensure_fork_server
 

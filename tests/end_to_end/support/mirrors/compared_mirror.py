@@ -17,7 +17,7 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
-from end_to_end.company import (
+from end_to_end.support.mirrors.company import (
     APPROVALS,
     NEW,
     OCI,
@@ -29,7 +29,7 @@ from end_to_end.company import (
     build_oci_site,
     build_package,
 )
-from end_to_end.fix_project import MIRROR_URL, Project, require_widget
+from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, require_widget
 
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site, write_packed, write_unpacked
 from lockwarden.demo.releases import build_registry_sites

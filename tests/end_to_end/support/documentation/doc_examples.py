@@ -24,7 +24,7 @@ from lockwarden.demo.mirrors import build_mirror_site
 from lockwarden.demo.releases import Release
 from lockwarden.demo.world import Response, Site, World
 
-ROOT: Final = Path(__file__).parents[2]
+ROOT: Final = Path(__file__).parents[4]
 PAGES: Final = sorted([ROOT / "README.md", ROOT / "CONTRIBUTING.md", *(ROOT / "docs").glob("*.md")])
 WILDCARD: Final = "…"
 """Matches any text within a line, or any number of lines if it stands alone."""

@@ -19,7 +19,7 @@ from builders.versioned_releases import (
     render_header,
 )
 from contract.oci.kinds import MemoryRepository
-from end_to_end.fix_project import MIRROR_URL, Project, render_rule
+from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, render_rule
 from fakes.git_commands import git
 from servers.https import make_world_handler
 

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from builders.versioned_releases import LINUX
-from end_to_end.company import APPROVALS, HOST
+from end_to_end.support.mirrors.company import APPROVALS, HOST
 from fakes.driver import drive
 from msgspec.structs import replace
 

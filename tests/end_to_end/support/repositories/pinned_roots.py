@@ -5,8 +5,8 @@ import re
 from dataclasses import dataclass
 
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import ADDRESS, Project, require_widget
-from end_to_end.rule_changes import BACKEND, Team
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, require_widget
+from end_to_end.support.repositories.rule_changes import BACKEND, Team
 
 EDIT = "--edit-constraints"
 SHARED = "modules/shared/main.tf"

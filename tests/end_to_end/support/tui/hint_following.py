@@ -2,8 +2,8 @@
 
 import re
 
-from end_to_end.fix_project import Project, render_rule
-from end_to_end.live_review import POLICY, LiveRepository
+from end_to_end.support.repositories.fix_project import Project, render_rule
+from end_to_end.support.tui.live_review import POLICY, LiveRepository
 from fakes.driver import Driver
 
 from lockwarden.tui.mirrors.screen import MirrorScreen

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from builders.three_providers import PLATFORMS, ThreeProviders
-from end_to_end.pull_requests import PullRequest
+from end_to_end.support.repositories.pull_requests import PullRequest
 from servers.installed import Lockwarden
 
 from lockwarden.demo.keys import KeyMaker

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import yaml
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import ADDRESS, Project, require_widget
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, require_widget
 from fakes.git_commands import git
 from servers.installed import CommandResult
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[4]
 POLICY = ".lockwarden.hcl"
 APPROVALS = ".lockwarden/approvals.hcl"
 MAIN = "refs/remotes/origin/main"

@@ -1,4 +1,4 @@
-"""Build a Git history from the steps in `hook_table.toml`, and let Git run the shipped hook at the last one."""
+"""Build a Git history from the steps in `fix/hook_table.toml`, and let Git run the shipped hook at the last one."""
 
 import os
 import subprocess
@@ -8,8 +8,8 @@ from itertools import count
 import yaml
 from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, render_configuration, render_entry
 from end_to_end.fix.test_approved_builds import OWN, render_approval
-from end_to_end.fix_project import LOCKED, PLANTED_ZH, Project, render_rule, require_widget
-from end_to_end.rule_changes import APPROVALS, BACKEND, POLICY, ROOT, Team, render_ban
+from end_to_end.support.repositories.fix_project import LOCKED, PLANTED_ZH, Project, render_rule, require_widget
+from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, ROOT, Team, render_ban
 from simulation.pre_commit import PreCommit
 from simulation.reports import Run
 

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from pathlib import Path
 
-from end_to_end.module_packages import build_zip
+from end_to_end.support.modules.module_packages import build_zip
 from fakes.git_commands import git
 
 from lockwarden.demo.world import Response, Site

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from builders.document_signing import ed25519
-from end_to_end.doc_examples import commit_all
+from end_to_end.support.documentation.doc_examples import commit_all
 
 from lockwarden.demo.builder import DemoWorld
 from lockwarden.demo.lockfile import NAME, LockEntry, render_demo_lock_file

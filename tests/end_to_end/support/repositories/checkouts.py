@@ -4,7 +4,7 @@ import subprocess
 from dataclasses import replace
 from pathlib import Path
 
-from end_to_end.rule_changes import Team
+from end_to_end.support.repositories.rule_changes import Team
 
 _GIT_CONFIGURATION = """
 [user]

@@ -5,7 +5,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 from builders.versioned_releases import PLATFORMS, make_key, make_release
-from end_to_end.fix_project import ADDRESS, Project, list_commands
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_commands
 from servers.https import make_world_handler
 
 from lockwarden.demo.keys import KeyMaker

@@ -10,7 +10,7 @@ import zipfile
 from collections.abc import Mapping
 from pathlib import Path
 
-from end_to_end.ci_action import ROOT
+from end_to_end.support.ci.ci_action import ROOT
 
 _MODULES = (
     *(

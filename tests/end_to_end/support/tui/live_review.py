@@ -7,7 +7,7 @@ from contextlib import chdir
 from dataclasses import dataclass
 
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix_project import ADDRESS, Project, require_widget
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, require_widget
 from fakes.driver import Driver, Scenario, drive
 from fakes.git_commands import git
 from msgspec.structs import replace

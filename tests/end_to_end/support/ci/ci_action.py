@@ -14,7 +14,7 @@ from pathlib import Path
 import yaml
 from servers.warm import CLIENT, ensure_fork_server
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[4]
 ACTION = (ROOT / "action.yml").read_text(encoding="utf-8")
 RUN_WHEELS = ROOT / "build/run-wheels"
 OFFLINE_PIP = {"PIP_NO_INDEX": "1", "PIP_FIND_LINKS": RUN_WHEELS.as_uri(), "PIP_DISABLE_PIP_VERSION_CHECK": "1"}

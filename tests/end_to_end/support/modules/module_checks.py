@@ -11,8 +11,8 @@ from typing import Any
 
 from builders.schema import violations
 from contract.oci.kinds import MemoryRepository
-from end_to_end.module_packages import HOST, BareRepository, add_module, build_zip
-from end_to_end.pull_requests import PullRequest
+from end_to_end.support.modules.module_packages import HOST, BareRepository, add_module, build_zip
+from end_to_end.support.repositories.pull_requests import PullRequest
 from msgspec.structs import replace
 from servers.https import ConnectionFault, FaultMode, HttpsServer
 from servers.installed import CommandResult, Lockwarden
@@ -24,7 +24,7 @@ OCI = f"oci://{HOST}/mods/vpc"
 GIT = f"git::https://{HOST}/vpc.git"
 LOCK = ".lockwarden/modules.hcl"
 HEADER = '# This file is maintained automatically by "tofu init".\n# Manual edits may be lost in future updates.\n'
-_SCHEMA = json.loads((Path(__file__).parents[2] / "docs" / "report.schema.json").read_text(encoding="utf-8"))
+_SCHEMA = json.loads((Path(__file__).parents[4] / "docs" / "report.schema.json").read_text(encoding="utf-8"))
 
 
 class Repository(BareRepository):

@@ -1,0 +1,1 @@
+"""Run the shipped action and the CI recipes without a CI service."""

@@ -1,0 +1,1 @@
+"""Extract the manual's examples, and build the repositories that they run in."""

@@ -1,0 +1,1 @@
+"""Mirrors, the CLI configurations that select them, and the repositories that install from them."""

@@ -1,0 +1,1 @@
+"""Terraform modules: their packages, the sources that serve them, and the repositories that call them."""

@@ -1,0 +1,1 @@
+"""What an origin registry publishes, and the ways in which its releases and responses go wrong."""

@@ -1,0 +1,1 @@
+"""Projects and Git repositories that tests run commands in, with their roots, branches and checkouts."""
