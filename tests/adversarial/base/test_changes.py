@@ -3,23 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from adversarial.committed import BASE, Commit, message
+from adversarial.key_pins import pin
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, Scene, entry, packages, unsigned
 from builders.three_providers import HOST
-
-
-def pin(scene: Scene, fingerprint: str, path: Path | None = None) -> Path:
-    """Write a policy that pins one key and requires signatures for all acme providers."""
-    file = path or scene.folder / ".lockwarden.hcl"
-    file.write_text(
-        f'signing_key "{fingerprint}" {{\n  owner     = "Acme"\n  providers = ["{HOST}/acme/*"]\n}}\n\n'
-        f'require {{\n  providers = ["{HOST}/acme/*"]\n  signed    = true\n}}\n'
-    )
-    return file
 
 
 def approve(scene: Scene, parties: Parties, address: str, text: str) -> None:

@@ -6,20 +6,14 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 import pytest
+from adversarial.mirrored_releases import FROM_BOTH, mirrored
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, LINUX, Scene, entry, packages, unsigned
 from builders.three_providers import MIRROR
 from servers.https import Respond
 
-from lockwarden.demo.mirrors import MirroredRelease, write_packed
-from lockwarden.demo.releases import Release
+from lockwarden.demo.mirrors import write_packed
 from lockwarden.demo.world import Response
-
-FROM_BOTH = ("--source", "direct", "--source", MIRROR)
-
-
-def mirrored(release: Release, **listed: tuple[str, ...]) -> MirroredRelease:
-    return MirroredRelease(address=release.address, version=release.version, packages=release.packages, listed=listed)
 
 
 def test_fresh_detects_package_replaced_on_mirror(scene: Scene, parties: Parties) -> None:

@@ -6,8 +6,8 @@ import gzip
 from collections.abc import Callable, Mapping
 
 import pytest
+from adversarial.mirrored_releases import mirrored
 from adversarial.scene import LINUX, Scene, entry, packages
-from adversarial.sources.test_mirrors import mirrored
 from builders.three_providers import HOST, MIRROR
 from servers.https import Respond
 from servers.terraform import Workspace, render_mirror_config

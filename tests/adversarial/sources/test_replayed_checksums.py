@@ -8,10 +8,10 @@ from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
-from adversarial.base.test_changes import pin
+from adversarial.key_pins import pin
+from adversarial.mirrored_releases import FROM_BOTH, mirrored
 from adversarial.parties import Parties
 from adversarial.scene import BOTH, LINUX, Scene, days_ago, entry, packages, unsigned
-from adversarial.sources.test_mirrors import FROM_BOTH, mirrored
 from builders.three_providers import MIRROR
 
 from lockwarden.demo.packages import format_archive_name

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, make_key, make_release
-from end_to_end.fix.test_approved_builds import OWN, render_approval
+from end_to_end.support.mirrors.own_builds import OWN, render_approval
 from end_to_end.support.repositories.checkouts import LAYOUTS, check_out, run_shell
 from end_to_end.support.repositories.fix_project import ADDRESS, LOCKED, PLANTED_ZH, Project, list_codes, require_widget
 from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, Team, render_ban

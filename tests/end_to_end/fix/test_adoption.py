@@ -15,7 +15,7 @@ from builders.versioned_releases import (
     render_entry,
     render_header,
 )
-from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, configure
+from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, configure
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     PLANTED_H1,

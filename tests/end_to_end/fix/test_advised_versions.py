@@ -1,12 +1,12 @@
 """The version that a hint leads to: its size of step, its direction, and the roots that it is for."""
 
 import pytest
-from end_to_end.fix.test_unknown_constraints_in_upgrades import COMPUTED
-from end_to_end.fix.test_upgrade_advice import follow
+from end_to_end.support.commands.upgrades import follow
 from end_to_end.support.registries.incidents import deny_versions, find_named_versions, make_revoked_release
 from end_to_end.support.repositories.fix_project import Project, list_commands, list_hints, require_widget
 from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
 from end_to_end.support.repositories.rule_changes import POLICY
+from end_to_end.support.repositories.unknown_constraints import COMPUTED
 
 
 @pytest.fixture

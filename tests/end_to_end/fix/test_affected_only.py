@@ -5,14 +5,12 @@ import shutil
 import pytest
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.repositories.affected_roots import AUTHOR, BACKEND, append, check, list_checked, restore
 from end_to_end.support.repositories.fix_project import Project, list_codes, render_rule, require_widget
 from fakes.git_commands import git
 
 from lockwarden import api
 
-BACKEND = 'terraform {\n  backend "local" {}\n}\n'
-AUTHOR = ("-c", "user.name=Test", "-c", "user.email=test@example.test")
-COMMENT = "# Edited.\n"
 ROOTS = {"plain", "caller", "linked", "computed", "live/unit", "teams/a"}
 UNIT = """
 include "root" {
@@ -66,26 +64,6 @@ def repository(project: Project) -> Project:
     (project.directory / "linked/versions.tf").symlink_to("../shared/versions.tmpl")
     project.commit()
     return project
-
-
-def check(project: Project, *options: str, expected: int | None = 0):
-    return project.check("-r", "--base", "HEAD", *options, expected=expected)
-
-
-def list_checked(project: Project, *options: str) -> set[str]:
-    report = check(project, "--affected-only", "--format", "json", *options, expected=None).report
-    return {file["path"].rpartition("/")[0] for file in report["lock_files"]}
-
-
-def append(project: Project, name: str, text: str = COMMENT) -> None:
-    (project.directory / name).parent.mkdir(parents=True, exist_ok=True)
-    with (project.directory / name).open("a") as file:
-        file.write(text)
-
-
-def restore(project: Project) -> None:
-    git(project.directory, "reset", "--hard")
-    git(project.directory, "clean", "-fdx")
 
 
 def test_edit_affects_the_roots_that_read_the_file(repository: Project) -> None:

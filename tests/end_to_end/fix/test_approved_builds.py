@@ -1,12 +1,10 @@
 """A mirror's own build is approved once. Every root that installs it must then be able to lock it."""
 
-from datetime import UTC, datetime, timedelta
-
 import pytest
-from builders.versioned_releases import DARWIN, LINUX
-from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, WITH_ORIGIN, configure
+from builders.versioned_releases import DARWIN
+from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, WITH_ORIGIN, configure
+from end_to_end.support.mirrors.own_builds import OWN, PLATFORM, has_own_build, render_approval
 from end_to_end.support.repositories.fix_project import (
-    ADDRESS,
     MIRROR_URL,
     list_codes,
     list_commands,
@@ -15,27 +13,6 @@ from end_to_end.support.repositories.fix_project import (
     require_widget,
 )
 from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, Team
-
-OWN = "linux replaced"
-PLATFORM = f"--platform={LINUX}"
-
-
-def render_approval(team: Team, *, version: str = "1.0.0", age_in_days: int = 0) -> str:
-    package = team.project.releases[OWN].packages[LINUX]
-    day = datetime.now(UTC).date() - timedelta(days=age_in_days)
-    return f"""approval "{ADDRESS}" {{
-  version = "{version}"
-  hashes  = ["{package.h1}", "{package.zh}"]
-  verdict = "different"
-  reason  = "Built with the FIPS toolchain"
-  by      = "Test"
-  at      = "{day}T00:00:00Z"
-}}
-"""
-
-
-def has_own_build(team: Team, root: str = "dev") -> bool:
-    return team.project.releases[OWN].packages[LINUX].h1 in team.project.read_lock(root)
 
 
 @pytest.fixture

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS
 from end_to_end.support.documentation.doc_walkthroughs import create_signing_home
+from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, WITH_ORIGIN, configure
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
-    MIRROR_URL,
     PLANTED_H1,
     PLANTED_ZH,
     UPGRADE,
@@ -28,15 +28,8 @@ from lockwarden.core.values.platforms import current_platform
 from lockwarden.demo.mirrors import MirroredRelease, build_mirror_site
 from lockwarden.demo.world import Response
 
-NETWORK_MIRROR = f'network_mirror {{\n url = "{MIRROR_URL}"\n}}'
 REQUIRE_BOTH = render_rule("require", f'platforms = ["{LINUX}", "{DARWIN}"]')
-WITH_ORIGIN = render_rule("sources", "with_origin = true")
 CANNOT_START = "provider-not-executable"
-
-
-def configure(project: Project, *methods: str) -> None:
-    text = "\n".join(("provider_installation {", *methods, "}\n"))
-    Path(project.lockwarden.environment["TF_CLI_CONFIG_FILE"]).write_text(text)
 
 
 def use_directory(project: Project, *releases: str) -> Path:

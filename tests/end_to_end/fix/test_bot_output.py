@@ -4,7 +4,7 @@ import subprocess
 
 import pytest
 from builders.versioned_releases import make_key, make_release, render_configuration
-from end_to_end.project.test_scheduled_upgrade import fail_requests
+from end_to_end.support.registries.outages import fail_requests
 from end_to_end.support.repositories.fix_project import LOCK_FILE, Project, list_codes
 from servers.installed import COMMAND_TIMEOUT, PROGRAM
 

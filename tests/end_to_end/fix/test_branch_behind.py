@@ -2,8 +2,8 @@
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE
-from end_to_end.fix.test_approved_builds import OWN, PLATFORM, has_own_build, render_approval
-from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, WITH_ORIGIN, configure
+from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, WITH_ORIGIN, configure
+from end_to_end.support.mirrors.own_builds import OWN, PLATFORM, has_own_build, render_approval
 from end_to_end.support.repositories.fix_project import (
     PLANTED_H1,
     PLANTED_ZH,

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS
-from end_to_end.fix.test_outages_and_air_gaps import read_files, record, replay, run
+from end_to_end.support.commands.bundles import read_files, record, replay, run
 from end_to_end.support.mirrors.company import POLICY
 from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, drop_zh, list_codes, render_rule
 from fakes.git_commands import git

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, render_configuration, render_header
-from end_to_end.fix.test_write_gate_roots import prepare
+from end_to_end.support.commands.write_gate import prepare
 from end_to_end.support.registries.incidents import POLICY, pin
 from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, list_commands, require_widget
 

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, make_key, make_release, render_entry
-from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, WITH_ORIGIN, configure
+from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, WITH_ORIGIN, configure
 from end_to_end.support.registries.incidents import deny, deny_key, deny_versions
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,

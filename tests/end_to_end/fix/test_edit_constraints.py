@@ -5,7 +5,7 @@ import json
 import jsonschema
 import pytest
 from builders.versioned_releases import LOCK_FILE, make_key, make_release, render_configuration
-from end_to_end.fix.test_upgrade import SCHEMA, render_gadget
+from end_to_end.support.commands.upgrades import SCHEMA, render_gadget
 from end_to_end.support.registries.incidents import deny_versions, publish_without_files
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,

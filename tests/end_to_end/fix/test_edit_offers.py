@@ -1,12 +1,12 @@
 """A hint offers `--edit-constraints` only as a command that works. Otherwise it names the line to edit."""
 
 import pytest
-from end_to_end.fix.test_unknown_constraints_in_upgrades import S3_MODULE
-from end_to_end.fix.test_upgrade_advice import follow
+from end_to_end.support.commands.upgrades import follow
 from end_to_end.support.registries.incidents import deny_versions
 from end_to_end.support.repositories.fix_project import Project, list_commands, require_widget
 from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots
 from end_to_end.support.repositories.rule_changes import POLICY
+from end_to_end.support.repositories.unknown_constraints import S3_MODULE
 
 GENERATED = "// GENERATED AUTOMATICALLY DO NOT EDIT\n" + require_widget("1.0.0")
 

@@ -1,9 +1,9 @@
 """In a partly read root, `upgrade` follows the root's own edits and obeys the other recorded bounds."""
 
 import pytest
-from end_to_end.fix.test_unknown_constraints_in_upgrades import S3_MODULE
 from end_to_end.support.repositories.fix_project import REMOTE_MODULE, Project, require_widget
 from end_to_end.support.repositories.pinned_roots import PinnedRoots
+from end_to_end.support.repositories.unknown_constraints import S3_MODULE
 
 
 @pytest.fixture

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS, make_key, make_release
-from end_to_end.fix.test_write_gate_roots import DEV, PROD, prepare
+from end_to_end.support.commands.write_gate import DEV, PROD, prepare
 from end_to_end.support.mirrors.company import zip_again
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,

@@ -17,10 +17,10 @@ from builders.versioned_releases import (
     render_configuration,
     render_header,
 )
+from end_to_end.support.mirrors.mirror_settings import MIRROR, TRUSTED_MIRROR
 from end_to_end.support.registries.incidents import POLICY, deny_versions
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
-    MIRROR_URL,
     PLANTED_H1,
     UPGRADE,
     Project,
@@ -35,11 +35,7 @@ from lockwarden.core.commands.fix_steps import saving
 from lockwarden.core.values.errors import SaveError
 from lockwarden.demo.world import Response
 
-MIRROR = f"--source={MIRROR_URL}"
 AUTO = "--platform=auto"
-TRUSTED_MIRROR = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true") + render_rule(
-    "sources", f'mirrors = ["{MIRROR_URL}"]'
-)
 
 
 def test_platform_that_a_mirror_lacks_is_kept_until_the_user_decides(project: Project) -> None:

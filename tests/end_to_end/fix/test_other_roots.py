@@ -6,9 +6,10 @@ from unittest.mock import patch
 import pytest
 from builders.conflicts import conflict_markers
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, PLATFORMS, WINDOWS, render_header
-from end_to_end.fix.test_replaced_packages import MIRROR, TRUSTED_MIRROR, publish_without_windows_package
-from end_to_end.fix.test_write_gate_roots import COMMANDS, DEV, PROD, REPLACED, prepare
+from end_to_end.support.commands.write_gate import COMMANDS, DEV, PROD, REPLACED, prepare
+from end_to_end.support.mirrors.mirror_settings import MIRROR, TRUSTED_MIRROR
 from end_to_end.support.registries.incidents import POLICY, pin
+from end_to_end.support.registries.outages import publish_without_windows_package
 from end_to_end.support.repositories.fix_project import (
     PLANTED_H1,
     Project,

@@ -4,9 +4,9 @@ import json
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, render_configuration
-from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, configure
-from end_to_end.project.test_scheduled_upgrade import fail_requests
+from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, configure
 from end_to_end.support.modules.remote_modules import MODULE_HOST, render_call
+from end_to_end.support.registries.outages import fail_requests
 from end_to_end.support.repositories.fix_project import Project, render_rule
 
 from lockwarden.core.git.process import GitOutput

@@ -7,24 +7,10 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
+from end_to_end.support.commands.bundles import read_files, record, replay, run
 from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, Project, list_codes, render_rule
-from servers.installed import CommandResult
 
 from lockwarden.demo.world import Response
-
-
-def run(project: Project, *arguments: str | Path, expected: int) -> CommandResult:
-    return project.lockwarden.run(*arguments, "--no-cache", folder=project.directory, expected=expected)
-
-
-def record(project: Project, bundle: Path, *arguments: str, expected: int = 0) -> CommandResult:
-    options = ("-o", bundle, "--sign-key", bundle.with_name("id"))
-    return run(project, "bundle", *options, *arguments, expected=expected)
-
-
-def replay(project: Project, bundle: Path, *arguments: str, expected: int) -> CommandResult:
-    options = ("--evidence", bundle, "--evidence-signers", bundle.with_name("signers"))
-    return run(project, "check", *options, *arguments, expected=expected)
 
 
 def fail_requests(project: Project, fragment: str, status: int = 503) -> None:
@@ -36,10 +22,6 @@ def fail_requests(project: Project, fragment: str, status: int = 503) -> None:
         return world.respond(host, path)
 
     project.server.serve(respond)
-
-
-def read_files(directory: Path) -> dict[Path, bytes]:
-    return {path: path.read_bytes() for path in directory.rglob("*") if path.is_file()}
 
 
 @pytest.mark.parametrize("fragment", ["/", f"{DARWIN}.zip"])

@@ -2,7 +2,7 @@
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, list_hashes, render_configuration, render_entry
-from end_to_end.fix.test_behind_mirror import configure
+from end_to_end.support.mirrors.mirror_settings import configure
 from end_to_end.support.repositories.fix_project import PLANTED_H1, Project
 
 from lockwarden.demo.world import Response

@@ -11,7 +11,7 @@ from builders.versioned_releases import (
     render_configuration,
     render_entry,
 )
-from end_to_end.fix.test_behind_mirror import configure
+from end_to_end.support.mirrors.mirror_settings import configure
 from end_to_end.support.registries.incidents import POLICY, deny_key, deny_versions
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,

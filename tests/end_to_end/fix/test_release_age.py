@@ -6,6 +6,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from builders.versioned_releases import make_key, make_release
+from end_to_end.support.registries.release_dates import V2_PATH, format_date, publish, serve_dates, write_policy
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     LOCK_FILE,
@@ -22,40 +23,10 @@ from lockwarden.demo.releases import sign_release
 from lockwarden.demo.world import Response
 
 NOW = datetime.now(UTC)
-V2_PATH = "/v2/providers/acme/widget"
-VERSIONS = {"old": "1.0.0", "new": "1.1.0", "newest": "2.0.0"}
-
-
-def write_policy(project: Project, *settings: str, days: int = 7) -> None:
-    project.write({".lockwarden.hcl": render_rule("require", f"min_age_days = {days}", *settings)})
 
 
 def exempt(version: str) -> str:
     return f'min_age_exemptions = ["{ADDRESS}={version}"]'
-
-
-def format_date(age: float | str | None) -> str | None:
-    if isinstance(age, int | float):
-        return (datetime.now(UTC) - timedelta(days=age)).strftime("%Y-%m-%dT%H:%M:%SZ")
-    return age
-
-
-def serve_dates(project: Project, response: Response) -> None:
-    project.publish(*VERSIONS, mirrored=VERSIONS, sites=[("registry.terraform.io", {V2_PATH: response})])
-
-
-def publish(project: Project, **ages: float | str | None) -> None:
-    serve_dates(project, build_dates_response(**ages))
-
-
-def build_dates_response(**ages: float | str | None) -> Response:
-    """Give each release its age in days, in the shape of the Terraform Registry's v2 API."""
-    included = [
-        {"type": "provider-versions", "attributes": {"version": VERSIONS[name], "published-at": format_date(age)}}
-        for name, age in ages.items()
-    ]
-    other = [{"type": "categories", "attributes": {"name": "cloud"}}, {"type": "provider-versions"}]
-    return Response.from_json({"data": {"attributes": {}}, "included": [*included, *other]})
 
 
 def check(project: Project, *arguments: str, expected: int) -> tuple[list[str], str | None]:

@@ -5,9 +5,10 @@ from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry, render_header
-from end_to_end.fix.test_gate import MIRROR, TRUSTED_MIRROR
-from end_to_end.fix.test_write_gate import read_accepted_hashes
+from end_to_end.support.commands.write_gate import read_accepted_hashes
+from end_to_end.support.mirrors.mirror_settings import MIRROR, TRUSTED_MIRROR
 from end_to_end.support.registries.incidents import POLICY
+from end_to_end.support.registries.outages import publish_without_windows_package
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     PLANTED_H1,
@@ -19,11 +20,9 @@ from end_to_end.support.repositories.fix_project import (
     require_widget,
 )
 from fakes.driver import Driver, drive
-from servers.https import make_world_handler
 
 from lockwarden.core.values import Hash, ProviderAddress
 from lockwarden.demo.releases import HashesShape
-from lockwarden.demo.world import Response
 from lockwarden.tui.app import LockwardenApp
 
 
@@ -31,12 +30,6 @@ def list_added(project: Project, command: str, *arguments: str, expected: int) -
     before = read_accepted_hashes(project)
     project.run(command, *arguments, expected=expected)
     return read_accepted_hashes(project) - before
-
-
-def publish_without_windows_package(project: Project, name: str, *others: str) -> None:
-    release = project.releases[name]
-    failure = {release.package_path(WINDOWS): Response.from_status(404)}
-    project.server.serve(make_world_handler(project.publish(name, *others).with_responses(release.host, failure)))
 
 
 @pytest.mark.parametrize(("published", "is_added"), [("old", True), ("old, other key", False)])

@@ -4,9 +4,9 @@ import re
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE
-from end_to_end.fix.test_replaced_packages import TRUSTED_MIRROR
-from end_to_end.fix.test_write_gate_roots import DEV, PROD, REPLACED, prepare
+from end_to_end.support.commands.write_gate import DEV, PROD, REPLACED, prepare
 from end_to_end.support.mirrors.company import zip_again
+from end_to_end.support.mirrors.mirror_settings import TRUSTED_MIRROR
 from end_to_end.support.registries.incidents import POLICY
 from end_to_end.support.repositories.fix_project import (
     MIRROR_URL,

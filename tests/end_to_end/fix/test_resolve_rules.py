@@ -6,11 +6,11 @@ from types import SimpleNamespace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS, list_hashes, render_entry
-from end_to_end.fix.test_approved_builds import OWN, render_approval
-from end_to_end.fix.test_release_age import publish, write_policy
-from end_to_end.fix.test_replaced_packages import publish_without_windows_package
-from end_to_end.fix.test_write_gate import read_accepted_hashes
+from end_to_end.support.commands.write_gate import read_accepted_hashes
+from end_to_end.support.mirrors.own_builds import OWN, render_approval
 from end_to_end.support.registries.incidents import POLICY, deny_versions, pin
+from end_to_end.support.registries.outages import publish_without_windows_package
+from end_to_end.support.registries.release_dates import publish, write_policy
 from end_to_end.support.repositories.fix_project import LOCKED, Project, drop_zh, list_codes
 from end_to_end.support.repositories.rule_changes import APPROVALS
 from fakes.git_commands import git

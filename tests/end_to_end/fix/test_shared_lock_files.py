@@ -1,9 +1,8 @@
 """A change affects a lock file through each root that uses it, starts to, or stops."""
 
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix.test_affected_only import BACKEND, append, list_checked
-from end_to_end.fix.test_unknown_inputs import render_unit, start
 from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.repositories.affected_roots import BACKEND, append, list_checked, render_unit, start
 from end_to_end.support.repositories.fix_project import Project, list_codes, require_widget
 
 

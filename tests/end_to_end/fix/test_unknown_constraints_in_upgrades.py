@@ -15,15 +15,12 @@ from end_to_end.support.repositories.fix_project import (
 )
 from end_to_end.support.repositories.pinned_roots import EDIT, PinnedRoots
 from end_to_end.support.repositories.rule_changes import POLICY
+from end_to_end.support.repositories.unknown_constraints import COMPUTED, S3_MODULE
 
 
 @pytest.fixture
 def roots(project: Project) -> PinnedRoots:
     return PinnedRoots.publish(project)
-
-
-COMPUTED = require_widget("X").replace('"X"', "var.widget") + 'variable "widget" {}\n'
-S3_MODULE = 'module "m" {\n  source = "s3::https://bucket.example.test/m.zip"\n}\n'
 
 
 @pytest.mark.parametrize("text", [require_widget(">= 1.1 < 2.0"), require_widget("< 2.0") + "}\n"])

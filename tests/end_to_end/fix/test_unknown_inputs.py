@@ -1,11 +1,18 @@
 """A root whose inputs are not all known is never reported as unaffected by a change to one of them."""
 
-import shutil
-
 import pytest
 from builders.versioned_releases import LOCK_FILE
-from end_to_end.fix.test_affected_only import AUTHOR, BACKEND, append, check, list_checked, restore
 from end_to_end.support.modules.remote_modules import MODULE_HOST, build_module_site, render_call
+from end_to_end.support.repositories.affected_roots import (
+    AUTHOR,
+    BACKEND,
+    append,
+    check,
+    list_checked,
+    render_unit,
+    restore,
+    start,
+)
 from end_to_end.support.repositories.fix_project import REMOTE_MODULE, Project, list_codes, require_widget
 from fakes.git_commands import git
 
@@ -13,20 +20,8 @@ GENERATE = 'generate "a" {\n  path = "versions.tf"\n  if_exists = "overwrite"\n 
 UNCHECKED = ["module-change-unchecked"]
 
 
-def render_unit(source: str) -> str:
-    return f"terraform {{\n  source = {source}\n}}\n"
-
-
 def render_pin(expression: str) -> str:
     return GENERATE % require_widget(f"${{{expression}}}")
-
-
-def start(project: Project, files: dict[str, str], roots: tuple[str, ...] = ("app",)) -> None:
-    project.publish("old", "newest")
-    shutil.rmtree(project.directory)
-    project.write({f"{root}/{LOCK_FILE}": project.render("old") for root in (*roots, "plain")})
-    project.write({"plain/main.tf": BACKEND + require_widget(), "README.md": "", **files})
-    project.commit()
 
 
 def list_warned(project: Project, names) -> set[str]:

@@ -1,6 +1,5 @@
 """`lockwarden upgrade`, and the report that it shares with `fix` and `lock`."""
 
-import json
 from pathlib import Path
 
 import jsonschema
@@ -16,9 +15,10 @@ from builders.versioned_releases import (
     render_configuration,
     render_entry,
 )
-from end_to_end.fix.test_release_age import publish as publish_with_ages
+from end_to_end.support.commands.upgrades import SCHEMA, render_gadget
 from end_to_end.support.modules.remote_modules import MODULE_HOST, REGISTRY_MODULE, build_module_site, render_call
 from end_to_end.support.registries.incidents import deny_key, deny_versions, pin
+from end_to_end.support.registries.release_dates import publish as publish_with_ages
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
     MIRROR_URL,
@@ -31,14 +31,8 @@ from end_to_end.support.repositories.fix_project import (
 )
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 
-SCHEMA = json.loads((Path(__file__).parents[3] / "docs/report.schema.json").read_text())
 GADGET = "registry.terraform.io/acme/gadget"
 COMMANDS = {"upgrade": ("upgrade",), "fix": ("fix", "--upgrade")}
-
-
-def render_gadget(project: Project, *extra: str) -> str:
-    release = project.releases["old gadget"]
-    return render_entry(release, [*list_hashes(release, [LINUX]), *extra])
 
 
 @pytest.fixture

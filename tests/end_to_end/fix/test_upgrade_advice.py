@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from builders.versioned_releases import LOCK_FILE, make_key, make_release
-from end_to_end.fix.test_upgrade import render_gadget
+from end_to_end.support.commands.upgrades import follow, render_gadget
 from end_to_end.support.registries.incidents import deny_versions, find_named_versions, make_revoked_release
 from end_to_end.support.repositories.fix_project import (
     ADDRESS,
@@ -22,11 +22,6 @@ from end_to_end.support.repositories.rule_changes import POLICY
 @pytest.fixture
 def roots(project: Project) -> PinnedRoots:
     return PinnedRoots.publish(project)
-
-
-def follow(roots: PinnedRoots, output: str) -> None:
-    (command,) = list_commands(output)
-    roots.run(*command)
 
 
 def publish_versions(project: Project, key_maker, *versions: str) -> None:

@@ -12,9 +12,10 @@ from unittest.mock import patch
 import pytest
 from builders.conflicts import conflict_markers
 from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, list_hashes, render_entry, render_header
-from end_to_end.fix.test_approved_builds import render_approval
-from end_to_end.fix.test_release_age import V2_PATH, build_dates_response
+from end_to_end.support.commands.write_gate import read_accepted_hashes
+from end_to_end.support.mirrors.own_builds import render_approval
 from end_to_end.support.registries.incidents import POLICY, deny_versions, pin
+from end_to_end.support.registries.release_dates import V2_PATH, build_dates_response
 from end_to_end.support.repositories.fix_project import LOCKED, MIRROR_URL, Project, render_rule
 from end_to_end.support.repositories.rule_changes import APPROVALS
 from end_to_end.support.tui.tui_state import accept_all
@@ -146,15 +147,6 @@ WRITERS = {
     "upgrade --edit-constraints": (CHOOSES, upgrade_pinned_root),
     "resolve": (MERGES, resolve),
 }
-
-
-def read_accepted_hashes(project: Project) -> set[str]:
-    text = project.lock_file.read_text()
-    if "<<<<<<<" in text:
-        return set()  # `init` rejects the file.
-    hashes = set(re.findall(r'"((?:h1|zh):[^"]+)"', text))
-    assert hashes, "an entry without hashes accepts any package"
-    return hashes
 
 
 @pytest.mark.parametrize("writer", WRITERS)

@@ -5,7 +5,7 @@ import shlex
 
 import pytest
 from builders.versioned_releases import LINUX, LOCK_FILE, WINDOWS, render_header
-from end_to_end.fix.test_behind_mirror import NETWORK_MIRROR, configure
+from end_to_end.support.mirrors.mirror_settings import NETWORK_MIRROR, configure
 from end_to_end.support.modules.remote_modules import MODULE_HOST, build_module_site, render_call
 from end_to_end.support.registries.incidents import deny_versions
 from end_to_end.support.repositories.fix_project import (

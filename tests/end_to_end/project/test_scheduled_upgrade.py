@@ -10,6 +10,7 @@ from end_to_end.support.ci.scheduled_upgrade import BRANCH, UpgradeJob
 from end_to_end.support.modules.module_packages import build_zip
 from end_to_end.support.modules.remote_modules import MODULE_HOST, render_call
 from end_to_end.support.registries.incidents import POLICY, get_fingerprint
+from end_to_end.support.registries.outages import fail_requests
 from end_to_end.support.repositories.fix_project import ADDRESS, LOCK_FILE, Project, list_codes, require_widget
 from fakes.git_commands import git
 
@@ -52,17 +53,6 @@ def job(project: Project, later_releases, tmp_path: Path) -> UpgradeJob:
 def publish(project: Project, *names: str) -> World:
     """Also publish two releases that are never proposed: a major one, and one that the module forbids."""
     return project.publish("old", "old gadget", "newest", "forbidden gadget", *names, sites=[MODULE_SITE])
-
-
-def fail_requests(project: Project, world: World, pattern: str, status: int = 503) -> None:
-    def respond(host: str, path: str, headers) -> Response:
-        if re.search(pattern, host + path):
-            if status == 403:
-                return Response(status=status)  # `Retry-After` would make it a rate limit.
-            return Response(status=status, headers=(("Retry-After", "0"),))
-        return world.respond(host, path)
-
-    project.server.serve(respond)
 
 
 def read_versions(job: UpgradeJob) -> list[str]:

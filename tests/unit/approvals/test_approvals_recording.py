@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import os
 import subprocess
-from datetime import UTC, date, datetime, timedelta, timezone
+from datetime import date, datetime, timedelta, timezone
 from pathlib import Path
 
 import pytest
+from builders.sample_approval import APPROVAL, BLOCK, FINGERPRINT, H1
 from builders.tables import table
 from msgspec.structs import replace
 from servers.terraform import require_terraform
@@ -15,41 +16,11 @@ from servers.terraform import require_terraform
 from lockwarden.core.approvals.model import APPROVALS_FILE, NO_APPROVALS, Approval
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.approvals.record import append_approval, append_approvals
-from lockwarden.core.approvals.verdicts import ApprovalVerdict
-from lockwarden.core.values.addresses import ProviderAddress
 from lockwarden.core.values.errors import ApprovalsError, FileChangedError, OwnFileEditError, SaveError
 from lockwarden.core.values.hashes import Hash
-from lockwarden.core.values.versions import Version
 from lockwarden.core.workspace.files.approvals_files import locate_approvals, read_approvals_file, save_approvals
 
-H1 = Hash("h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=")
 ZH = Hash("zh:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855")
-FINGERPRINT = "0123456789ABCDEF0123456789ABCDEF01234567"
-APPROVAL = Approval(
-    path="",
-    line=0,
-    address=ProviderAddress.parse("registry.example.test/acme/widget"),
-    version=Version.parse("1.2.3"),
-    hashes=frozenset({H1}),
-    verdict=ApprovalVerdict.parse("unexplained"),
-    signers=(FINGERPRINT,),
-    by="Ada <ada@example.test>",
-    at=datetime(2026, 11, 28, 5, tzinfo=UTC),
-    reason="we built it ourselves",
-    until=date(2027, 1, 31),
-)
-BLOCK = """\
-approval "registry.example.test/acme/widget" {
-  version   = "1.2.3"
-  hashes    = ["h1:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU="]
-  verdict   = "unexplained"
-  signed_by = ["0123456789ABCDEF0123456789ABCDEF01234567"]
-  by        = "Ada <ada@example.test>"
-  at        = "2026-11-28T05:00:00Z"
-  reason    = "we built it ourselves"
-  until     = "2027-01-31"
-}
-"""
 
 
 def test_record_is_appended_after_blank_line() -> None:

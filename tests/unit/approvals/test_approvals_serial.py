@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 import pytest
-from unit.approvals.test_approvals_recording import APPROVAL, BLOCK
+from builders.sample_approval import APPROVAL, BLOCK
 
 from lockwarden.core.approvals.model import NO_APPROVALS
 from lockwarden.core.approvals.read import read_approvals

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from functools import cache
-from pathlib import Path
-from typing import TYPE_CHECKING
 from xml.etree import ElementTree as ET
 
 import pytest
 from builders.audits import LINUX, VERSION, audit, h1, origin_with, zh
+from builders.junit_schema import load_junit_schema
 from builders.review_contexts import approval, make_review_context, side
 from builders.run_results import PATH, locked, make_run_result, review_entries
 from builders.sample_reviews import (
@@ -34,16 +32,6 @@ from lockwarden.core.review.review import Review
 from lockwarden.core.values.printable import escape_controls
 from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
-
-if TYPE_CHECKING:
-    import xmlschema
-
-
-@cache
-def load_junit_schema() -> xmlschema.XMLSchema:
-    import xmlschema  # Imported lazily, because every worker collects this module but few validate.
-
-    return xmlschema.XMLSchema(str(Path(__file__).parents[2] / "data" / "junit.xsd"))
 
 
 def make_approved_review() -> Review:

@@ -6,6 +6,8 @@ import os
 from pathlib import Path
 
 import pytest
+from builders.configurations.blocks import calls, uses
+from builders.configurations.on_disk import types, write_files
 
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.files import ConfigurationLimits
@@ -14,26 +16,8 @@ from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.clients import Client
 
 
-def write_files(repo: Path, files: dict[str, str]) -> None:
-    for name, text in files.items():
-        (repo / name).parent.mkdir(parents=True, exist_ok=True)
-        (repo / name).write_text(text)
-
-
 def read(repo: Path, folder: str = "root", limits: ConfigurationLimits | None = None) -> ConfigurationRequirements:
     return read_requirements_from_disk(repo / folder, within=repo, client=Client.OPENTOFU, limits=limits)
-
-
-def types(required: ConfigurationRequirements) -> set[str]:
-    return {address.type for requirement in required.requirements for address in requirement.addresses}
-
-
-def uses(*names: str) -> str:
-    return "".join(f'provider "{name}" {{}}\n' for name in names)
-
-
-def calls(*sources: str) -> str:
-    return "".join(f'module "m{number}" {{\n  source = "{source}"\n}}\n' for number, source in enumerate(sources))
 
 
 @pytest.fixture

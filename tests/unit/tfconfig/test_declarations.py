@@ -4,27 +4,13 @@ import json
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_evaluation import MAIN, call, read, unit, variable
-from unit.tfconfig.test_requirements import required
-from unit.tfconfig.test_root_requirements import INCLUDE, UNIT, declare, generate, summarize
+from builders.configurations.blocks import CLOUD, INCLUDE, OTHER, call, cloud, declare, generate, local, unit, variable
+from builders.configurations.on_disk import COMPUTED, MAIN, UNIT, UNREADABLE, read, summarize
 
 from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.tfconfig.unknown_constraints import UnknownCause
-from lockwarden.core.values import ProviderAddress
 
-CLOUD = ProviderAddress.parse("registry.terraform.io/acme/cloud")
-OTHER = ProviderAddress.parse("registry.terraform.io/acme/other")
-UNREADABLE, COMPUTED = UnknownCause.UNREADABLE, UnknownCause.COMPUTED
 DEFINITIONS = "live/app/definitions.tf"
-
-
-def cloud(argument: str, source: str = '"acme/cloud"') -> str:
-    """The source is on line 4, and the argument on line 5."""
-    return required(f'cloud = {{\nsource = {source}\n{argument}\n}}\nother = {{ source = "acme/other" }}')
-
-
-def local(value: str) -> str:
-    return f"locals {{\n  v = {value}\n}}\n"
 
 
 @pytest.mark.parametrize(

@@ -4,38 +4,16 @@ import json
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_configuration_on_disk import write_files
-from unit.tfconfig.test_root_requirements import INCLUDE, UNIT, declare, summarize
+from builders.configurations.blocks import INCLUDE, call, declare, unit, variable
+from builders.configurations.on_disk import MAIN, UNIT, read, summarize, write_files
 
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.downloads import DownloadedModules, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.expressions import evaluate_string
 from lockwarden.core.values import Client
 
-MAIN = "live/app/main.tf"
-
-
-def read(top: Path, files: dict[str, str], downloads: DownloadedModules | None = None, **environ: str):
-    write_files(top, files)
-    return read_requirements_from_disk(
-        top / "live/app", within=top, client=Client.TERRAFORM, environ=environ, downloads=downloads
-    )
-
 
 def generate(contents: str) -> str:
     return f'generate "a" {{\n  path = "a.tf"\n  if_exists = "overwrite"\n  contents = {contents}\n}}\n'
-
-
-def unit(source: str, extra: str = "") -> str:
-    return f"terraform {{\n  source = {source}\n  {extra}\n}}\n"
-
-
-def call(source: str, extra: str = "") -> str:
-    return f'module "a" {{\n  source = "{source}"\n  {extra}\n}}\n'
-
-
-def variable(settings: str) -> str:
-    return f'variable "v" {{\n  const = true\n  {settings}\n}}\n'
 
 
 @pytest.mark.parametrize(

@@ -3,10 +3,8 @@
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_declarations import CLOUD, COMPUTED, OTHER, UNREADABLE, cloud, local
-from unit.tfconfig.test_evaluation import MAIN, call, read, unit, variable
-from unit.tfconfig.test_requirements import required
-from unit.tfconfig.test_root_requirements import UNIT, declare, generate
+from builders.configurations.blocks import CLOUD, OTHER, call, cloud, declare, generate, local, required, unit, variable
+from builders.configurations.on_disk import COMPUTED, MAIN, UNIT, UNREADABLE, read
 
 from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.tfconfig.unknown_constraints import UnknownCause

@@ -3,28 +3,12 @@
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_configuration_on_disk import calls, types, uses, write_files
+from builders.configurations.blocks import calls, uses
+from builders.configurations.on_disk import types, write_files
+from builders.configurations.remote_modules import SOURCE, read, unit
 
-from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.downloads import DownloadedModules, RemoteCall
+from lockwarden.core.tfconfig.downloads import DownloadedModules
 from lockwarden.core.values.clients import Client
-
-SOURCE = "acme/net/cloud"
-
-
-def read(repo: Path, files: dict[str, str], package: dict | None = None, version: str = ""):
-    write_files(repo, files)
-    downloads = DownloadedModules()
-    if package is not None:
-        call = RemoteCall(source=SOURCE, version=version, client=Client.TERRAFORM)
-        contents = {name: text and text.encode() for name, text in package.items()}
-        downloads.directories[call] = downloads.add_package(contents)
-    assert downloads.has_results is (package is not None)
-    return read_requirements_from_disk(repo / "root", within=repo, client=Client.TERRAFORM, downloads=downloads)
-
-
-def unit(source: str, extra: str = "") -> str:
-    return f"terraform {{\n  source = {source}\n{extra}}}\n"
 
 
 def test_downloaded_requirement_is_located_at_the_call(tmp_path: Path) -> None:

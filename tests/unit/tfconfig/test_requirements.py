@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from builders.configurations.blocks import required
 from builders.tables import table
 
 from lockwarden.core.tfconfig.json_parser import parse_json_body
@@ -28,10 +29,6 @@ def names(parsed: Module) -> set[str]:
         str(min(requirement.addresses, key=str)).removeprefix("registry.opentofu.org/")
         for requirement in parsed.requirements
     }
-
-
-def required(entry: str) -> str:
-    return f"terraform {{\n  required_providers {{\n    {entry}\n  }}\n}}\n"
 
 
 @table(

@@ -4,6 +4,8 @@ import json
 from pathlib import Path
 
 import pytest
+from builders.configurations.blocks import INCLUDE, declare, generate
+from builders.configurations.on_disk import UNIT, summarize
 
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.expressions import evaluate_string
@@ -14,19 +16,7 @@ from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import Client
 
 RESOURCE = 'resource "cloud_server" "a" {}\n'
-INCLUDE = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'
 SOURCE = 'terraform {\n  source = "../../modules//app"\n}\n'
-UNIT = "live/app/terragrunt.hcl"
-
-
-def declare(version: str) -> str:
-    return (
-        f'terraform {{\n required_providers {{\n  cloud = {{ source = "acme/cloud", version = "{version}" }}\n }}\n}}\n'
-    )
-
-
-def generate(contents: str, path: str = "versions.tf", settings: str = 'if_exists = "overwrite"') -> str:
-    return f'generate "file" {{\n  path = "{path}"\n  {settings}\n  contents = <<-EOF\n{contents}  EOF\n}}\n'
 
 
 def read(top: Path, files: dict[str, str], client: Client = Client.TERRAFORM) -> ConfigurationRequirements:
@@ -34,14 +24,6 @@ def read(top: Path, files: dict[str, str], client: Client = Client.TERRAFORM) ->
         (top / name).parent.mkdir(parents=True, exist_ok=True)
         (top / name).write_text(text)
     return read_requirements_from_disk(top / "live/app", within=top, client=client)
-
-
-def summarize(required: ConfigurationRequirements) -> list[str]:
-    return sorted(
-        " ".join((f"{address.namespace}/{address.type}", *(requirement.constraints or ())))
-        for address, requirements in required.group_by_provider(Client.TERRAFORM).items()
-        for requirement in requirements
-    )
 
 
 @pytest.mark.parametrize(

@@ -4,16 +4,14 @@ import json
 from pathlib import Path
 
 import pytest
+from builders.configurations.on_disk import write_files
+from builders.configurations.stacks import GENERATE, PROVIDERS, place, read_constraints
 from builders.tables import table
-from unit.tfconfig.test_configuration_on_disk import write_files
 
 from lockwarden.core.tfconfig.data_files import decode_json, decode_yaml
 from lockwarden.core.tfconfig.expressions import MAX_LENGTH, list_term_values, to_string
-from lockwarden.core.values import Client
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
-PROVIDERS = 'terraform {\n  required_providers {\n    a = { source = "acme/a", version = "%s" }\n  }\n}\n'
-GENERATE = 'generate "v" {\n  path = "v.tf"\n  if_exists = "overwrite"\n  contents = <<EOT\n' + PROVIDERS + "EOT\n}\n"
 INCLUDE = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'
 
 
@@ -87,14 +85,6 @@ def test_terms_are_found_in_syntax_that_is_not_evaluated() -> None:
     assert list_term_values("(", lambda *_: None) == []
 
 
-def read_constraints(top: Path, files: dict[str, str], unit: str = "catalog/unit") -> set[str | None]:
-    write_files(top, files)
-    model = RepositoryModel({}, Client.TERRAFORM)
-    model.list_directories(top)
-    requirements = [item for item in model.inspect(top / unit).requirements if item.is_certain]
-    return {None if item.has_unknown_constraint else str(item.read_constraints()) for item in requirements}
-
-
 @pytest.mark.parametrize(
     ("expression", "expected"),
     [
@@ -112,10 +102,6 @@ def test_merge_and_decode_in_a_constraint(tmp_path: Path, expression: str, expec
     environment = INCLUDE + 'locals {\n  v = "3.0.0"\n}\ninputs = { w = 1 }\n'
     files = {"catalog/unit/terragrunt.hcl": unit, "catalog/env.hcl": environment}
     assert read_constraints(tmp_path, files) == {expected}
-
-
-def place(source: str, extra: str = "", kind: str = "unit") -> str:
-    return f'{kind} "a" {{\n  source = "{source}"\n  path = "a"\n{extra}}}\n'
 
 
 def test_unit_is_read_in_every_place_where_a_stack_runs_it(tmp_path: Path) -> None:

@@ -3,10 +3,8 @@
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_declarations import CLOUD
-from unit.tfconfig.test_evaluation import MAIN, read
-from unit.tfconfig.test_requirements import required
-from unit.tfconfig.test_root_requirements import UNIT, declare, generate
+from builders.configurations.blocks import CLOUD, declare, generate, required
+from builders.configurations.on_disk import MAIN, UNIT, read
 
 from lockwarden.core.tfconfig.editing import VersionLiteral, find_version_spans
 from lockwarden.core.workspace.layout.template_readers import list_possible_templates

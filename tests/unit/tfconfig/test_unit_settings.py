@@ -3,20 +3,25 @@
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_configuration_on_disk import write_files
-from unit.tfconfig.test_declarations import cloud, local
-from unit.tfconfig.test_evaluation import MAIN, call, read, unit, variable
-from unit.tfconfig.test_root_requirements import INCLUDE, UNIT, generate
-from unit.tfconfig.test_stacks_and_data import GENERATE, place, read_constraints
+from builders.configurations.blocks import INCLUDE, call, cloud, generate, local, unit, variable
+from builders.configurations.on_disk import MAIN, UNIT, read, write_files
+from builders.configurations.stacks import (
+    GENERATE,
+    NESTED,
+    SOURCE,
+    STACK,
+    VALUES,
+    autoinclude,
+    inspect,
+    place,
+    read_constraints,
+)
 
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.placements import Placement
-from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
-STACK, NESTED = "live/terragrunt.stack.hcl", "catalog/stack/terragrunt.stack.hcl"
-SOURCE, VALUES = "../catalog/unit", 'values = { v = "2.0.0" }\n'
 CATALOG = {
     "catalog/unit/terragrunt.hcl": GENERATE % "${values.v}",
     "catalog/unit/terragrunt.values.hcl": 'v = "1.0.0"\n',
@@ -26,19 +31,8 @@ VARIABLES = 'v = "EDITED"\nother = "UNRELATED"\n'
 COMPUTED_CALL = variable('default = "a"') + call("./${var.v}")
 
 
-def autoinclude(body: str) -> str:
-    return f"autoinclude {{\n{body}}}\n"
-
-
 def extra_arguments(settings: str, commands: str = '["init"]') -> str:
     return f'terraform {{\nextra_arguments "a" {{\ncommands = {commands}\n{settings}\n}}\n}}\n'
-
-
-def inspect(top: Path, files: dict[str, str], directory: str) -> ConfigurationRequirements:
-    write_files(top, files)
-    model = RepositoryModel({}, Client.TERRAFORM)
-    model.list_directories(top)
-    return model.inspect(top / directory)
 
 
 @pytest.mark.parametrize(

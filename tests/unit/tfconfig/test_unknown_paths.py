@@ -4,8 +4,9 @@ import json
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_configuration_on_disk import calls, types, uses, write_files
-from unit.tfconfig.test_remote_and_generated import SOURCE, read, unit
+from builders.configurations.blocks import calls, uses
+from builders.configurations.on_disk import types, write_files
+from builders.configurations.remote_modules import SOURCE, read, unit
 
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
 from lockwarden.core.tfconfig.files import ConfigurationLimits

@@ -3,11 +3,9 @@
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_declarations import CLOUD
-from unit.tfconfig.test_evaluation import unit
-from unit.tfconfig.test_root_requirements import INCLUDE, declare, summarize
-from unit.tfconfig.test_stacks_and_data import place
-from unit.tfconfig.test_unit_settings import NESTED, SOURCE, STACK, autoinclude, inspect
+from builders.configurations.blocks import CLOUD, INCLUDE, declare, unit
+from builders.configurations.on_disk import summarize
+from builders.configurations.stacks import NESTED, SOURCE, STACK, autoinclude, inspect, place
 
 COPY = "live/.terragrunt-stack/a"
 FILES = {"catalog/unit/terragrunt.hcl": "", f"{COPY}/.terraform.lock.hcl": ""}

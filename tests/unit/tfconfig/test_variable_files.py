@@ -3,9 +3,8 @@
 from pathlib import Path
 
 import pytest
-from unit.tfconfig.test_declarations import CLOUD, cloud
-from unit.tfconfig.test_evaluation import MAIN, call, read, variable
-from unit.tfconfig.test_root_requirements import declare
+from builders.configurations.blocks import CLOUD, call, cloud, declare, variable
+from builders.configurations.on_disk import MAIN, read
 
 ASSIGNMENT = 'v = { a = "2" }\n'
 

@@ -7,7 +7,7 @@ from itertools import count
 
 import yaml
 from builders.versioned_releases import LINUX, LOCK_FILE, list_hashes, render_configuration, render_entry
-from end_to_end.fix.test_approved_builds import OWN, render_approval
+from end_to_end.support.mirrors.own_builds import OWN, render_approval
 from end_to_end.support.repositories.fix_project import LOCKED, PLANTED_ZH, Project, render_rule, require_widget
 from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, ROOT, Team, render_ban
 from simulation.pre_commit import PreCommit

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from datetime import date
 
 import pytest
 from builders.audits import DARWIN, FINGERPRINT, LINUX, MIRROR, audit, h1, make_source_result, origin_with, zh
+from builders.markdown_reports import GITHUB, iter_tokens
 from builders.review_contexts import approval, make_review_context, policy_with_keys, side
 from builders.run_results import PATH, locked, make_run_result, review_entries
 from builders.sample_reviews import (
@@ -23,8 +23,6 @@ from builders.sample_reviews import (
     unreachable_review,
     unreadable,
 )
-from markdown_it import MarkdownIt
-from markdown_it.token import Token
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
@@ -38,18 +36,11 @@ from lockwarden.core.values.problem_codes import ProblemCode
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
 
-GITHUB = MarkdownIt("gfm-like")
 OLD = Version.parse("1.2.2")
 
 
 def render_lines(*reviews: Review) -> list[str]:
     return markdown_report(make_run_result(*reviews)).splitlines()
-
-
-def iter_tokens(text: str) -> Iterator[Token]:
-    for token in GITHUB.parse(text):
-        yield token
-        yield from token.children or ()
 
 
 def render(*reviews: Review) -> str:

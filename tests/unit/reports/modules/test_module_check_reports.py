@@ -10,14 +10,14 @@ from typing import Any
 from xml.etree import ElementTree as ET
 
 import pytest
+from builders.junit_schema import load_junit_schema
+from builders.markdown_reports import iter_tokens
+from builders.module_listings import make_module_listing
 from builders.run_results import make_run_result
 from builders.sample_reviews import clean_review, swapped
+from builders.sarif_schema import VALIDATOR
 from builders.schema import violations
 from msgspec.structs import replace
-from unit.reports.markdown.test_report import iter_tokens
-from unit.reports.model.test_module_lines import make_module_listing
-from unit.reports.test_junit import load_junit_schema
-from unit.reports.test_sarif import VALIDATOR
 
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.comparison import CopyComparison, CopyState

@@ -1,14 +1,27 @@
 """Classifying and approving a mirror's packages."""
 
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from builders.reading import parse
 from builders.review_contexts import build_context
-from fakes.lock_files import HEADER, block, signed
-from fakes.other_roots import without_other_roots
-from fakes.releases import DIRECT, MIRROR, absent, audit, mirror, origin, release, silent
+from fakes.lock_files import signed
+from fakes.mirror_comparisons import (
+    ADDRESS,
+    CHECKSUMS,
+    DOWNLOADED,
+    FAITHFUL,
+    LINUX,
+    MAC,
+    NOW,
+    REBUILT,
+    WIDGET,
+    build_review,
+    change_package,
+    load_context,
+    record_rebuilt_package,
+)
+from fakes.releases import DIRECT, MIRROR, absent, audit, mirror, origin, silent
 from msgspec.structs import replace
 
 from lockwarden.core.approvals.read import read_approvals
@@ -35,32 +48,11 @@ from lockwarden.core.review.replacements.model import LockRecord, ReleaseEvidenc
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.reasons import Tone
 from lockwarden.core.values import ProblemCode, ProviderAddress
-from lockwarden.core.values.clients import Client, ClientSettings
 from lockwarden.core.values.errors import Stage
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.severity import Severity
 from lockwarden.core.values.versions import Version
-
-LINUX, MAC = "linux_amd64", "darwin_arm64"
-ADDRESS = "registry.opentofu.org/acme/widget"
-WIDGET = release(ADDRESS, "1.0.0", platforms=(LINUX, MAC))
-CHECKSUMS, DOWNLOADED = origin(WIDGET), origin(WIDGET, downloaded=[LINUX])
-FAITHFUL, REBUILT = mirror(WIDGET, LINUX), mirror(WIDGET, LINUX, build="rebuilt")
-NOW = datetime(2026, 6, 1, tzinfo=UTC)
-
-
-def build_review(
-    *results: SourceResult, context: ReviewContext = EMPTY_CONTEXT, hashes: tuple[Hash, ...] = ()
-) -> Review:
-    lock_file = parse((HEADER + block(ADDRESS, "1.0.0", hashes or signed(WIDGET))).encode(), path=".terraform.lock.hcl")
-    settings = ClientSettings.from_environment({}, client=Client.TERRAFORM)
-    review = Review.start(lock_file, settings=settings, platforms=[Platform.parse(LINUX)], context=context)
-    return without_other_roots(review.with_audit(audit(WIDGET, *results)))
-
-
-def change_package(result: SourceResult, **fields: object) -> SourceResult:
-    return replace(result, packages=(replace(result.packages[0], **fields),))
 
 
 @pytest.mark.parametrize(
@@ -129,10 +121,6 @@ def test_hash_listed_for_another_platform_is_unverified_with_a_hint() -> None:
     assert [reason.tone for reason in row.reasons] == [Tone.OPEN, Tone.NOTE, Tone.ADVICE]
 
 
-def load_context(policy: str) -> ReviewContext:
-    return build_context(policy=read_policy(policy.encode(), path="policy", folder=Path("/")))
-
-
 @pytest.mark.parametrize(
     ("setting", "expected"),
     [
@@ -161,11 +149,6 @@ def test_manifest_hash_alone_does_not_pass_behind_a_mirror() -> None:
     manifest = Hash("zh:9b12af85486a96aedd8d7984b0ff811a4b42e3d88dad1a3fb4c0b580d04fa425")
     assert build_review(FAITHFUL, hashes=(manifest,)).exit_code == 1
     assert build_review(FAITHFUL, hashes=(manifest, WIDGET.h1(LINUX))).exit_code == 0
-
-
-def record_rebuilt_package():
-    review = build_review(DOWNLOADED, REBUILT)
-    return record_mismatches(review, compare_mirror(review)[:1], reason="patched", by="Ann", at=NOW, until=None)
 
 
 @pytest.mark.parametrize(("kind", "is_approved"), [(SourceKind.NETWORK_MIRROR, True), (SourceKind.OCI_MIRROR, False)])

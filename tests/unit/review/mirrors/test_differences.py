@@ -1,14 +1,11 @@
 """Whether a mirror has changed a provider's executable."""
 
 import pytest
+from fakes.mirror_comparisons import EXECUTABLE, FILES, ORIGINAL, OTHER
 from msgspec.structs import replace
 
 from lockwarden.core.review.contents.package_diff import MAX_FILES, PackageFile, PackageTree, diff_packages
 from lockwarden.core.review.mirrors.differences import summarize_differences
-
-EXECUTABLE = "terraform-provider-widget_v1.0.0"
-ORIGINAL, OTHER = PackageFile.from_content(b"\0original"), PackageFile.from_content(b"\0other")
-FILES = {"LICENSE": ORIGINAL, EXECUTABLE: ORIGINAL}
 
 
 @pytest.mark.parametrize(

@@ -3,9 +3,8 @@
 import re
 
 import pytest
+from fakes.mirror_comparisons import DOWNLOADED, EXECUTABLE, FILES, OTHER, REBUILT, build_review
 from msgspec.structs import replace
-from unit.review.mirrors.test_comparison import DOWNLOADED, REBUILT, build_review
-from unit.review.mirrors.test_differences import EXECUTABLE, FILES, OTHER
 
 from lockwarden.core.review.contents.package_diff import MAX_FILES, PackageTree, diff_packages
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror, compare_mirror_for_roots

@@ -1,9 +1,9 @@
 """Whether another root's hashes contradict the Linux package that a write adds."""
 
 import pytest
+from fakes.mirror_comparisons import change_package, load_context, record_rebuilt_package
 from fakes.releases import audit, h1, mirror, origin, release, zh
 from msgspec.structs import replace
-from unit.review.mirrors.test_comparison import change_package, load_context, record_rebuilt_package
 
 from lockwarden.core.approvals.read import read_approvals
 from lockwarden.core.review.model.applied_rules import Rules

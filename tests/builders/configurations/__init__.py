@@ -1,0 +1,1 @@
+"""Builders for Terraform and Terragrunt configurations, and readers of their provider requirements."""
