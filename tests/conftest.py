@@ -31,6 +31,9 @@ from lockwarden.core.values import path_secrets, secret
 from lockwarden.demo.builder import RECORD, DemoWorld, build_demo
 from lockwarden.demo.keys import KeyMaker
 
+# By default, a failed `assert` shows its values only in test modules and conftest.py files.
+pytest.register_assert_rewrite("builders.configurations", "end_to_end.support")
+
 _UNSET_PREFIXES = ("TF_", "TOFU_", "OPENTOFU_", "LOCKWARDEN_", "SSL_CERT_", "GNUPG", "XDG_")
 _UNSET_NAMES = frozenset({"NO_COLOR", "FORCE_COLOR", "CLICOLOR", "CLICOLOR_FORCE", "COLORFGBG", "COLUMNS", "LINES"})
 
