@@ -4,10 +4,11 @@ import re
 import shlex
 import subprocess
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import product
 
 from simulation.files import APPROVALS, POLICY, REQUIREMENT, WIDGET, join
+from simulation.hint_judge import judge_missing_version, judge_package_mismatch
 from simulation.judge import judge_fix
 from simulation.reports import DIAGNOSTIC, Run
 from simulation.team import BrokenPromiseError, Team
@@ -18,6 +19,10 @@ _NEXT_STEP = re.compile(r"\. Then |, then ")
 _IF_MOVED = re.compile(r"if you have already moved the file, (run `git add --force -- (\S+)`).*?\. Otherwise (.*)")
 _RELEASE = re.compile(r"(\w+/\w+) ([\d.]+):")
 _ROOT = re.compile(r"\b(?:dev|prod|envs)/\w+")
+_MISSING_VERSION = re.compile(r"cannot fix \S+/(\w+/\w+): no registry or mirror in use has version ([\d.]+)")
+_LATEST_VERSION = re.compile(r"check the version\. The latest version is (\d+\.\d+\.\d+)")
+_MISMATCH = re.compile(r"error\[other-bytes\]: package mismatch: (\w+/\w+) ([\d.]+) \((\w+)\)")
+_FIND_OUT_WHY = "before you approve this hash, find out why the package differs from the origin registry's"
 
 
 class AbandonedError(Exception):
@@ -53,6 +58,8 @@ class Engineer:
     """The rest of a hint whose command failed. It is resumed if that command later succeeds."""
     _is_overtaken: bool = False
     """Whether this hint's update of the branch has removed the release that the finding is about from a lock file."""
+    _suggested_arguments: set[str] = field(default_factory=set)
+    """The arguments that the engineer has taken from hints."""
 
     def follow(self, report: Run) -> Run | None:
         """Follow the first hint that names an action. Return the run of its command if that did not succeed."""
@@ -66,7 +73,43 @@ class Engineer:
         # The promise makes this exception, because only a person can accept other packages for the same version.
         if self._code in {"change-hashes-swapped", "hashes-withheld"} and self._is_republished():
             raise AbandonedError("a republished release needs a review")
+        return self._investigate(report)
+
+    def _investigate(self, report: Run) -> Run | None:
+        """Follow a hint that only says what to look into. These come last, so that every other hint is still tested."""
+        for diagnostic in DIAGNOSTIC.finditer(report.text):
+            missing, mismatch = _MISSING_VERSION.search(diagnostic[0]), _MISMATCH.match(diagnostic[0])
+            for hint in _HELP.findall(diagnostic[0]):
+                if missing and (latest := _LATEST_VERSION.fullmatch(hint)):
+                    self.team.transcript.append(f"Following: {hint}")
+                    return self._request_latest_version(report, *missing.groups(), latest[1])
+                # The administrator cannot end an attack on request.
+                if mismatch and hint == _FIND_OUT_WHY and not self.team.is_compromised:
+                    self.team.transcript.append(f"Following: {hint}")
+                    return self._ask_about_mismatch(*mismatch.groups())
         raise BrokenPromiseError(4, "no hint names an action", sorted(report.codes))
+
+    def _request_latest_version(self, refused: Run, source: str, requested: str, latest: str) -> Run | None:
+        """Repeat the command with the version that the hint names."""
+        team, old, new = self.team, f"{source}={requested}", f"{source}={latest}"
+        # If an earlier hint named the missing version, that hint was wrong.
+        if old not in refused.arguments or old in self._suggested_arguments:
+            raise BrokenPromiseError(4, "a hint doubts a version that the engineer did not choose", old)
+        judge_missing_version(team, team.setup.qualify(source), requested, latest)
+
+        arguments = list(refused.arguments)
+        arguments[arguments.index(old)] = new
+        before = team.read()
+        run = run_command(team, arguments)
+        if run.code != 0 and team.read() == before:
+            return run
+        return None
+
+    def _ask_about_mismatch(self, source: str, version: str, platform: str) -> None:
+        """The mirror's administrator finds that the build has no approval, and restores the publisher's package."""
+        address = self.team.setup.qualify(source)
+        judge_package_mismatch(self.team, address, version, platform)
+        self.team.outside.restore_on_mirror(address, version, platform)
 
     def _is_republished(self) -> bool:
         source, version = _RELEASE.search(self._diagnostic).groups()
@@ -124,7 +167,9 @@ class Engineer:
     def _run_lockwarden(self, match: re.Match) -> Run | None:
         team, mirror = self.team, self.team.outside.mirror
         before = team.read(), sorted(mirror.rglob("*"))
-        run = run_command(team, list(map(self._fill_placeholder, shlex.split(match[1]))))
+        arguments = list(map(self._fill_placeholder, shlex.split(match[1])))
+        self._suggested_arguments.update(arguments)
+        run = run_command(team, arguments)
         if (team.read(), sorted(mirror.rglob("*"))) != before:
             return None
         if run.code == 0 and self._is_overtaken:

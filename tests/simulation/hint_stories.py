@@ -86,5 +86,26 @@ _STORIES = (
             Step("bump by editing constraints", is_merged=False),
         ],
     ),
+    Story(
+        "a promotion asks for a version that the registry has deleted",
+        promise=4,
+        setup=SetUp(),
+        steps=[
+            Step("bump by init -upgrade"),
+            Step("release deleted"),
+            Step("promotion"),
+        ],
+    ),
+    Story(
+        "a root returns to a mirror's build whose approval was reverted",
+        promise=4,
+        setup=SetUp(source="directory and origin", policy="starter policy", git="develop ahead of main"),
+        steps=[
+            Step("bump by upgrade"),
+            Step("mirror's own build approved", branch="is rebased"),
+            Step("revert"),
+            Step("version restored from origin/main"),
+        ],
+    ),
 )
 STORIES = {story.name: story for story in _STORIES}

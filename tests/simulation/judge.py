@@ -223,12 +223,12 @@ def _list_broken_bans(team: Team, tree: Tree, root: str) -> set[tuple[str, str]]
         version = entries[address].version if address in entries else team.model.select_version(address, constraint)
         if team.model.download(address, version, THIS_PLATFORM) is None:
             continue
-        if _find_bans(team, tree, tree.list_enclosing_policies(root), address, version):
+        if find_bans(team, tree, tree.list_enclosing_policies(root), address, version):
             broken.add((address, version))
     return broken
 
 
-def _find_bans(team: Team, tree: Tree, policies: list[str], address: str, version: str) -> list[Block]:
+def find_bans(team: Team, tree: Tree, policies: list[str], address: str, version: str) -> list[Block]:
     signer = team.outside.published[address, version].signer.fingerprint
     blocks = (block for policy in policies for block in tree.read_blocks(policy, "deny", address))
     return [block for block in blocks if block.denies(version, signer)]
@@ -282,5 +282,5 @@ def list_usable_versions(team: Team, address: str) -> list[str]:
     healthy = (published.release for published in team.outside.list_releases(address) if published.verifies)
     tree = team.main
     return [
-        release.version for release in healthy if not _find_bans(team, tree, tree.policies, address, release.version)
+        release.version for release in healthy if not find_bans(team, tree, tree.policies, address, release.version)
     ]

@@ -107,6 +107,12 @@ class Outside:
         index = {"versions": {listed: {} for listed in self.list_mirrored(address)}}
         (self.mirror / address / "index.json").write_text(json.dumps(index))
 
+    def restore_on_mirror(self, address: str, version: str, platform: str) -> None:
+        """Copy the publisher's package for one platform. The others may be approved builds."""
+        packages = {other: self.read_mirrored(address, version, other) for other in TEAM_PLATFORMS}
+        packages[platform] = self.published[address, version].release.packages[platform]
+        self.copy_to_mirror(address, version, packages)
+
     def list_mirrored(self, address: str) -> list[str]:
         versions = {path.name.split("_")[1] for path in (self.mirror / address).glob("*.zip")}
         return sorted(versions, key=parse_version)
