@@ -10,7 +10,7 @@ from pathlib import Path
 from zipfile import ZipFile
 
 from builders.versioned_releases import make_key, render_configuration
-from end_to_end.module_packages import build_zip
+from end_to_end.support.modules.module_packages import build_zip
 
 from lockwarden.demo.keys import KeyMaker, SigningKey
 from lockwarden.demo.mirrors import MirroredRelease, write_packed

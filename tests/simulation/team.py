@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 
 import yaml
-from end_to_end.tui_state import tui_without_screen
+from end_to_end.support.tui.tui_state import tui_without_screen
 from servers.installed import Lockwarden
 
 from simulation.clients import ModelClient, RealClient
