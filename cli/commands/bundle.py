@@ -30,6 +30,7 @@ from lockwarden.core.bundles.authentication import NAMESPACE, SUFFIX
 from lockwarden.core.evidence.causes import is_outage
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.reports.model.result import RunResult
+from lockwarden.core.reports.model.unused_mismatches import describe_unused_mismatches
 from lockwarden.core.reports.text.report import join_escaped
 from lockwarden.core.review.exit_codes import ExitCode, describe_exit_code
 from lockwarden.core.review.outages.failed_requests import classify_failed_requests, may_show_outage
@@ -180,3 +181,4 @@ def _describe_bundle(output: str, data: bytes, result: RunResult, *, is_complete
         content = f"incomplete evidence on {scope}"
     yield f"{output}: saved {content}, bundle sha256 {hashlib.sha256(data).hexdigest()}"
     yield f"audit result: exit code {int(result.exit_code)}, {describe_exit_code(result.exit_code)}"
+    yield from describe_unused_mismatches(_list_audits(result))

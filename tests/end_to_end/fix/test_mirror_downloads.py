@@ -5,7 +5,7 @@ import shutil
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
 from end_to_end.support.mirrors.company import NEW, OCI, OLD, PACKED, POLICY, UNPACKED, find_codes, zip_again
-from end_to_end.support.mirrors.compared_mirror import DIRECT, LISTED, PLATFORMS, UNLISTED, Downloads
+from end_to_end.support.mirrors.compared_mirror import ADDRESS, DIRECT, LISTED, PLATFORMS, UNLISTED, Downloads
 from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_H1, render_rule
 from end_to_end.support.tui.company_review import open_review
 from end_to_end.support.tui.live_review import follow_disk
@@ -303,3 +303,67 @@ def test_approved_build_that_the_mirror_lacks_does_not_widen_a_replay(mirror, bu
     del mirror.packages[OLD][DARWIN]
     mirror.serve()
     assert not find_codes(mirror.run("check", "--format=json", *mirror.record(bundle, "--with-origin"), expected=0))
+
+
+def test_recording_names_the_unused_platforms_that_differ(mirror, bundle):
+    mirror.patch(LINUX, WINDOWS)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX))
+    result = mirror.run("bundle", "-o", bundle, "--with-origin", expected=0)
+    assert "audit result: exit code 0," in result.out
+    assert f"({WINDOWS})" in result.out
+
+
+def test_mirrors_outage_on_an_unused_platform_keeps_the_old_bundle(mirror, bundle):
+    mirror.patch(LINUX)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX))
+    mirror.run("bundle", "-o", bundle, "--with-origin", expected=0)
+    complete = bundle.read_bytes()
+    path = f"/{ADDRESS}/terraform-provider-widget_{OLD}_{WINDOWS}.zip"
+    mirror.served = mirror.served.with_responses("mirror.example.test", {path: Response.from_status(503)})
+    mirror.run("bundle", "-o", bundle, "--with-origin", expected=3)
+    assert bundle.read_bytes() == complete
+
+
+class TestHashWithoutAPackage:
+    """The search for such a hash reaches every platform of a mirror that patches them all."""
+
+    NAMED = ("--source=direct", f"--source={MIRROR_URL}")
+
+    @pytest.fixture
+    def builds(self, mirror):
+        mirror.patch(*PLATFORMS)
+        mirror.serve()
+        return mirror.approve(LINUX, DARWIN)
+
+    def test_planted_hash_fails_and_can_be_removed(self, mirror, builds, bundle):
+        mirror.lock(*builds, PLANTED_H1)
+        mirror.project.commit()
+        replay = mirror.record(bundle, "--with-origin")
+        for sources in (self.NAMED, replay):
+            assert (
+                mirror.run("check", "--format=json", *sources, expected=1).verdicts("widget")[PLANTED_H1]
+                == "unexplained"
+            )
+        mirror.run("fix", *self.NAMED, expected=0)
+        assert PLANTED_H1 not in mirror.project.read_lock(".")
+        for sources in (self.NAMED, replay):
+            mirror.run("check", "--base=HEAD", *sources, expected=0)
+
+    def test_previous_build_may_stay_locked(self, mirror, builds, bundle):
+        mirror.patch(LINUX, label="rebuilt")
+        mirror.serve()
+        mirror.lock(*builds, *mirror.approve(LINUX))
+        assert "darwin_amd64" in mirror.run("check", *self.NAMED, expected=0).out.splitlines()[-1]
+        assert "audit result: exit code 0," in mirror.run("bundle", "-o", bundle, *self.NAMED, expected=0).out
+        for option in ("--platform=all", f"--platform=auto,{WINDOWS}", "--with-origin"):
+            assert "other-bytes" in find_codes(mirror.run("check", "--format=json", *self.NAMED, option, expected=1))
+
+    @pytest.mark.parametrize("names_platform", [True, False])
+    def test_swapped_build_fails(self, mirror, names_platform):
+        mirror.patch(DARWIN)
+        mirror.lock(*mirror.approve(DARWIN, names_platform=names_platform), platforms=[LINUX])
+        mirror.patch(DARWIN, label="swapped")
+        mirror.serve()
+        assert "other-bytes" in find_codes(mirror.run("check", "--format=json", *self.NAMED, expected=1))
