@@ -47,11 +47,14 @@ def report_partly_staged(names: Sequence[str], options: AuditOptions, runtime: R
     left_out = list_unstaged_parts(names, repository, create_checking_loader(options, runtime))
     if not left_out:
         return ExitCode.OK
-    command = " ".join(["git add --", *map(quote_word, left_out)])
-    hint = f"run `{command}`, and commit again"
+    paths = " ".join(map(quote_word, left_out))
+    hint = f"run `git add -- {paths}`, and commit again. "
     # `git stash` would abort a merge, and Git accepts no paths during one.
-    if not repository.find_merge_sides():
-        hint += ". If you pass paths to `git commit`, include these files. To leave the edits out, stash them"
+    if repository.find_merge_sides():
+        hint += f"To leave the edits out, copy these files elsewhere, then run `git restore -- {paths}`"
+    else:
+        hint += "If you pass paths to `git commit`, include these files. "
+        hint += "To leave the edits out, run `git stash --keep-index`"
     print_diagnostic(
         "the commit was not checked, because a root is only partly staged. "
         f"Your edits to {summarize_names(left_out, 3)} are not in the commit",

@@ -35,7 +35,7 @@ from lockwarden.core.review.model.constraint_conflicts import RootConstraints
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.side_rules import relax_inherited
 from lockwarden.core.tfconfig.downloads import UnreadCause
-from lockwarden.core.tfconfig.names import GENERATED_STACK_DIRECTORY
+from lockwarden.core.tfconfig.names import GENERATED_STACK_DIRECTORY, UNIT_FILE
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall, merge_requirements
 from lockwarden.core.tfconfig.unread_parts import UnreadPart
 from lockwarden.core.values import Client, ProblemCode, ProviderAddress
@@ -313,6 +313,10 @@ class ConfigurationChecker:
 
         `path` is the absolute path that the file had at the base.
         """
+        # A committed unit can run without being generated again, and Terragrunt then uses its lock file.
+        unit_file = path.with_name(UNIT_FILE)
+        if self.model.files.exists(unit_file) and self.model.is_tracked(unit_file):
+            return False
         directory = self.model.files.resolve(path.parent)
         # A change must not delete the lock file of a real root by pointing a remote unit or a symlink at it.
         is_local_unit = directory in self.model.get_index(directory).generated_units

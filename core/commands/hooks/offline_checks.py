@@ -108,7 +108,9 @@ def find_missing_lock_files(
     With an empty `policy_base`, the working tree's policy applies.
     """
     tree, affected = survey
-    roots = check_required_lock_files(tree, list(iter_tracked(tree)), affected, finder.with_base(policy_base))
+    roots = check_required_lock_files(
+        tree, list(iter_tracked(tree)), affected, finder.with_base(policy_base), change_base=finder.base
+    )
     reported = {root.path: root for root in roots if _is_news(root)}
     in_scope = filter_in_scope(reported, names)
     return tuple(reported[path] for path in in_scope if not is_draft(Path(path), names, finder))
@@ -121,10 +123,20 @@ def _is_news(root: FileResult) -> bool:
 
 
 def check_required_lock_files(
-    tree: TrackedLockFiles, tracked: Sequence[str], affected: AffectedRoots, finder: ContextFinder
+    tree: TrackedLockFiles,
+    tracked: Sequence[str],
+    affected: AffectedRoots,
+    finder: ContextFinder,
+    *,
+    change_base: str = "",
 ) -> tuple[FileResult, ...]:
     """Report the affected roots that use none of the `tracked` lock files. The TUI also calls this."""
     untracked = {Path(path) for path in set(tree.selected.values()).difference(tracked)}
     return check_unlocked_roots(
-        [str(tree.top)], tracked, finder, is_selected=affected.affects_root, untracked=untracked
+        [str(tree.top)],
+        tracked,
+        finder,
+        is_selected=affected.affects_root,
+        untracked=untracked,
+        change_base=change_base,
     )

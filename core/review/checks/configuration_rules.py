@@ -43,7 +43,7 @@ DELETED_BY_STACK: Final = Problem(
     severity=Severity.WARNING,
     message="Terragrunt deletes this lock file when it generates the stack, because the unit is remote. `init` can "
     "then install a release that is denied or was never checked",
-    hint="commit the lock file in the unit's own repository, and remove it from this one",
+    hint="commit the lock file in the unit's own repository, and stop tracking its generated directory here",
 )
 NO_CONFIGURATION: Final = Problem(
     code=ProblemCode.REQUIREMENTS_INCOMPLETE,

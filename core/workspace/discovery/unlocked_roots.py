@@ -1,4 +1,4 @@
-"""Find root modules and Terragrunt units whose lock file is missing or ignored by Git."""
+"""Find and report root modules and Terragrunt units whose lock file is missing or ignored by Git."""
 
 import os
 from collections import defaultdict
@@ -239,13 +239,18 @@ def check_unlocked_roots(
     *,
     is_selected: Callable[[Path], bool] = _select_all,
     untracked: Collection[Path] = (),
+    change_base: str = "",
 ) -> tuple[FileResult, ...]:
-    """Report each root that has no lock file, or one that is `untracked`. Raises InputError for an unusable policy."""
+    """Report each root that has no lock file, or one that is `untracked`. Raises InputError for an unusable policy.
+
+    `change_base` is for the fix hook, whose finder has no base because the working tree's policy applies.
+    """
     if finder.configurations is None:
         return ()
     # A plain `init` ignores Atmos's files, so a change must not escape the policy merely by using such a name.
     lock_files = set(lock_files)
-    first_for_atmos = {path for path in lock_files if introduces_atmos(Path(path), finder)}
+    with_base = finder.with_base(finder.base or change_base)
+    first_for_atmos = {path for path in lock_files if introduces_atmos(Path(path), with_base)}
     atmos_directories = {resolve_path(Path(path).parent) for path in first_for_atmos}
     roots = find_unlocked_roots(paths, lock_files - first_for_atmos, finder, finder.configurations.model, is_selected)
     roots = (replace(root, is_untracked=root.file.with_name(LOCK_FILE_NAME) in untracked) for root in roots)

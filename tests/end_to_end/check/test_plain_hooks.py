@@ -163,6 +163,20 @@ def test_unstaged_requirement_does_not_block_a_clean_merge(two_roots: Team) -> N
     assert run_shell(two_roots, "git merge --no-edit origin/main", check=False).returncode == 0
 
 
+@pytest.mark.parametrize(("option", "parents"), [("--no-commit", 2), ("--squash", 1)])
+def test_hint_leaves_a_trial_upgrade_out_of_the_commit(two_roots: Team, option: str, parents: int) -> None:
+    two_roots.merge({"dev/main.tf": require_widget(">= 1.0") + BACKEND})
+    run_shell(two_roots, "git switch --create work HEAD~; git commit --allow-empty -m Work")
+    two_roots.lock("dev", "new")
+    two_roots.git("merge", option, "origin/main")
+
+    run_shell(two_roots, re.findall("`(git .*?)`", two_roots.run(*HOOK, expected=1).err)[-1])
+    two_roots.run(*HOOK)
+    two_roots.git("commit", "-m", "Merge")
+    assert len(two_roots.git("log", "-1", "--format=%p").split()) == parents
+    assert two_roots.git("diff", "--name-only", "HEAD~").split() == ["dev/main.tf"]
+
+
 class TestUnstagedModuleCall:
     def stage(self, team: Team, files: dict[str, str], *, then: str = REMOTE_MODULE) -> None:
         team.project.write(files)

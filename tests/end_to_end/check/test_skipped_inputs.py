@@ -44,6 +44,19 @@ class TestAtmos:
         team.git("add", "--all")
         team.review()
 
+    def test_backup_with_such_a_name_is_skipped_until_it_is_staged(self, team: Team) -> None:
+        backup, text = f"dev/.pre-upgrade{LOCK_FILE}", team.project.render("old", PLANTED_ZH)
+        team.project.write({backup: text})
+        team.run("fix", "-r")
+        assert (team.project.directory / backup).read_text() == text
+        assert [item["count"] for item in team.run("check", "--format=json").report["left_out"]] == [1]
+        team.git("add", backup)
+        assert list_codes(team.run("check", expected=1).out) == ["disowned"]
+
+    def test_new_instance_is_checked_before_it_is_staged(self, team: Team) -> None:
+        team.project.write({f"vpc/.prod-vpc{LOCK_FILE}": team.project.render("old", PLANTED_ZH)})
+        assert list_codes(team.run("check", expected=1).out) == ["disowned"]
+
     def test_backups_are_not_checked(self, team: Team) -> None:
         team.merge({f"dev/{prefix}{LOCK_FILE}": "invalid" for prefix in (".old", "pre-upgrade")})
         assert [item["count"] for item in team.run("check", "--format=json").report["left_out"]] == [2]
@@ -80,7 +93,8 @@ class TestFirstAtmosFile:
     def test_name_alone_does_not_meet_a_requirement(self, two_roots: Team) -> None:
         two_roots.merge({POLICY: self.REQUIRED})
         self.stage_component(two_roots, "vpc")
-        for result in (two_roots.review(expected=1), two_roots.run_hook(expected=1)):
+        fix_hook = two_roots.run("fix", "--names-follow", "--", expected=1)
+        for result in (two_roots.review(expected=1), two_roots.run_hook(expected=1), fix_hook):
             assert list_codes(result.out) == ["lock-file-missing"]
 
     def test_later_files_meet_the_requirement(self, two_roots: Team) -> None:
@@ -89,6 +103,7 @@ class TestFirstAtmosFile:
         two_roots.merge({POLICY: self.REQUIRED})
         self.stage_component(two_roots, "dns")
         assert not list_codes(two_roots.review().out)
+        assert not list_codes(two_roots.run("fix", "--names-follow", "--").out)
 
 
 class TestLockFileWithoutConfiguration:

@@ -126,6 +126,16 @@ def test_remote_unit_gets_no_lock_file_and_may_lose_its_own(project: Project) ->
     assert list_codes(project.run("fix", "-r", "live").out) == ["lock-file-missing"]
 
 
+def test_committed_remote_unit_keeps_its_lock_file_until_it_is_untracked(project: Project) -> None:
+    write_stack(project, REMOTE_STACK)
+    project.write({f"{GENERATED}/terragrunt.hcl": "", f"{GENERATED}/main.tf": require_widget()})
+    project.commit()
+    git(project.directory, "rm", f"{GENERATED}/{LOCK_FILE}")
+    assert "entry-removed" in list_codes(project.check(*CHANGE, expected=1).out)
+    git(project.directory, "rm", "-r", "--cached", GENERATED)
+    project.check(*CHANGE)
+
+
 @pytest.mark.parametrize("directory", ["units/other", GENERATED])
 def test_remote_unit_does_not_excuse_deleting_a_used_lock_file(project: Project, directory: str) -> None:
     write_stack(project, STACK, directory)
