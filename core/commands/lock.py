@@ -19,6 +19,8 @@ from lockwarden.core.audit.batch import (
 )
 from lockwarden.core.audit.plan import plan_audit
 from lockwarden.core.audit.process_runtime import create_checking_loader
+from lockwarden.core.audit.release_scope.approved_hashes import ApprovedHashes
+from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.release_scope.requested_platforms import (
     UnlockedPlatform,
     add_policy_platforms,
@@ -53,9 +55,10 @@ from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.replacements.model import NewPackages
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.runs.misplaced_hashes import annotate_misplaced_hashes
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import GitError, LockwardenError
-from lockwarden.core.values.hashes import ZH
+from lockwarden.core.values.hashes import H1, ZH
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.baseline.lock_files import warn_writer_if_unreadable
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -208,19 +211,17 @@ async def _complete_audits(
     for group in plan_audit(((review.lock_file, review.context) for review in reviews), options, runtime):
         members = [reviews_by_path[lock_file.path] for lock_file, _ in group.files]
         audits = collect_audits(*members)
-        incomplete = {
-            (provider.address, provider.entry.version)
-            for review in members
-            for provider in review.providers
-            if _needs_all_platforms(provider)
-        }
+        incomplete: defaultdict[LockedRelease, list[ProviderReview]] = defaultdict(list)
+        for review in members:
+            for provider in filter(_needs_all_platforms, review.providers):
+                incomplete[provider.address, provider.entry.version].append(provider)
         if incomplete:
+            choice = add_policy_platforms(options.platforms, (review.context for review in members))
             releases = [
-                replace(plan, registry_trust=plan.registry_trust.revoke())
+                _widen_plan(plan, incomplete[plan.address, plan.version], choice, options)
                 for plan in plan_releases(group.files, choice=options.platforms)
                 if (plan.address, plan.version) in incomplete
             ]
-            choice = add_policy_platforms(options.platforms, (review.context for review in members))
             choice = replace(choice, all_platforms=True)
             async with open_audit_runner(options, group.runtime, report) as runner:
                 runner.roots += (Path(lock_file.path).parent for lock_file, _ in group.files)
@@ -231,10 +232,37 @@ async def _complete_audits(
     return by_path
 
 
+def _widen_plan(
+    plan: ReleasePlan, providers: Sequence[ProviderReview], choice: PlatformChoice, options: AuditOptions
+) -> ReleasePlan:
+    plan = replace(plan, registry_trust=plan.registry_trust.revoke())
+    # The next check compares a named mirror on every platform that gains an `h1`.
+    if options.sources or any(map(_may_match_another_package, providers)):
+        return plan
+    # An approved build has ended the search early. A full search hashes every package of the origin, and does not
+    # download the unused packages of a mirror that is merely configured beside `direct`.
+    audit = providers[0].audit
+    if audit is not None and any(map(Evidence(audit).is_own_build, plan.h1_hashes)):
+        return replace(plan, platforms=choice, approved_hashes=ApprovedHashes())
+    return plan
+
+
 def _needs_all_platforms(provider: ProviderReview) -> bool:
     """Return whether an `h1` would be added unverified, or another mirror package could match a locked `zh`."""
     if any(row.needs_download for row, _ in provider.suggested):
         return True
+    return _may_match_another_package(provider) or _adds_mismatched_platform(provider)
+
+
+def _adds_mismatched_platform(provider: ProviderReview) -> bool:
+    """A mirror's mismatch on an unused platform starts to fail the check once that platform has an `h1`."""
+    if provider.audit is None:
+        return False
+    added = {platform for row, _ in provider.suggested if row.hash.scheme == H1 for platform in row.platforms}
+    return any(result.unused_mismatches & added for result in provider.audit.source_answers)
+
+
+def _may_match_another_package(provider: ProviderReview) -> bool:
     unmatched_zh = any(row.locked and row.hash.scheme == ZH and not row.computed for row in provider.rows)
     return unmatched_zh and any(row.needs_consent for row in provider.rows)
 

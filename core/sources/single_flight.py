@@ -32,6 +32,11 @@ class SingleFlight(Generic[_K, _V]):
                 return attempt.result()
         return await self._make(key, make)
 
+    def forget(self, key: _K) -> None:
+        """Drop a cached value, so that the next caller computes it again. A pending attempt goes on."""
+        if key in self._values and self._values[key].done():
+            del self._values[key]
+
     async def _make(self, key: _K, make: Callable[[], Awaitable[_V]]) -> _V:
         attempt: asyncio.Future[_V] = asyncio.get_running_loop().create_future()
         self._values[key] = attempt

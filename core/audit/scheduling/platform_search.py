@@ -87,6 +87,8 @@ class PlatformSearch:
             await self._search_unpublished_platforms()
         if self._hashes_mirror_packages:
             await self._check_skipped_guesses()
+        if looks_for_builds and self.approved_hashes.platforms:
+            await self._check_other_approved_builds()
 
     @property
     def _mirrors(self) -> list[str]:
@@ -101,6 +103,13 @@ class PlatformSearch:
             packages += ((origin, platform) for platform in served)
         if packages:
             await self.audit.check(packages)
+
+    async def _check_other_approved_builds(self) -> None:
+        """A root that locks one approved build needs the others too. `fix` adds only those that were hashed."""
+        evidence = Evidence(self.audit.build_audit(), self.requested)
+        if any(map(evidence.is_own_build, self.locked_h1s)):
+            for mirror in self.sources.preferred_mirrors:
+                await self._check_builds(mirror, self.approved_hashes.platforms)
 
     async def _search_unpublished_platforms(self) -> None:
         """If an approval names no platform, its package may be one that only a mirror has."""

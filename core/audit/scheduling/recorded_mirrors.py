@@ -7,7 +7,7 @@ It has fewer if its mirror was compared only on the requested platforms. Neither
 from lockwarden.core.audit.release_scope.release_plans import ReleasePlan
 from lockwarden.core.audit.scheduling.platform_search import find_matching_platforms
 from lockwarden.core.evidence.events import ignore_event
-from lockwarden.core.evidence.source_answers import Audit
+from lockwarden.core.evidence.source_answers import Audit, Outcome
 from lockwarden.core.review.outages.unrecorded_guesses import is_recorded
 from lockwarden.core.sources.interface import Source
 from lockwarden.core.values import Platform
@@ -25,7 +25,10 @@ async def select_recorded_platforms(
     for platform in sorted(candidates):
         await recording.check(platform)
 
-    packages = list(filter(is_recorded, recording.build_result().packages))
+    # A failed download is an unrecorded copy too. The offline side cannot repeat it.
+    recorded = filter(is_recorded, recording.build_result().packages)
+    packages = [package for package in recorded if package.outcome is not Outcome.NO_ANSWER]
+
     # An approved hash passes even if its package was swapped. If its platform is unknown, any may be the one in use.
     unplaced = release.approved.unplaced.difference(*(package.hashes for package in packages))
     if not all(find_matching_platforms(audit, frozenset({h1})) for h1 in unplaced):

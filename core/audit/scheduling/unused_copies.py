@@ -28,7 +28,8 @@ def drop_unused_copies(audit: Audit, release: ReleasePlan, choice: PlatformChoic
     if not all(find_matching_platforms(audit, frozenset({h1})) for h1 in approved.unplaced):
         return audit
 
-    used = choice.requested | approved.platforms | find_matching_platforms(audit, release.h1_hashes)
+    approved_platforms = approved.platforms | release.approved_hashes.platforms
+    used = choice.requested | approved_platforms | find_matching_platforms(audit, release.h1_hashes)
     results = []
     for result in audit.source_answers:
         if result.source.id in mirrors:

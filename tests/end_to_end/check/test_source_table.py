@@ -190,5 +190,10 @@ def test_result_and_downloads(compared_mirror, bundle, way, kind, state):
         result = run_command(mirror, way, sources, bundle)
 
     expected = STATES[state]
-    assert result == (expected.plain_result if way.is_plain else expected.result)
+    # A bundle lacks a copy that could not be downloaded, as if the mirror had not been compared on that platform.
+    is_unrecorded = way.runs_in == "bundle" and state == "Mac archive absent"
+    if way.is_plain or is_unrecorded:
+        assert result == expected.plain_result
+    else:
+        assert result == expected.result
     assert mirror.downloads == predict_downloads(way, kind, expected)

@@ -1,6 +1,7 @@
 """Which of a mirror's packages are downloaded and compared, and what the result says about the others."""
 
 import shutil
+from dataclasses import replace
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
@@ -11,9 +12,11 @@ from end_to_end.support.tui.company_review import open_review
 from end_to_end.support.tui.live_review import follow_disk
 
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.demo.releases import HashesShape
 from lockwarden.demo.world import Response
 
 CHECK = ("check", "--with-origin", "--format=json")
+NAMED = ("--source=direct", f"--source={MIRROR_URL}")
 TRUST = render_rule(f'mirror "{MIRROR_URL}"', "trusted = true")
 
 
@@ -329,8 +332,6 @@ def test_mirrors_outage_on_an_unused_platform_keeps_the_old_bundle(mirror, bundl
 class TestHashWithoutAPackage:
     """The search for such a hash reaches every platform of a mirror that patches them all."""
 
-    NAMED = ("--source=direct", f"--source={MIRROR_URL}")
-
     @pytest.fixture
     def builds(self, mirror):
         mirror.patch(*PLATFORMS)
@@ -341,24 +342,24 @@ class TestHashWithoutAPackage:
         mirror.lock(*builds, PLANTED_H1)
         mirror.project.commit()
         replay = mirror.record(bundle, "--with-origin")
-        for sources in (self.NAMED, replay):
+        for sources in (NAMED, replay):
             assert (
                 mirror.run("check", "--format=json", *sources, expected=1).verdicts("widget")[PLANTED_H1]
                 == "unexplained"
             )
-        mirror.run("fix", *self.NAMED, expected=0)
+        mirror.run("fix", *NAMED, expected=0)
         assert PLANTED_H1 not in mirror.project.read_lock(".")
-        for sources in (self.NAMED, replay):
+        for sources in (NAMED, replay):
             mirror.run("check", "--base=HEAD", *sources, expected=0)
 
     def test_previous_build_may_stay_locked(self, mirror, builds, bundle):
         mirror.patch(LINUX, label="rebuilt")
         mirror.serve()
         mirror.lock(*builds, *mirror.approve(LINUX))
-        assert "darwin_amd64" in mirror.run("check", *self.NAMED, expected=0).out.splitlines()[-1]
-        assert "audit result: exit code 0," in mirror.run("bundle", "-o", bundle, *self.NAMED, expected=0).out
+        assert "darwin_amd64" in mirror.run("check", *NAMED, expected=0).out.splitlines()[-1]
+        assert "audit result: exit code 0," in mirror.run("bundle", "-o", bundle, *NAMED, expected=0).out
         for option in ("--platform=all", f"--platform=auto,{WINDOWS}", "--with-origin"):
-            assert "other-bytes" in find_codes(mirror.run("check", "--format=json", *self.NAMED, option, expected=1))
+            assert "other-bytes" in find_codes(mirror.run("check", "--format=json", *NAMED, option, expected=1))
 
     @pytest.mark.parametrize("names_platform", [True, False])
     def test_swapped_build_fails(self, mirror, names_platform):
@@ -366,4 +367,96 @@ class TestHashWithoutAPackage:
         mirror.lock(*mirror.approve(DARWIN, names_platform=names_platform), platforms=[LINUX])
         mirror.patch(DARWIN, label="swapped")
         mirror.serve()
-        assert "other-bytes" in find_codes(mirror.run("check", "--format=json", *self.NAMED, expected=1))
+        assert "other-bytes" in find_codes(mirror.run("check", "--format=json", *NAMED, expected=1))
+
+
+@pytest.mark.parametrize(
+    "sources", [("--with-origin",), (f"--source={MIRROR_URL}", "--source=direct")], ids=["with origin", "named"]
+)
+class TestApprovedBuildThatIsNotLockedYet:
+    def test_upgrade_locks_it(self, mirror, sources):
+        mirror.patch(LINUX, DARWIN, version=NEW)
+        mirror.serve()
+        mirror.lock(platforms=[LINUX])
+        builds = mirror.approve(LINUX, DARWIN, version=NEW)
+        mirror.project.commit()
+        mirror.run("upgrade", "widget", *sources, expected=0)
+        assert all(hash_ in mirror.project.read_lock(".") for hash_ in builds)
+
+    def test_swap_fails_only_a_root_that_locks_another_build(self, mirror, sources):
+        mirror.patch(LINUX, DARWIN)
+        mirror.approve(DARWIN)
+        mirror.lock(*mirror.approve(LINUX), platforms=[LINUX])
+        mirror.patch(DARWIN, label="swapped")
+        mirror.serve()
+        assert "other-bytes" in find_codes(mirror.run("check", "--format=json", *sources, expected=1))
+        mirror.lock(platforms=[LINUX])
+        assert "other-bytes" not in find_codes(mirror.run("check", "--format=json", *sources))
+
+
+class TestLockWithReportedHashes:
+    """If the registry reports every `h1`, `lock` verifies and adds them all."""
+
+    @pytest.fixture
+    def builds(self, mirror):
+        mirror.releases = {OLD: replace(mirror.releases[OLD], extra_hashes=HashesShape.PACKAGES)}
+        mirror.patch(*PLATFORMS)
+        mirror.serve()
+        builds = mirror.approve(LINUX)
+        mirror.lock(*builds, platforms=[LINUX])
+        return builds
+
+    def test_mirror_beside_direct_is_not_compared_on_unused_platforms(self, mirror, builds):
+        mirror.configure(mirror.method, DIRECT)
+        mirror.run("lock", expected=0)
+        assert mirror.downloads.origin == len(PLATFORMS)
+        assert mirror.project.read_lock(".").count("h1:") == len(PLATFORMS) + len(builds)
+        mirror.run("check", expected=0)
+
+    @pytest.mark.parametrize("is_rebuilt", [False, True])
+    def test_named_mirror_gets_the_result_of_the_next_check(self, mirror, builds, is_rebuilt):
+        if is_rebuilt:
+            mirror.patch(LINUX, label="rebuilt")
+            mirror.serve()
+            mirror.lock(*builds, *mirror.approve(LINUX), platforms=[LINUX])
+        for command in ("lock", "check"):
+            assert "other-bytes" in mirror.run(command, *NAMED, expected=1).out
+
+
+@pytest.mark.parametrize(("damaged_responses", "code"), [(1, 0), (99, 1)])
+def test_upgrade_does_not_reuse_a_damaged_download(mirror, damaged_responses, code):
+    mirror.serve()
+    archive = mirror.packages[NEW][LINUX].archive
+    bodies = iter([archive[:-30]] * damaged_responses)
+
+    def respond(host, path, headers=()):
+        response = mirror.respond(host, path, headers)
+        if host in MIRROR_URL and response.body == archive:
+            return replace(response, body=next(bodies, archive))
+        return response
+
+    mirror.project.server.serve(respond)
+    mirror.run("upgrade", "widget", "--with-origin", expected=code)
+
+
+def test_fix_does_not_retry_the_listing_of_every_provider_on_a_failing_mirror(mirror):
+    names = [f"tool{number}" for number in range(6)]
+    requirements = "".join(f'{name} = {{ source = "acme/{name}" }}\n' for name in names)
+    mirror.project.write({"new/main.tf": f"terraform {{\nrequired_providers {{\n{requirements}}}\n}}\n"})
+    paths = []
+
+    def respond(_host, path, _headers=()):
+        paths.append(path)
+        return Response.from_status(500)
+
+    mirror.project.server.serve(respond)
+    mirror.run("fix", "new", expected=3)
+    assert len(paths) == len(names) + 1
+
+
+def test_copy_that_could_not_be_recorded_is_named_and_matters_only_if_requested(mirror, bundle):
+    mirror.absent = mirror.packages[OLD][DARWIN].archive
+    mirror.serve()
+    replay = mirror.record(bundle, "--with-origin")
+    assert f"compared only on {LINUX}" in mirror.run("check", *replay, expected=0).out
+    mirror.run("check", *replay, f"--platform=auto,{DARWIN}", expected=3)
