@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Outcome, Problem, SourceResult
+from lockwarden.core.reports.model.compared_platforms import find_locked_approved_platforms
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
@@ -43,6 +44,8 @@ class ReleaseResult(Struct, frozen=True, kw_only=True):
     skipped: frozenset[Platform] = frozenset()
     """The platforms with a locked `h1` whose packages a mirror lists, but that were not downloaded from it."""
     missing: frozenset[Platform] = frozenset()
+    is_recorded: bool = False
+    """Whether the packages come from an evidence bundle, so that no others can be downloaded."""
 
     @property
     def rank(self) -> tuple[Attention, int, bool]:
@@ -108,7 +111,9 @@ def rate_release(
     """Complete the result of `compare_packages` with the problems and the approvals of one root."""
     problems = _list_own_problems(provider, answer, evidence)
     attention, failure = _find_failure(answer, problems)
-    result = replace(packages, attention=attention, reason=failure)
+    bundle = evidence.audit.recorded
+    is_recorded = bundle is not None and answer.source.id not in bundle.live_sources
+    result = replace(packages, attention=attention, reason=failure, is_recorded=is_recorded)
     if result.matching or result.differing:
         result = _add_locked_platforms(result, answer, provider)
 
@@ -147,6 +152,7 @@ def _add_locked_platforms(result: ReleaseResult, answer: SourceResult, provider:
     if answer.source.is_origin or answer.platforms is None:
         return result
     locked = {platform for row in provider.rows if row.locked and row.hash.scheme == H1 for platform in row.platforms}
+    locked |= find_locked_approved_platforms(provider)
     unqueried = locked - {package.platform for package in answer.packages}
     unlisted = unqueried - answer.platforms
     return replace(result, skipped=answer.platforms & unqueried, missing=result.missing | unlisted)

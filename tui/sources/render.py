@@ -126,7 +126,10 @@ def render_releases(row: SourceRow, selected: ProviderAddress | None, width: int
 def _describe_limit(row: SourceRow) -> str:
     if row.ref.is_origin and row.counts[Comparison.MATCH]:
         return "A package that matches its checksums can come from the cache or a mirror."
-    if any(release.result.skipped for release in row.releases):
+    partly_compared = [release.result for release in row.releases if release.result.skipped]
+    if any(result.is_recorded for result in partly_compared):
+        return "Only partly compared. To compare every locked platform, record the bundle with `--with-origin`."
+    if partly_compared:
         return "Only partly compared. To compare the other platforms, choose them below."
     return ""
 

@@ -14,6 +14,7 @@ from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.values import Platform
 from lockwarden.core.values.amounts import summarize_names
+from lockwarden.core.values.hashes import H1
 
 _MAX_NAMED_MIRRORS: Final = 2
 
@@ -25,7 +26,7 @@ class ComparedMirror(Struct, frozen=True, kw_only=True):
     served: frozenset[Platform]
     compared: frozenset[Platform]
     skipped: frozenset[Platform]
-    """The mirror's platforms with a locked `h1` for which only the origin's package was hashed."""
+    """The mirror's platforms with a locked `h1` for which its package was not requested."""
     is_configured_beside_origin: bool
 
 
@@ -39,6 +40,7 @@ def iter_compared_mirrors(provider: ProviderReview) -> Iterator[ComparedMirror]:
         if not result.source.kind.traits.is_mirror or result.outcome is not Outcome.ANSWERED:
             continue
         locked = frozenset(package.platform for package in origin.packages if package.h1s & provider.entry.hash_set)
+        locked |= find_locked_approved_platforms(provider)
         served = result.platforms or frozenset()
         queried = {package.platform for package in result.packages}
         hashed = frozenset(package.platform for package in result.packages if package.hashes)
@@ -49,6 +51,12 @@ def iter_compared_mirrors(provider: ProviderReview) -> Iterator[ComparedMirror]:
             skipped=(locked & served) - queried,
             is_configured_beside_origin=result.source.id in audit.chain and origin.source.id in audit.chain,
         )
+
+
+def find_locked_approved_platforms(provider: ProviderReview) -> frozenset[Platform]:
+    """If no package was hashed for a locked `h1`, only its approval names the platform."""
+    approvals = (row.approval for row in provider.rows if row.approval is not None and row.hash.scheme == H1)
+    return frozenset(approval.platform for approval in approvals if approval.platform is not None)
 
 
 def has_partly_compared_mirror(provider: ProviderReview) -> bool:

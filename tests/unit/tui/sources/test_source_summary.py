@@ -1,5 +1,7 @@
 """The sources screen counts each release once per source, and ticks only what was compared."""
 
+from datetime import UTC, datetime, timedelta
+
 import pytest
 from fakes.audit_runner import SOURCES
 from fakes.lock_files import PLANTED, block
@@ -12,6 +14,7 @@ from msgspec.structs import replace
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.cli_config.parser.settings import FilesystemMirror
 from lockwarden.core.evidence.events import ProviderAudited, ProviderPartlyAudited
+from lockwarden.core.evidence.recorded import RecordedEvidence
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, SourceKind, SourceRef
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.values import Platform
@@ -21,6 +24,7 @@ from lockwarden.tui.sources.release_results import Comparison
 from lockwarden.tui.sources.render import render_releases, render_source, render_title
 from lockwarden.tui.sources.summary import identify_source, summarize_sources
 from lockwarden.tui.state.files import apply_events
+from lockwarden.tui.state.overview import OverviewBuilder
 from lockwarden.tui.state.progress import Phase
 
 MATCH, DIFFER, MISSING, FAILED, NOT_COMPARED = Comparison
@@ -268,3 +272,32 @@ def test_unpublished_platform_is_missing_only_if_nothing_else_was_hashed(downloa
     lacking = PackageFacts(platform=Platform.parse("linux_arm64"), outcome=Outcome.NOT_THERE)
     direct, _ = list_rows({"a": ROOT}, audit(WIDGET, replace(answer, packages=(*answer.packages, lacking))))
     assert direct.counts == {comparison: 1}
+
+
+@pytest.mark.parametrize(
+    ("own_hashes", "is_skipped"),
+    [([WIDGET.h1(ARM, build="own")], True), ([WIDGET.zh(ARM, build="own")], False), ([], False)],
+)
+def test_skipped_approved_build_withholds_the_tick_if_its_h1_is_locked(own_hashes, is_skipped):
+    root = Root(entry(WIDGET, *own_hashes, h1=[AMD]), approvals=render_approval(WIDGET, ARM))
+    files = audit_roots({"a": root}, [beside_origin(WIDGET, serve(WIDGET, [AMD]))])
+    _, mirror = summarize_sources(files, SOURCES).rows
+    assert (MAC in mirror.releases[0].result.skipped) is is_skipped
+    assert (mirror.attention is Attention.PASSED) is not is_skipped
+    assert OverviewBuilder().build(files).summary.has_partly_compared_mirror is is_skipped
+
+
+def test_approved_build_that_was_hashed_is_not_skipped():
+    root = Root(entry(WIDGET, WIDGET.h1(ARM, build="own"), h1=[AMD]), approvals=render_approval(WIDGET, ARM))
+    files = audit_roots({"a": root}, [beside_origin(WIDGET, SWAPPED)])
+    assert not OverviewBuilder().build(files).summary.has_partly_compared_mirror
+
+
+@pytest.mark.parametrize(("live", "advice"), [((), "record the bundle"), ((MIRROR.id,), "choose them below")])
+def test_only_a_live_mirror_can_be_compared_on_more_platforms(live, advice):
+    made = datetime(2026, 5, 1, tzinfo=UTC)
+    bundle = RecordedEvidence(digest="", made=made, age=timedelta(), tool="", signer="Ada", live_sources=live)
+    partial = replace(beside_origin(WIDGET, serve(WIDGET, [AMD])), recorded=bundle)
+    complete = replace(beside_origin(WIDGET, HONEST), recorded=bundle)
+    assert advice in describe(list_rows({"a": ROOT}, partial)[1])
+    assert advice not in describe(list_rows({"a": ROOT}, complete)[1])
