@@ -16,13 +16,19 @@ from lockwarden.tui.state.sections import Section
 def rate_result(overview: Overview) -> Attention:
     """With a verdict, this rates the commit. Problems that do not stop it are at most a warning."""
     verdict = overview.verdict
-    if verdict is None:
+    if verdict is None or _fails_without_verdict(overview):
         return overview.summary.attention
     if overview.finish is not None and overview.finish.is_solved:
         return Attention.PASSED
     if verdict.is_ready:
         return max(overview.summarize_section(Section.CHANGE).attention, Attention.WARNING)
     return verdict.attention
+
+
+def _fails_without_verdict(overview: Overview) -> bool:
+    """No root is judged if HEAD lacks the policy, so that answer must not hide a failed or incomplete review."""
+    lacks_policy = overview.verdict is not None and overview.verdict.answer is Answer.NO_POLICY
+    return lacks_policy and overview.summary.attention <= Attention.INCOMPLETE
 
 
 def describe_older_problems(overview: Overview) -> str:
@@ -50,9 +56,11 @@ def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
     label = summary.label
     counts = _list_counts(summary)
 
+    if _fails_without_verdict(overview):
+        return tuple(f"{_state_result(label, text)} (no verdict)" for text in counts)
     if verdict is not None and not verdict.is_ready:
         if overview.finish is None or not overview.finish.is_solved:
-            return _state_objection(verdict)
+            return state_objection(verdict)
         label = "All solved"
         if _list_older_problems(overview):
             label = "Change solved"
@@ -77,9 +85,12 @@ def list_results(overview: Overview, progress: str = "") -> tuple[str, ...]:
 
 def list_open_warnings(overview: Overview) -> list[SharedConcern]:
     """Return what is left to review once nothing stops the commit, most urgent first."""
+    if _fails_without_verdict(overview):
+        return []
     is_solved = overview.finish is not None and overview.finish.is_solved
     ends_without_commit = overview.verdict is None and overview.has_written
-    if is_solved or overview.summary.is_pending or not (overview.can_commit or ends_without_commit):
+    is_undecided = overview.verdict is not None and overview.verdict.is_undecided
+    if is_solved or overview.summary.is_pending or not (overview.can_commit or ends_without_commit or is_undecided):
         return []
     warnings = []
     for problem in _summarize_result(overview).problems:
@@ -105,7 +116,7 @@ def list_named_results(overview: Overview) -> tuple[str, ...]:
     elif verdict.is_ready:
         label = _state_readiness(overview)
     else:
-        label = _state_objection(verdict)[-1]
+        label = state_objection(verdict)[-1]
     descriptions = dict.fromkeys(problem.describe() for problem in warnings)
     first = warnings[0]
     names = [first.describe(), first.concern.phrase]
@@ -118,7 +129,7 @@ def list_named_results(overview: Overview) -> tuple[str, ...]:
 
 def _summarize_result(overview: Overview) -> Summary:
     """A verdict is only about the change."""
-    if overview.verdict is None:
+    if overview.verdict is None or _fails_without_verdict(overview):
         return overview.summary
     return overview.summarize_section(Section.CHANGE)
 
@@ -146,7 +157,7 @@ def _add_limits(results: Sequence[str], summary: Summary, overview: Overview) ->
     return f"{results[0]} ({_join(*limits)})", *(f"{result} ({first_limit})" for result in results)
 
 
-def _state_objection(verdict: CommitVerdict) -> tuple[str, ...]:
+def state_objection(verdict: CommitVerdict) -> tuple[str, ...]:
     """Say what stops the commit. The list has the counts and the other problems."""
     subject = summarize_names(verdict.subjects, 1)
     count = len(verdict.subjects)

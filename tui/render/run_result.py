@@ -16,7 +16,13 @@ from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.tui.render.checked_sources import list_sources
 from lockwarden.tui.render.git_commands import list_printed_steps
-from lockwarden.tui.render.result_line import describe_older_problems, list_open_warnings, list_results, rate_result
+from lockwarden.tui.render.result_line import (
+    describe_older_problems,
+    list_open_warnings,
+    list_results,
+    rate_result,
+    state_objection,
+)
 from lockwarden.tui.state.files import Files, Freshness, iter_reviews
 from lockwarden.tui.state.overview import Overview, OverviewBuilder
 from lockwarden.tui.state.ports import ReviewSetup
@@ -91,6 +97,9 @@ def state_commit_verdict(files: Files) -> CommitStatement:
     overview = OverviewBuilder().build(files)
     if overview.verdict is None:
         return CommitStatement(to_review=_describe_open_warnings(overview))
+    # The review's own result is printed above this statement.
+    if overview.verdict.is_undecided:
+        return CommitStatement(text=state_objection(overview.verdict)[0], to_review=_describe_open_warnings(overview))
     return CommitStatement(
         text=list_results(overview)[0] + describe_older_problems(overview),
         is_objection=not overview.verdict.is_ready,

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.reports.model.concerns import Attention, Concern
 from lockwarden.core.reports.model.release_groups import Edit, ReleaseGroup, RootEntry, Variant, group_entries
-from lockwarden.core.values import ProviderAddress, Severity
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.tui.state.filters import NO_FILTER, Filter, apply_root_terms, matches_provider
 from lockwarden.tui.state.overview import Overview, RootResult
 from lockwarden.tui.state.sections import Section
@@ -145,11 +145,14 @@ class _ListingBuilder:
             return _OtherKey(key)
         return key
 
-    def _rank_block(self, block: _Block) -> tuple[Attention, bool]:
+    def _rank_block(self, block: _Block) -> tuple[Attention, bool, bool]:
         """Problems come first, then edits, then the rest."""
         row = block[0]
         # A pending row keeps its place, so that rows do not jump when it passes.
-        return min(row.attention, Attention.PENDING), not (row.attention.is_problem or self._is_change(row))
+        attention = min(row.attention, Attention.PENDING)
+        needs_review = row.attention.is_problem or self._is_change(row)
+        # Hidden policies recur in every review, and can have enough rows to push a new signer out of view.
+        return attention, not needs_review, _has_only_hidden_policies(row)
 
     def _is_change(self, row: Row) -> bool:
         if row.group is not None:
@@ -371,6 +374,13 @@ class _ListingBuilder:
             row = self._build_row((path, entry.key), RowKind.RELEASE, group, group.variants, entry.summary.concerns)
             block.append(replace(row, depth=1))
         return block
+
+
+def _has_only_hidden_policies(row: Row) -> bool:
+    if {concern.code for concern in row.concerns} != {ProblemCode.POLICY_HIDDEN}:
+        return False
+    # The row of a lock file also stands for its entries.
+    return not any(entry.summary.attention.is_problem for entry in row.entries)
 
 
 def _is_reported_as_unlocked(group: ReleaseGroup) -> bool:

@@ -59,6 +59,11 @@ class CommitVerdict(NamedTuple):
     def is_ready(self) -> bool:
         return self.answer is Answer.READY
 
+    @property
+    def is_undecided(self) -> bool:
+        """Whether the review has its own result, which does not predict the hook's."""
+        return self.answer in {Answer.NO_POLICY, Answer.OTHER_SOURCES}
+
 
 class ReviewedFile(NamedTuple):
     review: Review | None

@@ -140,7 +140,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
         "the `deny` block.",
     ),
     ProblemCode.POLICY_HIDDEN: ProblemDescription(
-        "rules do not reach this root",
+        "a policy is hidden",
         "A nearer policy, `--policy` or `LOCKWARDEN_POLICY` replaces a policy that is stricter for a locked provider. "
         "Policies inherit nothing, so the named blocks were not enforced.",
         "Copy the blocks to the policy that applies. If you selected that policy, you can also run the command again "

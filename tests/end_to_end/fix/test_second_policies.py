@@ -40,7 +40,7 @@ def test_summary_names_the_root_that_loses_the_rules(two_roots):
     """The TUI's rows come from the same summary."""
     two_roots.merge({POLICY: SIGNED, NESTED: ""})
     headline = two_roots.run("check", "-r", "--format=markdown").out.splitlines()[0]
-    assert "`prod/app`: rules do not reach this root" in headline
+    assert "`prod/app`: a policy is hidden" in headline
 
 
 def test_writers_warn_and_still_write(two_roots):
