@@ -128,7 +128,7 @@ def _describe_limit(row: SourceRow) -> str:
         return "A package that matches its checksums can come from the cache or a mirror."
     partly_compared = [release.result for release in row.releases if release.result.skipped]
     if any(result.is_recorded for result in partly_compared):
-        return "Only partly compared. To compare every locked platform, record the bundle with `--with-origin`."
+        return "Only partly compared. The bundle lacks this mirror's packages for the other locked platforms."
     if partly_compared:
         return "Only partly compared. To compare the other platforms, choose them below."
     return ""

@@ -293,7 +293,7 @@ def test_approved_build_that_was_hashed_is_not_skipped():
     assert not OverviewBuilder().build(files).summary.has_partly_compared_mirror
 
 
-@pytest.mark.parametrize(("live", "advice"), [((), "record the bundle"), ((MIRROR.id,), "choose them below")])
+@pytest.mark.parametrize(("live", "advice"), [((), "bundle lacks"), ((MIRROR.id,), "choose them below")])
 def test_only_a_live_mirror_can_be_compared_on_more_platforms(live, advice):
     made = datetime(2026, 5, 1, tzinfo=UTC)
     bundle = RecordedEvidence(digest="", made=made, age=timedelta(), tool="", signer="Ada", live_sources=live)
