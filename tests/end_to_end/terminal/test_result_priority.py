@@ -104,3 +104,13 @@ def test_ignored_policy_prevents_a_verdict_only_once_a_root_changes(two_roots):
 
     two_roots.lock("dev", NEW_SIGNER)
     assert OverviewBuilder().build(audit_files(two_roots, policy=SELECTED)).verdict.answer is Answer.NO_POLICY
+
+
+def test_warnings_without_a_change_are_named_only_after_a_write(two_roots):
+    two_roots.merge({POLICY: render_rule("require", "signed = true"), f"dev/{POLICY}": ""})
+    overview = OverviewBuilder().build(audit_files(two_roots))
+    assert (overview.verdict, list_open_warnings(overview)) == (None, [])
+
+    written = replace(overview, has_written=True)
+    assert [warning.concern.code for warning in list_open_warnings(written)] == ["policy-hidden"]
+    assert not list_open_warnings(replace(written, summary=replace(written.summary, is_pending=True)))
