@@ -49,12 +49,11 @@ def report_partly_staged(names: Sequence[str], options: AuditOptions, runtime: R
         return ExitCode.OK
     paths = " ".join(map(quote_word, left_out))
     hint = f"run `git add -- {paths}`, and commit again. "
-    # `git stash` would abort a merge, and Git accepts no paths during one.
-    if repository.find_merge_sides():
-        hint += f"To leave the edits out, copy these files elsewhere, then run `git restore -- {paths}`"
-    else:
+    # `git commit` accepts no paths during a merge.
+    if not repository.find_merge_sides():
         hint += "If you pass paths to `git commit`, include these files. "
-        hint += "To leave the edits out, run `git stash --keep-index`"
+    # Without paths, `git stash` would end a merge, a revert or a cherry-pick.
+    hint += f"To leave the edits out, run `git stash push --keep-index -- {paths}`, commit, and run `git stash pop`"
     print_diagnostic(
         "the commit was not checked, because a root is only partly staged. "
         f"Your edits to {summarize_names(left_out, 3)} are not in the commit",

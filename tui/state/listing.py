@@ -151,8 +151,11 @@ class _ListingBuilder:
         # A pending row keeps its place, so that rows do not jump when it passes.
         attention = min(row.attention, Attention.PENDING)
         needs_review = row.attention.is_problem or self._is_change(row)
-        # Hidden policies recur in every review, and can have enough rows to push a new signer out of view.
-        return attention, not needs_review, _has_only_hidden_policies(row)
+        # Hidden policies recur in every review, and can have enough rows to push the change out of view.
+        follows_edits = _has_only_hidden_policies(row)
+        if follows_edits:
+            attention = Attention.PENDING
+        return attention, not needs_review, follows_edits
 
     def _is_change(self, row: Row) -> bool:
         if row.group is not None:

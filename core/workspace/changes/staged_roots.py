@@ -109,7 +109,9 @@ class StagedRoots:
             if summarize_requirements(in_index) | calls != summarize_requirements(on_disk):
                 return False
             # `init -lockfile=readonly` rejects an entry that only an unstaged module uses.
-            if not all(in_index.requires(entry.address) for entry in entries):
+            requires_every_entry = all(in_index.requires(entry.address) for entry in entries)
+            # A staged call that was not read may require any provider.
+            if not requires_every_entry and not in_index.unread_calls:
                 return False
         return True
 

@@ -170,11 +170,14 @@ def test_hint_leaves_a_trial_upgrade_out_of_the_commit(two_roots: Team, option: 
     two_roots.lock("dev", "new")
     two_roots.git("merge", option, "origin/main")
 
-    run_shell(two_roots, re.findall("`(git .*?)`", two_roots.run(*HOOK, expected=1).err)[-1])
+    stash, restore = re.findall("`(git stash .*?)`", two_roots.run(*HOOK, expected=1).err)
+    run_shell(two_roots, stash)
     two_roots.run(*HOOK)
     two_roots.git("commit", "-m", "Merge")
     assert len(two_roots.git("log", "-1", "--format=%p").split()) == parents
     assert two_roots.git("diff", "--name-only", "HEAD~").split() == ["dev/main.tf"]
+    run_shell(two_roots, restore)
+    assert two_roots.project.read_lock("dev") == two_roots.project.render("new")
 
 
 class TestUnstagedModuleCall:
@@ -195,6 +198,13 @@ class TestUnstagedModuleCall:
         two_roots.project.publish("old", "old gadget")
         self.stage(two_roots, {LOCK: two_roots.project.render("old gadget") + two_roots.project.render("old")})
         assert "git add -- dev/main.tf" in two_roots.run(*HOOK, expected=1).err
+
+    def test_entry_that_a_committed_module_may_need_passes(self, two_roots: Team) -> None:
+        project, committed = two_roots.project, REMOTE_MODULE.replace("vpc", "dns")
+        gadget = project.render("old gadget")
+        two_roots.merge({LOCK: gadget + project.render("old"), "dev/dns.tf": committed})
+        self.stage(two_roots, {LOCK: gadget + project.render("new")})
+        assert not two_roots.run(*HOOK).err
 
     @pytest.mark.parametrize("edited", ["", REMOTE_MODULE.replace("acme/vpc", "acme/network")], ids=["deleted", "new"])
     def test_edit_of_a_staged_call_is_blocked(self, two_roots: Team, edited: str) -> None:

@@ -44,8 +44,11 @@ class TestAtmos:
         team.git("add", "--all")
         team.review()
 
-    def test_backup_with_such_a_name_is_skipped_until_it_is_staged(self, team: Team) -> None:
-        backup, text = f"dev/.pre-upgrade{LOCK_FILE}", team.project.render("old", PLANTED_ZH)
+    @pytest.mark.parametrize("root", ["dev", "untracked"])
+    def test_backup_with_such_a_name_is_skipped_until_it_is_staged(self, team: Team, root: str) -> None:
+        team.project.write({f"{root}/main.tf": require_widget() + BACKEND})
+        team.lock(root, "old")
+        backup, text = f"{root}/.pre-upgrade{LOCK_FILE}", team.project.render("old", PLANTED_ZH)
         team.project.write({backup: text})
         team.run("fix", "-r")
         assert (team.project.directory / backup).read_text() == text

@@ -34,9 +34,20 @@ def test_new_signer_comes_before_hidden_policies(two_roots):
     rows = build_listing(overview, ListOptions()).rows
     codes = [concern.code for row in rows for concern in row.concerns]
     assert codes == ["change-new-signer", "policy-hidden", "policy-hidden"]
+    assert [row.attention for row in rows[:2]] == [Attention.WARNING, Attention.PASSED]
     first, second = build_listing(overview, ListOptions(by_root=True)).rows
     assert first.section is second.section
     assert first.paths[0].parent.name == "app"
+
+
+def test_header_names_a_weaker_policy_before_a_hidden_policy(two_roots):
+    signed = render_rule("require", "signed = true")
+    two_roots.merge({POLICY: signed + render_rule("require", "lock_file = true"), f"dev/{POLICY}": ""})
+    two_roots.lock("dev", "newest")
+    two_roots.project.write({POLICY: signed})
+    *others, last = list_open_warnings(OverviewBuilder().build(audit_files(two_roots)))
+    assert others
+    assert last.concern.code == "policy-hidden"
 
 
 def test_header_names_a_downgrade_before_a_hidden_policy(two_roots):
