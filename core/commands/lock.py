@@ -58,7 +58,7 @@ from lockwarden.core.review.runs.misplaced_hashes import annotate_misplaced_hash
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Client, Hash, ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.errors import GitError, LockwardenError
-from lockwarden.core.values.hashes import H1, ZH
+from lockwarden.core.values.hashes import ZH
 from lockwarden.core.values.platforms import current_platform
 from lockwarden.core.workspace.baseline.lock_files import warn_writer_if_unreadable
 from lockwarden.core.workspace.context_finder import ContextFinder
@@ -251,15 +251,7 @@ def _needs_all_platforms(provider: ProviderReview) -> bool:
     """Return whether an `h1` would be added unverified, or another mirror package could match a locked `zh`."""
     if any(row.needs_download for row, _ in provider.suggested):
         return True
-    return _may_match_another_package(provider) or _adds_mismatched_platform(provider)
-
-
-def _adds_mismatched_platform(provider: ProviderReview) -> bool:
-    """A mirror's mismatch on an unused platform starts to fail the check once that platform has an `h1`."""
-    if provider.audit is None:
-        return False
-    added = {platform for row, _ in provider.suggested if row.hash.scheme == H1 for platform in row.platforms}
-    return any(result.unused_mismatches & added for result in provider.audit.source_answers)
+    return _may_match_another_package(provider)
 
 
 def _may_match_another_package(provider: ProviderReview) -> bool:

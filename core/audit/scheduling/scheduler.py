@@ -26,7 +26,7 @@ from lockwarden.core.audit.scheduling.recorded_mirrors import select_recorded_pl
 from lockwarden.core.audit.scheduling.release_queue import Priority, Rank, ReleaseQueue
 from lockwarden.core.audit.scheduling.suspicion import is_suspicious
 from lockwarden.core.audit.scheduling.unfinished_audits import CANCELLATION, Interruption, report_timeout
-from lockwarden.core.audit.scheduling.unused_copies import drop_unused_copies
+from lockwarden.core.audit.scheduling.unused_copies import drop_after_full_search
 from lockwarden.core.evidence.events import (
     AuditFinished,
     AuditPlanned,
@@ -494,7 +494,7 @@ class _ReleaseAudit:
             package_probe=self._package_probe,
             trusts_registry_hashes=self._trust is RegistryTrust.ON,
         )
-        return drop_unused_copies(audit, release, self._choice, self._plan.named_mirrors)
+        return drop_after_full_search(audit, release, self._choice, self._plan.named_mirrors)
 
     def _build_source_result(self, source: SourceRef, interruption: Interruption) -> SourceResult:
         """Return a source's result. `interruption` explains the parts that are missing, if there are any."""

@@ -8,18 +8,30 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, ReleasePlan
 from lockwarden.core.audit.scheduling.platform_search import find_matching_platforms
-from lockwarden.core.evidence.causes import is_outage
 from lockwarden.core.evidence.observations import ComputedLocally
 from lockwarden.core.evidence.source_answers import Audit, Outcome, PackageFacts, SourceResult
 from lockwarden.core.review.outages.incomplete_sources import collect_causes
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Hash, Platform
+
+
+def drop_after_full_search(
+    audit: Audit, release: ReleasePlan, choice: PlatformChoice, mirrors: frozenset[str]
+) -> Audit:
+    """In a live audit, drop the unused copies only if an `h1` without a package has caused a full search."""
+    if not mirrors or all(find_matching_platforms(audit, frozenset({h1})) for h1 in release.h1_hashes):
+        return audit
+    # Writes add every `h1` that the registry reports, so those platforms may be in use by the next check.
+    if Evidence(audit).reported_h1s:
+        return audit
+    return drop_unused_copies(audit, release, choice, mirrors)
 
 
 def drop_unused_copies(audit: Audit, release: ReleasePlan, choice: PlatformChoice, mirrors: frozenset[str]) -> Audit:
     """Return the audit without the packages of `mirrors` that were only wrong guesses."""
     approved, origin = release.approved, audit.origin
     has_approved_build = bool(approved.platforms or approved.unplaced)
-    if not mirrors or not has_approved_build or origin is None or origin.outcome is not Outcome.ANSWERED:
+    if not has_approved_build or origin is None or origin.outcome is not Outcome.ANSWERED:
         return audit
     # Only the full search confirms a trusted mirror's hashes.
     if choice.all_platforms or release.approved_hashes.has_trusted_mirror:
@@ -41,8 +53,8 @@ def drop_unused_copies(audit: Audit, release: ReleasePlan, choice: PlatformChoic
 
 
 def _is_unused(package: PackageFacts, used: frozenset[Platform], locked: frozenset[Hash]) -> bool:
-    # An outage must still keep `bundle` from replacing a complete file.
-    if package.cause is not None and is_outage(package.cause.code, package.cause.status):
+    # A failed download must still keep `bundle` from replacing a complete file.
+    if package.outcome is Outcome.NO_ANSWER:
         return False
     return package.platform not in used and package.hashes.isdisjoint(locked)
 

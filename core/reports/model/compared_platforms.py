@@ -72,7 +72,7 @@ def describe_compared_mirrors(providers: Iterable[ProviderReview], *, is_replaye
 
     advice = "add `--with-origin` to compare every locked platform"
     if is_replayed:
-        advice = "record the bundle with `--with-origin` to compare every locked platform"
+        advice = "record the bundle with `--with-origin` and no failed download to compare every locked platform"
 
     # Each root can have a vendored mirror of its own, so mirrors with the same result share a sentence.
     names_by_scope: defaultdict[str, list[str]] = defaultdict(list)

@@ -103,7 +103,6 @@ def test_approved_platform_is_guessed_first_before_its_build_is_locked(mirror):
 )
 def test_recording_is_judged_only_on_the_platforms_in_use(mirror, bundle, approved, platforms, code):
     mirror.patch(*PLATFORMS)
-    mirror.absent = mirror.packages[OLD][WINDOWS].archive
     mirror.serve()
     mirror.lock(*mirror.approve(*approved))
     result = mirror.run("bundle", "-o", bundle, "--with-origin", f"--platform={platforms}", expected=0)
@@ -460,3 +459,19 @@ def test_copy_that_could_not_be_recorded_is_named_and_matters_only_if_requested(
     replay = mirror.record(bundle, "--with-origin")
     assert f"compared only on {LINUX}" in mirror.run("check", *replay, expected=0).out
     mirror.run("check", *replay, f"--platform=auto,{DARWIN}", expected=3)
+
+
+def test_recording_reports_an_absent_archive_of_an_unused_platform(mirror, bundle):
+    mirror.patch(LINUX)
+    mirror.absent = mirror.packages[OLD][WINDOWS].archive
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX))
+    assert "could not record" in mirror.run("bundle", "-o", bundle, "--with-origin", expected=0).err
+
+
+def test_swap_that_a_wrong_guess_finds_beside_an_approved_build_fails(mirror):
+    mirror.kind = UNLISTED
+    mirror.patch(LINUX, DARWIN)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX), platforms=(LINUX, WINDOWS))
+    assert find_codes(mirror.run("check", "--format=json", *NAMED, expected=1)) == {"other-bytes"}
