@@ -48,7 +48,7 @@ def report_partly_staged(names: Sequence[str], options: AuditOptions, runtime: R
     if not left_out:
         return ExitCode.OK
     paths = " ".join(map(quote_word, left_out))
-    hint = f"run `git add -- {paths}`, and commit again. "
+    hint = f"at the top of the repository, run `git add -- {paths}`, and commit again. "
     # `git commit` accepts no paths during a merge.
     if not repository.find_merge_sides():
         hint += "If you pass paths to `git commit`, include these files. "

@@ -56,6 +56,12 @@ class TestAtmos:
         team.git("add", backup)
         assert list_codes(team.run("check", expected=1).out) == ["disowned"]
 
+    def test_only_a_backup_is_skipped_outside_a_repository(self, team: Team) -> None:
+        run_shell(team, f"mkdir ../copy; cp -r dev vpc ../copy; cp dev/{LOCK_FILE} ../copy/dev/.pre-upgrade{LOCK_FILE}")
+        report = team.run("check", "-r", "../copy", "--format=json").report
+        assert [file["path"] for file in report["lock_files"]] == [f"../copy/dev/{LOCK_FILE}", f"../copy/{INSTANCE}"]
+        assert [item["count"] for item in report["left_out"]] == [1]
+
     def test_new_instance_is_checked_before_it_is_staged(self, team: Team) -> None:
         team.project.write({f"vpc/.prod-vpc{LOCK_FILE}": team.project.render("old", PLANTED_ZH)})
         assert list_codes(team.run("check", expected=1).out) == ["disowned"]
