@@ -53,7 +53,8 @@ def report_partly_staged(names: Sequence[str], options: AuditOptions, runtime: R
     if not repository.find_merge_sides():
         hint += "If you pass paths to `git commit`, include these files. "
     # Without paths, `git stash` would end a merge, a revert or a cherry-pick.
-    hint += f"To leave the edits out, run `git stash push --keep-index -- {paths}`, commit, and run `git stash pop`"
+    hint += f"To leave the edits out, run `git stash push --keep-index -- {paths}` there. "
+    hint += "Then commit, and run `git stash pop`"
     print_diagnostic(
         "the commit was not checked, because a root is only partly staged. "
         f"Your edits to {summarize_names(left_out, 3)} are not in the commit",

@@ -218,7 +218,7 @@ async def _complete_audits(
         if incomplete:
             choice = add_policy_platforms(options.platforms, (review.context for review in members))
             releases = [
-                _widen_plan(plan, incomplete[plan.address, plan.version], choice, options)
+                _widen_plan(plan, incomplete[plan.address, plan.version], choice)
                 for plan in plan_releases(group.files, choice=options.platforms)
                 if (plan.address, plan.version) in incomplete
             ]
@@ -232,12 +232,9 @@ async def _complete_audits(
     return by_path
 
 
-def _widen_plan(
-    plan: ReleasePlan, providers: Sequence[ProviderReview], choice: PlatformChoice, options: AuditOptions
-) -> ReleasePlan:
+def _widen_plan(plan: ReleasePlan, providers: Sequence[ProviderReview], choice: PlatformChoice) -> ReleasePlan:
     plan = replace(plan, registry_trust=plan.registry_trust.revoke())
-    # The next check compares a named mirror on every platform that gains an `h1`.
-    if options.sources or any(map(_may_match_another_package, providers)):
+    if any(map(_may_match_another_package, providers)):
         return plan
     # An approved build has ended the search early. A full search hashes every package of the origin, and does not
     # download the unused packages of a mirror that is merely configured beside `direct`.

@@ -107,9 +107,13 @@ class PlatformSearch:
     async def _check_other_approved_builds(self) -> None:
         """A root that locks one approved build needs the others too. `fix` adds only those that were hashed."""
         evidence = Evidence(self.audit.build_audit(), self.requested)
-        if any(map(evidence.is_own_build, self.locked_h1s)):
-            for mirror in self.sources.preferred_mirrors:
-                await self._check_builds(mirror, self.approved_hashes.platforms)
+        origin = self.sources.origin_id
+        if origin is None or not any(map(evidence.is_own_build, self.locked_h1s)):
+            return
+        # A platform that the origin lacks is new to the root, so the user must request it.
+        platforms = self.approved_hashes.platforms & self.sources.get_platforms(origin)
+        for mirror in self.sources.preferred_mirrors:
+            await self._check_builds(mirror, platforms)
 
     async def _search_unpublished_platforms(self) -> None:
         """If an approval names no platform, its package may be one that only a mirror has."""

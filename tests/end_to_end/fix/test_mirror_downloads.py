@@ -475,3 +475,20 @@ def test_swap_that_a_wrong_guess_finds_beside_an_approved_build_fails(mirror):
     mirror.serve()
     mirror.lock(*mirror.approve(LINUX), platforms=(LINUX, WINDOWS))
     assert find_codes(mirror.run("check", "--format=json", *NAMED, expected=1)) == {"other-bytes"}
+
+
+def test_recording_fails_an_unapproved_build_whose_zh_is_locked(mirror, bundle):
+    mirror.patch(LINUX, WINDOWS)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX), mirror.packages[OLD][WINDOWS].zh)
+    result = mirror.run("bundle", "-o", bundle, "--with-origin", expected=0)
+    assert "audit result: exit code 1," in result.out
+    assert f"({WINDOWS})" not in result.out
+
+
+def test_approved_build_can_be_recorded_without_the_origin(mirror, bundle):
+    mirror.patch(LINUX)
+    mirror.serve()
+    mirror.lock(*mirror.approve(LINUX), platforms=[DARWIN])
+    mirror.run("bundle", "-o", bundle, expected=0)
+    assert mirror.downloads.origin == 0
