@@ -38,6 +38,7 @@ def test_new_signer_comes_before_hidden_policies(two_roots):
     first, second = build_listing(overview, ListOptions(by_root=True)).rows
     assert first.section is second.section
     assert first.paths[0].parent.name == "app"
+    assert list_open_warnings(overview)[0].concern.code == "change-new-signer"
 
 
 def test_header_names_a_weaker_policy_before_a_hidden_policy(two_roots):
