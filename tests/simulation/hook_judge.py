@@ -215,8 +215,8 @@ class HookJudge:
     def require_reason_to_pass(self, ci: Run) -> None:
         """The hook has passed what CI fails. Each of CI's objections needs a reason of its own."""
         errors = [alert for alert in ci.alerts if alert.is_error]
-        unchecked = [alert for alert in ci.alerts if alert.code == "unchecked"]
-        objections = errors or unchecked or ci.alerts
+        incomplete = [alert for alert in ci.alerts if alert.code in {"unchecked", "requirement-open"}]
+        objections = errors or incomplete or ci.alerts
         unexplained = [alert for alert in objections if not self._is_explained(alert)]
         if unexplained or not objections:
             raise self._error("passes", "that CI fails", unexplained or ci.codes)
@@ -231,6 +231,9 @@ class HookJudge:
             if (locked.root, locked.entry.address) == (alert.root, alert.entry):
                 return self._may_pass(locked, base)
 
+        if self._is_about_earlier_removal(alert, base):
+            return True
+
         # The objection is about a root, such as one whose lock file is stale or deleted.
         inputs = sides.after.read_inputs(alert.root)
         if inputs == sides.before.read_inputs(alert.root):
@@ -238,6 +241,15 @@ class HookJudge:
         is_inherited = any(inputs == side.read_inputs(alert.root) for side in sides.others)
         reports_same_loss = alert.code == "lock-file-missing" and "entry-removed" in self._hook.codes
         return is_inherited and (alert.code in self._hook.codes or reports_same_loss)
+
+    def _is_about_earlier_removal(self, alert: Alert, base: Tree) -> bool:
+        """Like an unchanged entry, an entry that the starting point already lacked is not part of this change."""
+        before, after = self._sides.before, self._sides.after
+        is_without_root = alert.root not in before.roots and alert.root not in after.roots
+        if alert.code != "requirement-open" or not is_without_root:
+            return False
+        removed = base.read_entries(alert.root).keys() - after.read_entries(alert.root).keys()
+        return bool(removed) and removed.isdisjoint(before.read_entries(alert.root))
 
     def _may_pass(self, locked: _Locked, base: Tree) -> bool:
         # A force push starts again from CI's base, so it has not objected to an old entry before.

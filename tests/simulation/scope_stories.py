@@ -128,5 +128,14 @@ VARIATIONS = (
             Step("bump of the private provider", branch="merges main", also_pins=True),
         ],
     ),
+    Story(
+        "a branch that is behind pushes a new namespace for a unit that main has deleted",
+        promise=5,
+        setup=SetUp(policy="lock files required", layout="Terragrunt units"),
+        steps=[
+            Step("root deleted without its lock file", root="prod/web"),
+            Step("new namespace", branch="falls behind", push=True, root="prod/web"),
+        ],
+    ),
 )
 STORIES = {story.name: story for story in (*_STORIES, *VARIATIONS)}
