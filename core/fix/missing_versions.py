@@ -224,8 +224,14 @@ def build_forbidden_error(
     return ExcludedError(message, excluding, advice)
 
 
-def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedError:
-    """Explain why the version that the user named is not locked."""
+def build_denied_error(
+    address: ProviderAddress, denial: Problem, locked: LockedProvider | None, allowed: Sequence[Version]
+) -> FixRefusedError:
+    """Explain why the version that the user named is not locked. `allowed` is sorted newest first."""
+    # An upgrade would change nothing.
+    if locked is not None and allowed and locked.version == allowed[0]:
+        hint = f"stay on version {locked.version}, which is the newest allowed version that is not denied"
+        return FixRefusedError(denial.message, hint=hint)
     upgrade = LockVersion(address).offer_to("lock", "the newest allowed version that is not denied")
     return FixRefusedError(denial.message, hint=upgrade)
 

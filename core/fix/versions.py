@@ -160,7 +160,8 @@ class _Selector:
         # The user may name any version that `init` would accept, including an older one.
         if self._upgrade is not None and self._upgrade.version is not None:
             if denial := denials.get(self._upgrade.version):
-                raise build_denied_error(self._address, denial)
+                locked = self._target.lock_file.entry(self._address)
+                raise build_denied_error(self._address, denial, locked, self._list_allowed(available))
             self._check_requested(self._upgrade.version, available)
             return self._upgrade.version
 

@@ -107,5 +107,18 @@ _STORIES = (
             Step("version restored from origin/main"),
         ],
     ),
+    Story(
+        "a promotion asks for a banned version, and no other is newer",
+        promise=4,
+        setup=SetUp(policy="nested policies"),
+        steps=[
+            Step("bump by upgrade", in_one_root=True),
+            Step("bump by init -upgrade", root="prod/web"),
+            Step("revert"),
+            Step("ban", kept_age=1, policy="prod/.lockwarden.hcl"),
+            Step("bump by constraint"),
+            Step("promotion"),
+        ],
+    ),
 )
 STORIES = {story.name: story for story in _STORIES}

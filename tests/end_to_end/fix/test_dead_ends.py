@@ -18,7 +18,7 @@ from end_to_end.support.repositories.fix_project import (
     render_rule,
     require_widget,
 )
-from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team, render_ban
 
 MISSING = "lock-file-missing"
 
@@ -169,3 +169,23 @@ def test_mirror_is_not_blamed_for_an_exact_constraint(project: Project, constrai
     output = project.assert_unchanged()
     assert any("direct" in command for command in list_commands(output)) is may_origin_help
     assert may_origin_help or "main.tf:3" in output
+
+
+# A named version that is denied
+
+
+@pytest.mark.parametrize(("constraint", "can_upgrade"), [("~> 1.0", False), (">= 1.0", True)])
+def test_upgrade_is_suggested_only_if_it_finds_a_version(two_roots: Team, constraint: str, can_upgrade: bool) -> None:
+    two_roots.project.publish("old", "new", "newest")
+    two_roots.merge({POLICY: render_ban("1.1.0"), "dev/main.tf": require_widget(constraint) + BACKEND})
+    refusal = two_roots.run("upgrade", "widget=1.1.0", "dev", expected=1).out
+    assert bool(list_commands(refusal)) is can_upgrade
+    two_roots.run("upgrade", "widget", "dev")
+    assert ('"2.0.0"' in two_roots.project.read_lock("dev")) is can_upgrade
+
+
+@pytest.mark.parametrize("published", [("new",), ("new", "newest")])
+def test_no_hint_stays_on_a_denied_version(two_roots: Team, published: tuple[str, ...]) -> None:
+    two_roots.project.publish("old", *published)
+    two_roots.merge({POLICY: render_ban("< 2.0.0")})
+    assert "stay on" not in two_roots.run("upgrade", "widget=1.1.0", "dev", expected=1).out
