@@ -224,16 +224,17 @@ def build_forbidden_error(
     return ExcludedError(message, excluding, advice)
 
 
-def build_denied_error(
-    address: ProviderAddress, denial: Problem, locked: LockedProvider | None, allowed: Sequence[Version]
-) -> FixRefusedError:
-    """Explain why the version that the user named is not locked. `allowed` is sorted newest first."""
-    # An upgrade would change nothing.
-    if locked is not None and allowed and locked.version == allowed[0]:
-        hint = f"stay on version {locked.version}, which is the newest allowed version that is not denied"
-        return FixRefusedError(denial.message, hint=hint)
+def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedError:
+    """Explain why the version that the user named is not locked."""
     upgrade = LockVersion(address).offer_to("lock", "the newest allowed version that is not denied")
     return FixRefusedError(denial.message, hint=upgrade)
+
+
+def build_nothing_newer_error(denial: Problem, locked: Version) -> FixRefusedError:
+    """Refuse a denied version that the user named, if no upgrade could find another one."""
+    # Reports merge the refusals that have the same message, and this hint may be wrong for another root.
+    message = f"{denial.message}. The locked {locked} is the newest version that is not denied"
+    return FixRefusedError(message, hint=f"stay on version {locked}")
 
 
 def build_all_denied_error(

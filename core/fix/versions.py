@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem
+from lockwarden.core.evidence.source_answers import Problem, SourceKind
 from lockwarden.core.fix.candidates import DeniedVersions, select_candidate
 from lockwarden.core.fix.missing_versions import (
     NoMatchingVersionError,
@@ -23,6 +23,7 @@ from lockwarden.core.fix.missing_versions import (
     build_forbidden_error,
     build_level_error,
     build_no_match_error,
+    build_nothing_newer_error,
     build_recorded_bound_error,
     build_unavailable_error,
     build_unknown_constraint_error,
@@ -79,7 +80,7 @@ async def select_version(
     """
     entry = target.lock_file.entry(address)
     denied = DeniedVersions(address, target, releases)
-    selector = _Selector(address, target, upgrade, denied, allows)
+    selector = _Selector(address, target, upgrade, denied, allows, releases=releases)
 
     # 1. No root selects a version of an unused provider, so its entry stays as it is.
     if entry is not None and target.is_unused(address):
@@ -132,8 +133,11 @@ class _Selector:
         upgrade: Upgrade | None,
         denied: DeniedVersions,
         allows: Callable[[Version], bool] | None,
+        *,
+        releases: Releases,
     ) -> None:
         self._address = address
+        self._releases = releases
         self._denied = denied
         self._target = target
         self._upgrade = upgrade
@@ -160,8 +164,7 @@ class _Selector:
         # The user may name any version that `init` would accept, including an older one.
         if self._upgrade is not None and self._upgrade.version is not None:
             if denial := denials.get(self._upgrade.version):
-                locked = self._target.lock_file.entry(self._address)
-                raise build_denied_error(self._address, denial, locked, self._list_allowed(available))
+                raise self._explain_denied(denial, available)
             self._check_requested(self._upgrade.version, available)
             return self._upgrade.version
 
@@ -181,6 +184,16 @@ class _Selector:
             self._require_modules(version)
         self._require_recorded_bounds(self.previous, version)
         return version
+
+    def _explain_denied(self, denial: Problem, available: Sequence[Version]) -> FixRefusedError:
+        """Suggest an upgrade unless it is certain to find nothing. It also reports a pin or a mirror that holds it."""
+        entry = self._target.lock_file.entry(self._address)
+        if entry is not None and available:
+            sources = self._releases.list_installation_sources(self._address)
+            lists_origin = any(source.kind is SourceKind.DIRECT for source in sources)
+            if lists_origin and entry.version == available[0] and self.may_allow(entry.version):
+                return build_nothing_newer_error(denial, entry.version)
+        return build_denied_error(self._address, denial)
 
     def _require_modules(self, version: Version) -> None:
         """The user asked for the modules' constraints, so an optional upgrade must not rely on the recorded ones."""

@@ -117,7 +117,7 @@ _STORIES = (
             Step("revert"),
             Step("ban", kept_age=1, policy="prod/.lockwarden.hcl"),
             Step("bump by constraint"),
-            Step("promotion"),
+            Step("promotion", is_merged=False),
         ],
     ),
 )

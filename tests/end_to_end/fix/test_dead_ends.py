@@ -174,18 +174,35 @@ def test_mirror_is_not_blamed_for_an_exact_constraint(project: Project, constrai
 # A named version that is denied
 
 
-@pytest.mark.parametrize(("constraint", "can_upgrade"), [("~> 1.0", False), (">= 1.0", True)])
-def test_upgrade_is_suggested_only_if_it_finds_a_version(two_roots: Team, constraint: str, can_upgrade: bool) -> None:
-    two_roots.project.publish("old", "new", "newest")
-    two_roots.merge({POLICY: render_ban("1.1.0"), "dev/main.tf": require_widget(constraint) + BACKEND})
-    refusal = two_roots.run("upgrade", "widget=1.1.0", "dev", expected=1).out
-    assert bool(list_commands(refusal)) is can_upgrade
-    two_roots.run("upgrade", "widget", "dev")
-    assert ('"2.0.0"' in two_roots.project.read_lock("dev")) is can_upgrade
-
-
 @pytest.mark.parametrize("published", [("new",), ("new", "newest")])
 def test_no_hint_stays_on_a_denied_version(two_roots: Team, published: tuple[str, ...]) -> None:
     two_roots.project.publish("old", *published)
     two_roots.merge({POLICY: render_ban("< 2.0.0")})
     assert "stay on" not in two_roots.run("upgrade", "widget=1.1.0", "dev", expected=1).out
+
+
+@pytest.mark.parametrize(
+    ("published", "constraint", "source", "suggests_upgrade"),
+    [
+        (("old", "new"), ">= 1.0", "direct", False),
+        (("old", "new"), "> 1.0.0", "direct", True),
+        (("old", "new", "newest"), "1.0.0", "direct", True),
+        (("old", "new", "newest"), ">= 1.0", MIRROR_URL, True),
+    ],
+    ids=["nothing newer", "locked version excluded", "pinned", "lagging mirror"],
+)
+def test_upgrade_is_suggested_unless_nothing_is_newer(two_roots, published, constraint, source, suggests_upgrade):
+    two_roots.project.publish(*published, mirrored=["old", "new"])
+    two_roots.merge({POLICY: render_ban("1.1.0"), "dev/main.tf": require_widget(constraint) + BACKEND})
+    refusal = two_roots.run("upgrade", "widget=1.1.0", "dev", f"--source={source}", expected=1).out
+    assert ("lockwarden upgrade" in refusal) is suggests_upgrade
+    assert ("stay on" in refusal) is not suggests_upgrade
+
+
+def test_only_the_root_with_the_newest_version_is_told_to_stay(two_roots: Team) -> None:
+    two_roots.project.publish("old", "new", "newest")
+    two_roots.lock("dev", "new")
+    two_roots.merge({POLICY: render_ban("2.0.0")})
+    refusal = two_roots.run("upgrade", "widget=2.0.0", expected=1).out
+    assert "stay on version 1.1.0" in refusal
+    assert "`lockwarden upgrade acme/widget prod/app`" in refusal
