@@ -230,11 +230,20 @@ def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedE
     return FixRefusedError(denial.message, hint=upgrade)
 
 
-def build_nothing_newer_error(denial: Problem, locked: Version) -> FixRefusedError:
-    """Refuse a denied version that the user named, if no upgrade could find another one."""
+def build_nothing_newer_error(denial: Problem, entry: LockedProvider, releases: Releases) -> FixRefusedError:
+    """Refuse a denied version that the user named, if an upgrade would keep the locked one."""
+    scope, hint = "newest version", f"stay on version {entry.version}"
+    lists_origin = any(source.kind is SourceKind.DIRECT for source in releases.list_installation_sources(entry.address))
+    if not lists_origin:
+        scope = "mirror's newest version"
+        hint += " until the mirror has a newer one. "
+        if releases.queries_origin(entry.address):
+            hint += "To look for one at the origin registry, " + LockVersion(entry.address).offer()
+        else:
+            hint += "The origin registry was not queried, and may have one"
     # Reports merge the refusals that have the same message, and this hint may be wrong for another root.
-    message = f"{denial.message}. The locked {locked} is the newest version that is not denied"
-    return FixRefusedError(message, hint=f"stay on version {locked}")
+    message = f"{denial.message}. The locked {entry.version} is the {scope} that this policy does not deny"
+    return FixRefusedError(message, hint=hint)
 
 
 def build_all_denied_error(

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.evidence.source_answers import Problem, SourceKind
+from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.candidates import DeniedVersions, select_candidate
 from lockwarden.core.fix.missing_versions import (
     NoMatchingVersionError,
@@ -186,13 +186,10 @@ class _Selector:
         return version
 
     def _explain_denied(self, denial: Problem, available: Sequence[Version]) -> FixRefusedError:
-        """Suggest an upgrade unless it is certain to find nothing. It also reports a pin or a mirror that holds it."""
+        """Suggest an upgrade if a newer version exists. That command also names a pin that excludes the version."""
         entry = self._target.lock_file.entry(self._address)
-        if entry is not None and available:
-            sources = self._releases.list_installation_sources(self._address)
-            lists_origin = any(source.kind is SourceKind.DIRECT for source in sources)
-            if lists_origin and entry.version == available[0] and self.may_allow(entry.version):
-                return build_nothing_newer_error(denial, entry.version)
+        if entry is not None and available and entry.version == available[0] and self.may_allow(entry.version):
+            return build_nothing_newer_error(denial, entry, self._releases)
         return build_denied_error(self._address, denial)
 
     def _require_modules(self, version: Version) -> None:

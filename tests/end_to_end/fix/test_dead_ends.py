@@ -1,5 +1,7 @@
 """Each of these hints once led nowhere. The tests follow them, and try the harmful case that each could admit."""
 
+import re
+import shlex
 from pathlib import Path
 
 import pytest
@@ -182,19 +184,18 @@ def test_no_hint_stays_on_a_denied_version(two_roots: Team, published: tuple[str
 
 
 @pytest.mark.parametrize(
-    ("published", "constraint", "source", "suggests_upgrade"),
+    ("published", "constraint", "suggests_upgrade"),
     [
-        (("old", "new"), ">= 1.0", "direct", False),
-        (("old", "new"), "> 1.0.0", "direct", True),
-        (("old", "new", "newest"), "1.0.0", "direct", True),
-        (("old", "new", "newest"), ">= 1.0", MIRROR_URL, True),
+        (("old", "new"), ">= 1.0", False),
+        (("old", "new"), "> 1.0.0", True),
+        (("old", "new", "newest"), "1.0.0", True),
     ],
-    ids=["nothing newer", "locked version excluded", "pinned", "lagging mirror"],
+    ids=["nothing newer", "locked version excluded", "pinned"],
 )
-def test_upgrade_is_suggested_unless_nothing_is_newer(two_roots, published, constraint, source, suggests_upgrade):
-    two_roots.project.publish(*published, mirrored=["old", "new"])
+def test_upgrade_is_suggested_unless_nothing_is_newer(two_roots, published, constraint, suggests_upgrade):
+    two_roots.project.publish(*published)
     two_roots.merge({POLICY: render_ban("1.1.0"), "dev/main.tf": require_widget(constraint) + BACKEND})
-    refusal = two_roots.run("upgrade", "widget=1.1.0", "dev", f"--source={source}", expected=1).out
+    refusal = two_roots.run("upgrade", "widget=1.1.0", "dev", expected=1).out
     assert ("lockwarden upgrade" in refusal) is suggests_upgrade
     assert ("stay on" in refusal) is not suggests_upgrade
 
@@ -206,3 +207,13 @@ def test_only_the_root_with_the_newest_version_is_told_to_stay(two_roots: Team) 
     refusal = two_roots.run("upgrade", "widget=2.0.0", expected=1).out
     assert "stay on version 1.1.0" in refusal
     assert "`lockwarden upgrade acme/widget prod/app`" in refusal
+
+
+def test_advice_to_stay_allows_for_a_lagging_mirror(two_roots: Team) -> None:
+    two_roots.project.publish("old", "new", "newest", mirrored=["old", "new"])
+    two_roots.merge({POLICY: render_ban("1.1.0")})
+    upgrade = ("upgrade", "widget=1.1.0", "dev", f"--source={MIRROR_URL}")
+    assert "origin registry was not queried" in two_roots.run(*upgrade, expected=1).out
+
+    command = re.search("`lockwarden (upgrade .*?)`", two_roots.run(*upgrade, "--with-origin", expected=1).out)[1]
+    assert "2.0.0" in two_roots.run(*shlex.split(command)).out
