@@ -230,17 +230,23 @@ def build_denied_error(address: ProviderAddress, denial: Problem) -> FixRefusedE
     return FixRefusedError(denial.message, hint=upgrade)
 
 
-def build_nothing_newer_error(denial: Problem, entry: LockedProvider, releases: Releases) -> FixRefusedError:
+def build_nothing_newer_error(
+    denial: Problem, entry: LockedProvider, target: FixTarget, releases: Releases
+) -> FixRefusedError:
     """Refuse a denied version that the user named, if an upgrade would keep the locked one."""
     scope, hint = "newest version", f"stay on version {entry.version}"
-    lists_origin = any(source.kind is SourceKind.DIRECT for source in releases.list_installation_sources(entry.address))
+    sources = releases.list_installation_sources(entry.address)
+    lists_origin = any(source.kind is SourceKind.DIRECT for source in sources)
     if not lists_origin:
         scope = "mirror's newest version"
-        hint += " until the mirror has a newer one. "
-        if releases.queries_origin(entry.address):
-            hint += "To look for one at the origin registry, " + LockVersion(entry.address).offer()
-        else:
-            hint += "The origin registry was not queried, and may have one"
+        hint += " until the mirror has a newer one"
+        # `upgrade` does not list the origin's versions of an in-house or a vendored provider.
+        is_vendored = any(source.is_vendored for source in sources)
+        can_list_origin = not is_vendored and not _has_no_registry(entry.address, target)
+        if can_list_origin and releases.queries_origin(entry.address):
+            hint += ". To look for one at the origin registry, " + LockVersion(entry.address).offer()
+        elif can_list_origin:
+            hint += ". The origin registry was not queried, and may have one"
     # Reports merge the refusals that have the same message, and this hint may be wrong for another root.
     message = f"{denial.message}. The locked {entry.version} is the {scope} that this policy does not deny"
     return FixRefusedError(message, hint=hint)

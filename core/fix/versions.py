@@ -189,7 +189,7 @@ class _Selector:
         """Suggest an upgrade if a newer version exists. That command also names a pin that excludes the version."""
         entry = self._target.lock_file.entry(self._address)
         if entry is not None and available and entry.version == available[0] and self.may_allow(entry.version):
-            return build_nothing_newer_error(denial, entry, self._releases)
+            return build_nothing_newer_error(denial, entry, self._target, self._releases)
         return build_denied_error(self._address, denial)
 
     def _require_modules(self, version: Version) -> None:

@@ -217,3 +217,11 @@ def test_advice_to_stay_allows_for_a_lagging_mirror(two_roots: Team) -> None:
 
     command = re.search("`lockwarden (upgrade .*?)`", two_roots.run(*upgrade, "--with-origin", expected=1).out)[1]
     assert "2.0.0" in two_roots.run(*shlex.split(command)).out
+
+
+def test_advice_to_stay_on_an_in_house_version_names_no_registry(two_roots: Team) -> None:
+    two_roots.project.publish("newest", mirrored=["old", "new"])
+    declaration = f'sources {{\n  providers = ["{ADDRESS}"]\n  in_house = true\n}}\n'
+    two_roots.merge({POLICY: render_ban("1.1.0") + declaration})
+    refusal = two_roots.run("upgrade", "widget=1.1.0", "dev", f"--source={MIRROR_URL}", expected=1).out
+    assert "stay on version 1.0.0 until the mirror has a newer one\n" in refusal
