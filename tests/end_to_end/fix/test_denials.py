@@ -139,7 +139,10 @@ def test_upgrade_neither_selects_nor_offers_a_denied_version(project: Project) -
     project.require("")
     output = project.assert_unchanged("--upgrade=widget=2.0.0")
     assert REASON in output
-    (command,) = list_commands(output, "upgrade")
+    assert not list_commands(output, "upgrade"), "the newest other version is already locked"
+
+    project.lock_file.write_text(project.render("old"))
+    (command,) = list_commands(project.assert_unchanged("--upgrade=widget=2.0.0"), "upgrade")
     project.lockwarden.run(*command, folder=project.directory, expected=0)
     assert '"1.1.0"' in project.lock_file.read_text()
 
