@@ -29,8 +29,12 @@ async def select_recorded_platforms(
     recorded = filter(is_recorded, recording.build_result().packages)
     packages = [package for package in recorded if package.outcome is not Outcome.NO_ANSWER]
 
-    # An approved hash passes even if its package was swapped. If its platform is unknown, any may be the one in use.
-    unplaced = release.approved.unplaced.difference(*(package.hashes for package in packages))
+    # While the platform of a locked hash is unknown, any platform may be the one that is in use.
+    searched = release.h1_hashes
+    if release.approved.platforms:
+        # This mirror may patch unused platforms too, and an unapproved hash without a package fails by itself.
+        searched = release.approved.unplaced
+    unplaced = searched.difference(*(package.hashes for package in packages))
     if not all(find_matching_platforms(audit, frozenset({h1})) for h1 in unplaced):
         return [package.platform for package in packages]
 
