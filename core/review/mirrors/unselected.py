@@ -1,12 +1,14 @@
 """Verify a package that `fill-mirror` finds in its directory, but would not copy for any lock file."""
 
 from lockwarden.core.evidence.source_answers import Outcome, PackageFacts, Problem
+from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.review.model.provider_review import ProviderReview
+from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import Hash, ProblemCode, Severity
 
 
 def verify_unselected_package(
-    provider: ProviderReview, existing: PackageFacts, locked: frozenset[Hash]
+    provider: ProviderReview, existing: PackageFacts, locked: frozenset[Hash], rules: ReviewContext
 ) -> Problem | None:
     """Return a problem unless a lock file or a source vouches for the package.
 
@@ -14,6 +16,11 @@ def verify_unselected_package(
     """
     audit = provider.audit
     assert audit is not None  # noqa: S101 - packages are verified after the audit
+    # Another platform's archive matches a locked hash, so `init` would install it.
+    archive = Evidence(audit).describe_misplaced_archive(existing.zh, existing.platform)
+    platforms = frozenset({existing.platform})
+    if archive and not any(rules.find_approval(provider.entry, hash_, platforms) for hash_ in existing.hashes):
+        return _report_mismatch(existing, f"is {archive}")
     # The audit has given every locked hash a verdict of its own.
     if existing.hashes & locked:
         return None

@@ -69,6 +69,7 @@ STATES = {
     "honest": State(PASSES, PASSES, {LINUX, DARWIN}),
     "Linux swapped": State(DIFFERS, DIFFERS, {LINUX, DARWIN}, swapped=(LINUX,)),
     "Mac swapped": State(DIFFERS, PASSES, {LINUX, DARWIN}, swapped=(DARWIN,)),
+    "Linux archive as Mac": State(DIFFERS, PASSES, {LINUX, DARWIN}, swapped=(DARWIN,)),
     "unused platform swapped": State(PASSES, PASSES, {LINUX, DARWIN}, swapped=(WINDOWS,)),
     "only Linux": State(PASSES, PASSES, {LINUX}),
     "release missing": State(PASSES, PASSES, set()),
@@ -96,6 +97,8 @@ def enter_state(mirror, state):
     mirror.patch(*STATES[state].swapped)
     if state == "only Linux":
         mirror.packages[OLD] = {LINUX: mirror.packages[OLD][LINUX]}
+    elif state == "Linux archive as Mac":
+        mirror.packages[OLD][DARWIN] = mirror.packages[OLD][LINUX]
     elif state == "release missing":
         del mirror.packages[OLD]
     elif state == "Mac archive absent":

@@ -103,7 +103,7 @@ def test_swapped_package_of_an_unlocked_platform_is_found_whatever_is_cached(pro
     assert "fix-refused" in list_codes(project.assert_unchanged(*UPGRADE, *options))
     project.lock_file.write_text(project.render("new", platforms=[LINUX, WINDOWS]))
     for cache in ((), ("--no-cache",)):
-        assert "other-bytes" in list_codes(project.check(*options, *cache, expected=1).out)
+        assert "warning[other-bytes]" in project.check(*options, *cache, expected=0).out
 
 
 def test_withdrawn_version_behind_a_mirror_needs_named_platforms(project: Project) -> None:

@@ -2,10 +2,18 @@
 
 import shlex
 from contextlib import chdir
+from unittest.mock import sentinel
 
 import pytest
-from builders.versioned_releases import DARWIN, LOCK_FILE
-from end_to_end.support.repositories.fix_project import MIRROR_URL, PLANTED_ZH, Project, drop_zh, require_widget
+from builders.versioned_releases import DARWIN, LINUX, LOCK_FILE, WINDOWS
+from end_to_end.support.repositories.fix_project import (
+    MIRROR_URL,
+    PLANTED_ZH,
+    Project,
+    drop_zh,
+    render_rule,
+    require_widget,
+)
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY, Team
 from end_to_end.support.tui.hint_following import approve
 from end_to_end.support.tui.live_review import LiveRepository
@@ -135,6 +143,32 @@ def test_approved_mismatch_is_solved_only_with_the_sources_that_the_policy_saves
         assert not state_commit_verdict(replace(d.app.files, hook_sources=hook_sources)).steps
 
     repository.open(scenario, source=(MIRROR_URL,))
+
+
+def test_mismatch_on_an_unused_platform_stays_open_after_an_approval(project: Project) -> None:
+    repository = LiveRepository.create(project)
+    mirrored = ["old", "new, darwin replaced"]
+    repository.world = project.publish("old", "new", mirrored=mirrored, mirror_lists_hashes=False)
+    repository.lock("network", "new", platforms=[LINUX, WINDOWS])
+    project.write({POLICY: render_rule("sources", f'mirrors = ["{MIRROR_URL}"]', "with_origin = true")})
+    repository.git("add", POLICY)
+    repository.git("commit", "-m", "Save the sources")
+
+    async def after_an_approval(d: Driver) -> None:
+        files = replace(d.app.files, history=(Write(name="the approval", files=(), approved=sentinel.approved_hash),))
+        finish = OverviewBuilder().build(files).finish
+        assert finish.commands
+        assert not finish.is_solved
+        _, warning = state_commit_verdict(files).to_review
+        assert "acme/widget 1.1.0" in warning
+
+    async def without_a_change(d: Driver) -> None:
+        _, warning = state_commit_verdict(d.app.files).to_review
+        assert "acme/widget 1.1.0" in warning
+
+    repository.open(after_an_approval)
+    repository.git("commit", "-am", "Upgrade")
+    repository.open(without_a_change)
 
 
 def test_header_counts_a_remaining_error_at_any_width(project: Project) -> None:

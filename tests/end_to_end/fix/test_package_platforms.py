@@ -1,0 +1,98 @@
+"""A package belongs to its platform, and a root's result to that root."""
+
+import json
+from contextlib import suppress
+from subprocess import CalledProcessError
+
+import pytest
+from builders.versioned_releases import (
+    DARWIN,
+    LINUX,
+    LOCK_FILE,
+    WINDOWS,
+    list_hashes,
+    make_key,
+    make_release,
+    render_entry,
+    render_header,
+)
+from end_to_end.support.mirrors.company import NEW, OLD, find_codes
+from end_to_end.support.mirrors.compared_mirror import ADDRESS, PLATFORMS, UNLISTED, Downloads
+from end_to_end.support.repositories.fix_project import MIRROR_URL
+from fakes.git_commands import git
+
+NAMED = ("--source=direct", f"--source={MIRROR_URL}")
+
+
+@pytest.fixture
+def mirror(compared_mirror):
+    compared_mirror.kind = UNLISTED
+    return compared_mirror
+
+
+def test_platform_of_another_root_fails_only_that_root(mirror):
+    mirror.patch(WINDOWS)
+    mirror.serve()
+    mirror.lock(root="dev")
+    mirror.lock(root="windows", platforms=(LINUX, WINDOWS))
+    report = json.loads(mirror.run("check", "-r", "--format=sarif", *NAMED, expected=1).out)
+    mismatches = [result for result in report["runs"][0]["results"] if result["ruleId"] == "other-bytes"]
+    levels = [
+        (item["locations"][0]["physicalLocation"]["artifactLocation"]["uri"], item["level"]) for item in mismatches
+    ]
+    assert sorted(levels) == [
+        (LOCK_FILE, "warning"),
+        (f"dev/{LOCK_FILE}", "warning"),
+        (f"windows/{LOCK_FILE}", "error"),
+    ]
+    assert mirror.run("check", "-r", *NAMED, expected=1).out.count("warning[other-bytes]") == 1
+
+
+@pytest.mark.parametrize(("is_linux_archive", "code"), [(False, 0), (True, 1)])
+def test_commands_agree_on_a_guessed_platform_and_never_copy_it(mirror, tmp_path, is_linux_archive, code):
+    mirror.patch(DARWIN)
+    if is_linux_archive:
+        mirror.packages[OLD][DARWIN] = mirror.packages[OLD][LINUX]
+    mirror.serve()
+    mirror.lock(platforms=(LINUX, WINDOWS))
+    output = tmp_path / "filled"
+    for command in (["fix"], ["lock"], ["check"], ["fill-mirror", "-o", output]):
+        assert "[other-bytes]" in mirror.run(*command, *NAMED, expected=code).out
+        mirror.run(*command, *NAMED, "--platform=all", expected=1)
+        mirror.lock(platforms=(LINUX, WINDOWS))
+    copies = [path.read_bytes() for path in output.rglob(f"*{DARWIN}.zip")]
+    assert mirror.packages[OLD][DARWIN].archive not in copies
+
+
+@pytest.mark.parametrize(("swapped", "is_refused"), [(WINDOWS, True), ("solaris_amd64", False)])
+def test_resolve_refuses_a_mismatch_on_a_platform_that_only_our_side_locks(mirror, swapped, is_refused):
+    mirror.patch(swapped, version=NEW)
+    mirror.serve()
+    project, release = mirror.project, mirror.releases[NEW]
+    project.commit()
+    git(project.directory, "switch", "-c", "upgrade")
+    project.lock_file.write_text(render_header("tofu") + render_entry(release, list_hashes(release, [LINUX])))
+    git(project.directory, "commit", "-am", "Upgrade")
+    git(project.directory, "switch", "-")
+    mirror.lock(platforms=(LINUX, WINDOWS))
+    git(project.directory, "commit", "-am", "Lock Windows")
+    with suppress(CalledProcessError):
+        git(project.directory, "merge", "upgrade")
+
+    mirror.run("resolve", "--write", *NAMED, expected=int(is_refused))
+    assert ("<<<<<<<" in project.lock_file.read_text()) is is_refused
+
+
+def test_approved_build_for_an_unpublished_platform_ends_the_search(mirror, key_maker):
+    published = [platform for platform in PLATFORMS if platform != DARWIN]
+    release = make_release(key_maker, make_key(key_maker, "publisher"), ADDRESS, OLD, platforms=published)
+    mirror.releases, mirror.packages = {OLD: release}, {OLD: dict(release.packages)}
+    mirror.patch(DARWIN)
+    mirror.serve()
+    mirror.lock(*mirror.approve(DARWIN), platforms=[LINUX])
+    mirror.run("check", *NAMED, expected=0)
+    assert mirror.downloads == Downloads(origin=1, mirror=2)
+
+    mirror.patch(DARWIN, label="swapped")
+    mirror.serve()
+    assert "other-bytes" in find_codes(mirror.run("check", "--format=json", *NAMED, expected=1))
