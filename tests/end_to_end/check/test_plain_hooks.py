@@ -211,3 +211,12 @@ class TestUnstagedModuleCall:
         staged = {LOCK: two_roots.project.render("new"), "dev/main.tf": require_widget() + BACKEND + REMOTE_MODULE}
         self.stage(two_roots, staged, then=edited)
         assert "git add -- dev/main.tf" in two_roots.run(*HOOK, expected=1).err
+
+    @pytest.mark.parametrize(("constraint", "code"), [("", 0), ("< 9.0", 1)], ids=["only a call", "also a constraint"])
+    def test_first_of_two_bumps_passes_with_an_unchanged_lock_file(self, two_roots: Team, constraint, code) -> None:
+        dns = REMOTE_MODULE.replace("vpc", "dns")
+        two_roots.merge({"dev/main.tf": require_widget() + BACKEND + REMOTE_MODULE, "dev/dns.tf": dns})
+        self.stage(two_roots, {"dev/dns.tf": dns.replace("acme/dns", "acme/zones")})
+        second_bump = REMOTE_MODULE.replace("acme/vpc", "acme/network")
+        two_roots.project.write({"dev/main.tf": require_widget(constraint) + BACKEND + second_bump})
+        assert ("git add -- dev/main.tf" in two_roots.run(*HOOK, expected=code).err) is bool(code)
