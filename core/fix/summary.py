@@ -128,11 +128,6 @@ def describe_next_steps(files: Sequence[FixedFile], *, has_named_sources: bool) 
     for commands, roots in roots_by_command.items():
         place = "" if roots == ["."] else f" in {summarize_names(roots, _MAX_EXAMPLES)}"
         yield f"Run {commands}{place} to install the newly locked providers."
-    if any(root.command == "terragrunt" for file in files for root in file.outdated_roots):
-        yield (
-            "In a unit without a `source`, add `--source-update`, or Terragrunt may restore the old lock file. "
-            "That option clears `.terragrunt-cache`, including any local state in it."
-        )
     # Another machine, such as a CI runner, may have a mirror that this CLI configuration does not name.
     codes = {problem.code for file in files for fix in file.fixes for problem in fix.problems}
     if roots_by_command and has_named_sources and ProblemCode.MIRROR_NOT_QUERIED not in codes:

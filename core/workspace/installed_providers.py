@@ -12,7 +12,7 @@ from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.values import ProviderAddress
 
 VENDORED_MIRROR: Final = Path("terraform.d", "plugins")
-_TERRAGRUNT_CACHE: Final = ".terragrunt-cache"
+TERRAGRUNT_CACHE: Final = ".terragrunt-cache"
 _MANIFEST: Final = ".terragrunt-module-manifest"
 """Terragrunt rewrites this file in its working directory on every run."""
 _MAX_DIRECTORIES: Final = 2_000
@@ -24,7 +24,7 @@ def locate_installed_providers(root: Path, environ: Mapping[str, str]) -> tuple[
     providers = Path(environ.get("TF_DATA_DIR") or ".terraform", "providers")
     if providers.is_absolute():
         return (providers,)
-    found = (_find_working_directory(source, providers) for source in _iter_downloaded_sources(root, environ))
+    found = (_find_working_directory(source, providers) for source in iter_downloaded_sources(root, environ))
     # Terragrunt keeps the copies of a unit's earlier sources, but no command reads them any more.
     latest = max(filter(None, found), key=_read_last_use, default=None)
     if latest is None:
@@ -41,14 +41,19 @@ def find_vendored_providers(lock_file: LockFile, working_directory: Path) -> fro
     return frozenset(vendored)
 
 
-def _iter_downloaded_sources(unit: Path, environ: Mapping[str, str]) -> Iterator[Path]:
+def get_shared_cache(environ: Mapping[str, str]) -> str | None:
+    """Return the directory that replaces each unit's `.terragrunt-cache`, if the user has set one."""
+    return environ.get("TG_DOWNLOAD_DIR") or environ.get("TERRAGRUNT_DOWNLOAD")
+
+
+def iter_downloaded_sources(unit: Path, environ: Mapping[str, str]) -> Iterator[Path]:
     """Terragrunt copies a source to CACHE/UNIT/SOURCE, where the last two names are hashes."""
-    if shared_cache := environ.get("TG_DOWNLOAD_DIR") or environ.get("TERRAGRUNT_DOWNLOAD"):
+    if shared_cache := get_shared_cache(environ):
         digest = hashlib.sha1(os.fsencode(os.path.realpath(unit)), usedforsecurity=False).digest()
         yield from _list_directories(unit / shared_cache / base64.urlsafe_b64encode(digest).decode().rstrip("="))
         return
     # In a container, the unit has another path and so another hash.
-    for directory in _list_directories(unit / _TERRAGRUNT_CACHE):
+    for directory in _list_directories(unit / TERRAGRUNT_CACHE):
         yield from _list_directories(directory)
 
 

@@ -159,7 +159,6 @@ def test_only_the_copy_that_terragrunt_used_last_is_checked(project: Project) ->
     assert list_codes(project.check().out) == []
     output = project.run("fix", *UPGRADE).out
     assert "Run `terragrunt init` to" in output
-    assert "`--source-update`" in output
 
 
 def test_symlinked_terragrunt_cache_is_not_searched(project: Project) -> None:
