@@ -4,7 +4,7 @@ from typing import NamedTuple
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS
-from end_to_end.support.mirrors.company import OLD, PACKED, POLICY, UNPACKED, find_codes
+from end_to_end.support.mirrors.company import OCI, OLD, PACKED, POLICY, UNPACKED, find_codes
 from end_to_end.support.mirrors.compared_mirror import DIRECT, KINDS, LISTED, Downloads
 from end_to_end.support.repositories.fix_project import render_rule
 from end_to_end.support.tui.company_review import open_review
@@ -63,13 +63,15 @@ class State(NamedTuple):
     served: set
     """The locked platforms for which the mirror serves a package."""
     swapped: tuple = ()
+    has_one_archive: bool = False
+    """Whether both locked platforms have the same archive, which is one blob on an OCI mirror."""
 
 
 STATES = {
     "honest": State(PASSES, PASSES, {LINUX, DARWIN}),
     "Linux swapped": State(DIFFERS, DIFFERS, {LINUX, DARWIN}, swapped=(LINUX,)),
     "Mac swapped": State(DIFFERS, PASSES, {LINUX, DARWIN}, swapped=(DARWIN,)),
-    "Linux archive as Mac": State(DIFFERS, PASSES, {LINUX, DARWIN}, swapped=(DARWIN,)),
+    "Linux archive as Mac": State(DIFFERS, PASSES, {LINUX, DARWIN}, swapped=(DARWIN,), has_one_archive=True),
     "unused platform swapped": State(PASSES, PASSES, {LINUX, DARWIN}, swapped=(WINDOWS,)),
     "only Linux": State(PASSES, PASSES, {LINUX}),
     "release missing": State(PASSES, PASSES, set()),
@@ -172,6 +174,8 @@ def predict_downloads(way, kind, state):
         from_origin -= compared.difference(state.swapped)
     if kind in {PACKED, UNPACKED}:
         return Downloads(origin=len(from_origin), mirror=0)
+    if kind == OCI and state.has_one_archive:
+        return Downloads(origin=len(from_origin), mirror=1)
     return Downloads(origin=len(from_origin), mirror=len(compared))
 
 
@@ -195,7 +199,8 @@ def test_result_and_downloads(compared_mirror, bundle, way, kind, state):
     expected = STATES[state]
     # A bundle lacks a copy that could not be downloaded, as if the mirror had not been compared on that platform.
     is_unrecorded = way.runs_in == "bundle" and state == "Mac archive absent"
-    if way.is_plain or is_unrecorded:
+    is_recorded_anyway = way.runs_in == "bundle" and kind == OCI and expected.has_one_archive
+    if (way.is_plain or is_unrecorded) and not is_recorded_anyway:
         assert result == expected.plain_result
     else:
         assert result == expected.result
