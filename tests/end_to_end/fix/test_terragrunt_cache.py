@@ -61,6 +61,16 @@ def test_one_command_covers_every_unit(project, command):
     assert all(is_current(project, unit) for unit in units)
 
 
+def test_long_command_leaves_the_result_on_the_screen(project):
+    units = [f"live/production/eu-west-1/service-{number}" for number in range(12)]
+    for unit in units:
+        add_unit(project, unit)
+    output = project.run("fix", *UPGRADE, *units).out
+    assert output.index(" cp ") < output.index("Passed") < output.rindex("Terragrunt")
+    follow_advice(project, output)
+    assert all(is_current(project, unit) for unit in units)
+
+
 def test_json_stays_one_document(project):
     add_unit(project, ".", "", PLANTED_ZH)
     result = project.run("fix", "--format=json")
