@@ -18,7 +18,8 @@ from builders.versioned_releases import (
 )
 from end_to_end.support.mirrors.company import NEW, OLD, find_codes
 from end_to_end.support.mirrors.compared_mirror import ADDRESS, PLATFORMS, UNLISTED, Downloads
-from end_to_end.support.repositories.fix_project import MIRROR_URL
+from end_to_end.support.repositories.fix_project import MIRROR_URL, require_widget
+from end_to_end.support.repositories.rule_changes import BACKEND
 from fakes.git_commands import git
 
 NAMED = ("--source=direct", f"--source={MIRROR_URL}")
@@ -96,3 +97,27 @@ def test_approved_build_for_an_unpublished_platform_ends_the_search(mirror, key_
     mirror.patch(DARWIN, label="swapped")
     mirror.serve()
     assert "other-bytes" in find_codes(mirror.run("check", "--format=json", *NAMED, expected=1))
+
+
+@pytest.mark.parametrize(("swapped", "is_created"), [((WINDOWS,), True), ((WINDOWS, LINUX), False)])
+def test_platform_of_another_root_does_not_stop_a_new_lock_file(mirror, swapped, is_created):
+    mirror.patch(*swapped)
+    mirror.serve()
+    mirror.lock(platforms=(LINUX, WINDOWS))
+    mirror.project.write({"new/main.tf": require_widget(OLD) + BACKEND})
+    mirror.run("fix", "-r", "--client=opentofu", *NAMED, expected=1)
+    assert (mirror.project.directory / "new" / LOCK_FILE).exists() is is_created
+
+
+@pytest.mark.parametrize(("approved", "code"), [((LINUX, DARWIN), 0), ((LINUX,), 1)])
+def test_full_search_of_another_root_does_not_stop_an_approved_upgrade(mirror, approved, code):
+    mirror.patch(LINUX, version=NEW, label="previous")
+    previous = mirror.approve(LINUX, version=NEW)
+    mirror.patch(*PLATFORMS, version=NEW)
+    mirror.serve()
+    release = mirror.releases[NEW]
+    hashes = [*list_hashes(release, [LINUX]), *previous, *mirror.approve(*approved, version=NEW)]
+    upgraded = render_header("tofu") + render_entry(release, hashes)
+    mirror.project.write({"ahead/main.tf": require_widget(), f"ahead/{LOCK_FILE}": upgraded})
+    mirror.run("upgrade", "--all", "-r", *NAMED, expected=code)
+    assert (NEW in mirror.project.read_lock(".")) is (code == 0)

@@ -37,7 +37,7 @@ from lockwarden.core.review.mirrors.unselected import verify_unselected_package
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, RequiredPlatforms
 from lockwarden.core.review.own_builds import unused_platforms
 from lockwarden.core.review.own_builds.builds_to_approve import iter_mismatched_builds
-from lockwarden.core.review.review import list_unused_mismatches
+from lockwarden.core.review.review import find_unused_mismatches
 from lockwarden.core.review.verdicts.evidence import Evidence
 from lockwarden.core.values import ClientSettings, Hash, ProblemCode, Severity
 
@@ -94,7 +94,7 @@ class TestUnusedPlatform:
 
     def test_roots_with_the_same_warning_list_it_once(self):
         roots = [review(LOCKED, audit(ORIGIN, BESIDE_OWN_BUILD))] * 2
-        assert [problem.unused_platforms for problem in list_unused_mismatches(roots)] == [(WINDOWS,)]
+        assert [problem.unused_platforms for problem in find_unused_mismatches(roots)] == [(WINDOWS,)]
 
     def test_only_the_used_package_is_offered_for_approval(self):
         assert [build.platform for build in iter_mismatched_builds(evaluate(BESIDE_OWN_BUILD))] == [LINUX]
@@ -133,6 +133,24 @@ class TestUnusedPlatform:
         failed = build_review(lock_file(entry_text(*LOCKED)), audits, ClientSettings(), choice)
         assert failed.exit_code == failed.with_context(EMPTY_CONTEXT).exit_code == 1
 
+    @pytest.mark.parametrize(
+        ("outcome", "listed_too", "expected"),
+        [
+            (Outcome.NO_ANSWER, [WINDOWS], ERROR),
+            (Outcome.NOT_THERE, [WINDOWS], ERROR),
+            (Outcome.NOT_THERE, [], WARNING),
+            (Outcome.NOT_ASKED, [WINDOWS], WARNING),
+        ],
+    )
+    def test_unchecked_h1_may_belong_to_a_failed_download(self, outcome, listed_too, expected):
+        origin = origin_with(LINUX, listed_too=listed_too)
+        origin = replace(origin, packages=(*origin.packages, package(WINDOWS, outcome=outcome)))
+        assert rate(SWAPPED, origin=origin, locked=(*LOCKED, h1("windows_amd64"))) == expected
+        assert rate(SWAPPED, origin=origin) == WARNING
+
+    def test_h1_without_a_package_makes_no_platform_used(self):
+        assert rate(SWAPPED, locked=(*LOCKED, h1("planted"))) == WARNING
+
     def test_plugin_cache_is_no_mirror(self):
         assert rate(serve({WINDOWS: "swapped"}, replace(FOLDER, kind=SourceKind.PLUGIN_CACHE))) == ERROR
 
@@ -151,6 +169,13 @@ class TestBesideAnApprovedBuild:
         own, expired = approve("own", platform), approve("ours", WINDOWS, until=date(2026, 5, 21))
         assert self.rate(BESIDE_OWN_BUILD, own) == WARNING
         assert self.rate(BESIDE_OWN_BUILD, own, expired) == ERROR
+
+    @pytest.mark.parametrize(("requested", "count"), [(LINUX, 0), (DARWIN, 1)])
+    def test_approved_build_of_an_unpublished_platform_is_named_only_on_request(self, requested, count):
+        origin = replace(origin_with(LINUX), packages=(package(DARWIN, outcome=Outcome.NOT_THERE),))
+        context = make_review_context(approvals=[approve("own", DARWIN)])
+        provider = evaluate(serve({DARWIN: "own"}), origin=origin, platforms=[requested], context=context)
+        assert sum(problem.code is ProblemCode.OTHER_BYTES for problem in provider.problems) == count
 
     def test_approval_for_another_root_does_not_count(self):
         assert rate(SWAPPED, context=make_review_context(approvals=[approve("ours", WINDOWS)])) == WARNING
@@ -196,6 +221,9 @@ class TestAnotherPlatformsArchive:
     def test_passes_if_the_publisher_lists_it_for_both(self, refused, expected):
         listing = zh("linux_amd64"), signed(DARWIN, refused=refused)
         assert rate(self.AS_MAC, origin=replace(ORIGIN, observations=(*ORIGIN.observations, listing))) == expected
+
+    def test_is_unknown_without_the_origins_checksums(self):
+        assert not Evidence(audit(self.AS_MAC)).describe_misplaced_archive(zh("linux_amd64"), DARWIN)
 
     def test_listed_file_of_no_platform_fails(self):
         origin = replace(ORIGIN, lists=(zh_list(*ZHS, zh("sources")),))
