@@ -9,7 +9,7 @@ from textual.content import Content
 from lockwarden.core.cli_config.describe_methods import describe_selection
 from lockwarden.core.evidence.source_answers import Outcome
 from lockwarden.core.reports.model.concerns import Attention
-from lockwarden.core.values import Platform, ProviderAddress, Severity
+from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.platforms import by_popularity
 from lockwarden.tui.render.hints import expand_keys, render_hint_text
@@ -108,9 +108,9 @@ def render_source_title(row: SourceRow, width: int) -> Content:
     return Content(shorten_middle(row.ref.display_location, width - len(kind)) + kind)
 
 
-def render_releases(row: SourceRow, selected: ProviderAddress | None, width: int) -> Iterator[Content]:
-    """Say where the source is configured, and list its releases. `selected` is the main screen's provider."""
-    if notes := "; ".join(dict.fromkeys(_iter_notes(row, selected))):
+def render_releases(row: SourceRow, width: int) -> Iterator[Content]:
+    """Say where the source is configured, and list its releases."""
+    if notes := "; ".join(dict.fromkeys(_iter_notes(row))):
         yield from wrap_hanging(Content(""), render_plain(notes, QUIET), width)
     if limit := _describe_limit(row):
         yield from wrap_hanging(Content(""), render_plain(limit, QUIET), width)
@@ -134,18 +134,12 @@ def _describe_limit(row: SourceRow) -> str:
     return ""
 
 
-def _iter_notes(row: SourceRow, selected: ProviderAddress | None) -> Iterator[str]:
+def _iter_notes(row: SourceRow) -> Iterator[str]:
     for spec in row.specs:
         if spec.method is not None:
             yield f"{describe_selection(spec.method)}, {spec.method.origin}"
         elif spec.saved:
             yield "saved in the policy"
-    if selected is None or all(spec.method is None for spec in row.specs):
-        return
-    if any(release.address == selected for release in row.releases):
-        yield f"used for {selected.namespace}/{selected.type}"
-    else:
-        yield f"not used for {selected.namespace}/{selected.type}"
 
 
 def _render_release_table(releases: Sequence[SourceRelease], width: int) -> Iterator[Content]:

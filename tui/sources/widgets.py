@@ -8,7 +8,6 @@ from textual.containers import VerticalScroll
 from textual.message import Message
 from textual.widgets.option_list import Option
 
-from lockwarden.core.values import ProviderAddress
 from lockwarden.tui.sources.render import render_releases, render_source
 from lockwarden.tui.sources.repository_view import RepositoryView
 from lockwarden.tui.sources.summary import SourceKey, SourceRow
@@ -70,11 +69,9 @@ class ReleasePane(VerticalScroll):
         Binding("k", "scroll_up", "Up", show=False),
     ]
 
-    def __init__(self, provider: ProviderAddress | None, repositories: RepositoryView) -> None:
-        """A configured source says whether it is used for `provider`."""
+    def __init__(self, repositories: RepositoryView) -> None:
         self._view = ProseView()
         super().__init__(self._view, repositories, id="releases")
-        self._provider = provider
         self._source: SourceKey | None = None
 
     def allow_focus(self) -> bool:
@@ -85,7 +82,7 @@ class ReleasePane(VerticalScroll):
         if row is None:
             self._view.show(lambda _: ())
             return
-        self._view.show(lambda width: tuple(render_releases(row, self._provider, width)))
+        self._view.show(lambda width: tuple(render_releases(row, width)))
         if row.key != self._source:
             self._source = row.key
             self.scroll_home(animate=False)
