@@ -128,13 +128,16 @@ def test_command_on_a_narrow_screen_has_the_same_words_or_is_not_shown() -> None
     assert "git add" not in line.plain
 
 
-def test_approved_mismatch_is_solved_only_with_the_sources_that_the_policy_saves(project: Project) -> None:
+@pytest.mark.parametrize("keys", [["O"], ["s", "i", *"direct", "enter", "r"]], ids=["O", "typed"])
+def test_approved_mismatch_is_solved_only_with_the_sources_that_the_policy_saves(
+    project: Project, keys: list[str]
+) -> None:
     repository = LiveRepository.create(project)
     repository.world = project.publish("old", "new", mirrored=["old", "new, darwin replaced"])
     repository.lock("network", "new", project.releases["new, darwin replaced"].packages[DARWIN].h1)
 
     async def scenario(d: Driver) -> None:
-        await d.press("O")
+        await d.press(*keys)
         await d.settle()
         await d.press("C")
         await approve(d)
