@@ -6,6 +6,7 @@ from typing import Literal, Self
 from msgspec import UNSET, Struct, UnsetType
 
 from lockwarden.core.organisation.reports.json_inventory import DriftingJson, KeyRelianceJson, ProviderUseJson
+from lockwarden.core.organisation.reports.messages import describe_limits
 from lockwarden.core.organisation.reports.result import RepositoryFile, RepositoryProblem
 from lockwarden.core.organisation.reports.rows import OrganisationTables, RepositoryRow, RepositoryStatus
 from lockwarden.core.organisation.reports.shared_findings import RepositoryLocation, SharedFinding
@@ -211,6 +212,8 @@ class OrganisationJson(Struct, frozen=True, kw_only=True):
     """Most widely used first."""
     drift: list[DriftingJson]
     tool: ToolJson
+    limits: list[str] | UnsetType = UNSET
+    """Sentences on what the result covers, such as a mirror's compared platforms. Absent if there are none."""
     omitted: int | UnsetType = UNSET
     """Number of items omitted to fit the size limit. Absent if the report is complete."""
 
@@ -250,6 +253,7 @@ def _render(tables: OrganisationTables, version: str, budget: int) -> tuple[str,
         keys=keys,
         drift=drift,
         tool=ToolJson(version=version),
+        limits=list(describe_limits(tables)) or UNSET,
         omitted=sum(limiter.omitted.values()) or UNSET,
     )
     return format_json(document), sum(limiter.omitted.values())

@@ -24,7 +24,7 @@ from lockwarden.core.review.repairs.repair_rules import FIXED_BY_VERSION, can_fi
 from lockwarden.core.review.replacements.replaced_packages import may_be_wholly_rebuilt
 from lockwarden.core.review.review import Review
 from lockwarden.core.review.verdicts.rules import Verdict
-from lockwarden.core.values import Action, ProblemCode, Severity, Version
+from lockwarden.core.values import Action, Hash, ProblemCode, Severity, Version
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.hints import suggests
 
@@ -38,6 +38,9 @@ class HashCounts(Struct, frozen=True, kw_only=True):
     reported: int = 0
     """Confirmed only because the registry's hashes are trusted."""
     approved: int = 0
+    """Unlike in the other counts, a hash that several lock files share counts once."""
+    approved_files: int = 0
+    """In a sum of entries, the number of lock files with an approved hash."""
 
     @property
     def caveats(self) -> tuple[str, ...]:
@@ -46,8 +49,15 @@ class HashCounts(Struct, frozen=True, kw_only=True):
         if self.reported:
             caveats.append(f"{self.reported:,} only registry-reported")
         if self.approved:
-            caveats.append(f"{format_count(self.approved, 'hash', 'hashes')} accepted by approval")
+            caveats.append(self.describe_approved())
         return tuple(caveats)
+
+    def describe_approved(self) -> str:
+        """Return text such as "2 approved hashes in 6 lock files"."""
+        text = format_count(self.approved, "approved hash", "approved hashes")
+        if self.approved_files > 1:
+            text += f" in {format_count(self.approved_files, 'lock file')}"
+        return text
 
     def describe(self) -> str:
         """Return text such as "all 14 hashes confirmed (3 only registry-reported)"."""
@@ -61,19 +71,17 @@ class HashCounts(Struct, frozen=True, kw_only=True):
         if self.reported:
             text += f" ({self.reported:,} only registry-reported)"
         if self.approved:
-            text += f", {self.approved:,} accepted by approval"
+            text += f", {self.describe_approved()}"
         return text
 
 
-def add_up_counts(counts: Iterable[tuple[HashCounts, int]]) -> HashCounts:
-    """Sum pairs of counts and the number of entries that have them."""
-    total = confirmed = reported = approved = 0
-    for count, entries in counts:
-        total += count.total * entries
-        confirmed += count.confirmed * entries
-        reported += count.reported * entries
-        approved += count.approved * entries
-    return HashCounts(total=total, confirmed=confirmed, reported=reported, approved=approved)
+def collect_approved_hashes(providers: Iterable[ProviderReview | None]) -> set[Hash]:
+    """Return the locked hashes that pass only by approval. A removed entry has none."""
+    hashes: set[Hash] = set()
+    for provider in providers:
+        if provider is not None and provider.approved_count:
+            hashes.update(row.hash for row in provider.rows if row.verdict.is_finding and not row.is_blocking)
+    return hashes
 
 
 class EntrySummary(Struct, frozen=True, kw_only=True, cache_hash=True):

@@ -22,6 +22,7 @@ class HashResult(Enum):
     UNCONFIRMED = Attention.FAILED, "not confirmed by a trusted source"
     MALFORMED = Attention.FAILED, "malformed"
     KEY_NOT_PINNED = Attention.FAILED, "signed by a key that is not pinned"
+    OTHER_PLATFORM = Attention.WARNING, "served for the wrong platform"
     IN_HOUSE = Attention.WARNING, "in-house, not compared"
     UNCHECKED = Attention.INCOMPLETE, "not checked"
     PENDING = Attention.PENDING, "being checked"

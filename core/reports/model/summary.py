@@ -19,7 +19,7 @@ from lockwarden.core.reports.model.concerns import (
     fold_concerns,
     sort_concerns,
 )
-from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, HashCounts, add_up_counts
+from lockwarden.core.reports.model.entry_summaries import EntrySummarizer, HashCounts, collect_approved_hashes
 from lockwarden.core.reports.model.problems import (
     ProblemKey,
     fold_keys,
@@ -31,6 +31,7 @@ from lockwarden.core.reports.model.release_groups import (
     ReleaseGroup,
     ReleaseKey,
     RootEntry,
+    Variant,
     group_entries,
     list_root_entries,
     summarize_roots,
@@ -199,11 +200,29 @@ def summarize(groups: Sequence[ReleaseGroup], roots: Sequence[RootProblems] = ()
             *(variant.summary.counted for variant in variants), *(root.counted for root in roots)
         ),
         settled=frozenset().union(*(variant.summary.settled for variant in variants)),
-        counts=add_up_counts((variant.summary.counts, len(variant.entries)) for variant in variants),
+        counts=_add_up_counts(variants),
         is_pending=any(variant.is_pending for variant in variants),
         rests_on_mirror=any(variant.summary.rests_on_mirror for variant in variants),
         rests_on_proxy=any(variant.summary.rests_on_proxy for variant in variants),
         has_partly_compared_mirror=any(variant.summary.has_partly_compared_mirror for variant in variants),
+    )
+
+
+def _add_up_counts(variants: Sequence[Variant]) -> HashCounts:
+    total = confirmed = reported = 0
+    for variant in variants:
+        counts, entries = variant.summary.counts, len(variant.entries)
+        total += counts.total * entries
+        confirmed += counts.confirmed * entries
+        reported += counts.reported * entries
+    # One approval covers a hash in every root, so a sum would overstate what was approved.
+    approved = [variant for variant in variants if variant.summary.counts.approved]
+    return HashCounts(
+        total=total,
+        confirmed=confirmed,
+        reported=reported,
+        approved=len(collect_approved_hashes(variant.entries[0].provider for variant in approved)),
+        approved_files=len({path for variant in approved for path in variant.paths}),
     )
 
 

@@ -156,5 +156,5 @@ def _explain_exit_code(review: Review, provider: ProviderReview, code: ExitCode)
             yield f"  ? {finding.name}: {finding.message}"
     if provider.approved_count:
         count = provider.approved_count
-        yield f"  ✓ {count} unexplained {'hashes are' if count > 1 else 'hash is'} approved"
+        yield f"  ✓ {count} {'hashes are' if count > 1 else 'hash is'} approved"
     yield f"{int(review.exit_code)} for the lock file: {describe_exit_code(review.exit_code)}"

@@ -279,7 +279,7 @@ approval "registry.example.test/acme/one" {{
         clone = change.clone(tmp_path / "clone")
         clone.check(base="HEAD~1", expected=1)
         output = clone.check(expected=0).out
-        assert "1 unexplained hash accepted by approval" in output
+        assert "Accepted 1 approved hash" in output
         assert "approved by Ada Example" in clone.check("-v", expected=0).out
         other = PLANTED.replace(PLANTED[5], "A" if PLANTED[5] != "A" else "B", 1)
         clone.swap(PLANTED, other)

@@ -71,4 +71,4 @@ def test_own_build_reaches_the_default_branch(project: Project, *, is_saved: boo
     merge_staged(team)
     assert not team.git("status", "--porcelain")
     assert all(own_build in project.read_lock(root) for root in ("prod", "staging"))
-    assert "accepted by approval" in team.run("check", "--recursive").out
+    assert "approved hash" in team.run("check", "--recursive").out

@@ -82,7 +82,7 @@ def test_approvals_are_settled_once_they_are_merged(company):
         await d.settle()
         assert d.view.overview.summary.attention is Attention.PASSED
         assert d.review_screen.explain_disabled("finding")
-        assert "approval" in d.lines[0]
+        assert "3 approved hashes in 2 lock files" in d.lines[0]
         assert conclude_session(d.app.files, d.app.setup).mark is Attention.PASSED.mark
 
     open_review(company, scenario)

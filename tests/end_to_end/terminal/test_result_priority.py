@@ -101,6 +101,24 @@ def test_result_and_open_warnings_are_printed_without_a_verdict(two_roots, polic
     assert "new signing key" in header
 
 
+def test_failure_stays_in_the_header_under_other_sources(two_roots):
+    two_roots.lock("dev", "old", PLANTED_ZH)
+    two_roots.merge({})
+    two_roots.lock("prod/app", NEW_SIGNER)
+    files = replace(audit_files(two_roots), hook_sources=())
+    overview = OverviewBuilder().build(files)
+
+    assert (overview.verdict.answer, rate_result(overview)) == (Answer.OTHER_SOURCES, Attention.FAILED)
+    assert not list_named_results(overview)
+    assert all(text.startswith("Failed: 1 error") for text in list_results(overview))
+    statement = state_commit_verdict(files)
+    assert statement.text.startswith("Cannot tell")
+    assert "new signing key" in statement.to_review[1]
+
+    incomplete = replace(overview, summary=replace(overview.summary, attention=Attention.INCOMPLETE))
+    assert all(text.startswith("Incomplete") for text in list_results(incomplete))
+
+
 def test_rejection_under_other_sources_is_still_an_objection(two_roots):
     two_roots.lock("dev", NEW_SIGNER, PLANTED_ZH)
     statement = state_commit_verdict(replace(audit_files(two_roots), hook_sources=()))

@@ -90,7 +90,7 @@ def test_review_passes_when_all_findings_are_approved() -> None:
 
     async def scenario(d: Driver) -> None:
         assert "Passed" in d.text
-        assert "2 hashes accepted by approval" in d.lines[0]
+        assert "2 approved hashes" in d.lines[0]
         await d.apply_filter("verdict:approved")
         assert set(d.listed) == {ANVIL.address, GAUGE.address}
         await d.press("l", "enter")

@@ -248,7 +248,7 @@ def test_file_exit_code_can_be_worse_than_provider_exit_code() -> None:
 
 @pytest.mark.parametrize(
     ("hashes", "expected"),
-    [((UNKNOWN_H1,), "1 unexplained hash is"), ((UNKNOWN_H1, h1("b")), "2 unexplained hashes are")],
+    [((UNKNOWN_H1,), "1 hash is"), ((UNKNOWN_H1, h1("b")), "2 hashes are")],
 )
 def test_exit_code_section_counts_approved_hashes(hashes: tuple[Hash, ...], expected: str) -> None:
     context = make_review_context(approvals=[approval(*hashes)])
