@@ -208,7 +208,7 @@ class Driver:
     @property
     def visible_hashes(self) -> tuple[HashRow, ...]:
         """The rows of the hash table, in display order."""
-        return state.get_visible_rows(self.state, self.provider)
+        return state.get_visible_rows(self.state, self.review, self.provider)
 
     @property
     def codes(self) -> set[str]:

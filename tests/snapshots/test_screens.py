@@ -175,7 +175,7 @@ def test_review_with_stalled_server(snap_compare: Compare, size: tuple[int, int]
 
 def test_detail(snap_compare: Compare) -> None:
     app = app_of(every_verdict())
-    assert snap_compare(app, terminal_size=(100, 60), run_before=press_keys(app, "j", "l", "j", "j", "enter"))
+    assert snap_compare(app, terminal_size=(100, 60), run_before=press_keys(app, "j", "l", *"jjjj", "enter"))
 
 
 def test_oci_digest_chain_details(snap_compare: Compare) -> None:

@@ -92,7 +92,7 @@ def test_editor_opens_at_line_and_changes_are_reloaded() -> None:
     async def scenario(d: Driver) -> None:
         await d.select_hash(EDGE.address)
         line = d.row.line
-        await d.press("j", "space", "k", "e")
+        await d.press(*"jjj", "space", *"kkk", "e")
         await d.settle()
         assert programs.edited == [("infra/prod/.terraform.lock.hcl", line)]
         assert PLANTED not in {row.hash for row in d.review.get_provider(EDGE.address).rows if row.locked}
@@ -181,7 +181,7 @@ def test_url_opens_in_browser_or_falls_back_to_clipboard() -> None:
         disowned = collect_links(d.provider, d.row)
         assert d.row.verdict is Verdict.DISOWNED
         assert "SHA256SUMS" in dict(disowned), "the list that it is not in"
-        await d.press("j", "j", "o")
+        await d.press(*"jjjj", "o")
         await d.settle()
         if d.shows(LinksScreen):
             assert "SHA256SUMS" in d.text

@@ -126,11 +126,11 @@ async def check_bulk_undo_and_redo(d: Driver) -> None:
 
 
 async def check_range_marking(d: Driver) -> None:
-    await d.press("j", "l", "j", "x", "j", "j")
+    await d.press("j", "l", "j", "j", "j", "x", "j", "j")
     assert "3 hashes selected" in d.detail
     await d.press("space")
     keys = [key.hash for key, decision in d.review.decisions.current.items() if decision is Decision.DROP]
-    assert keys == [row.hash.text for row in d.visible_hashes[1:4]]
+    assert keys == [row.hash.text for row in d.visible_hashes[3:6]]
     assert d.state.marks
     await d.press("escape")
     assert not d.state.marks

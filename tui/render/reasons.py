@@ -103,15 +103,21 @@ def _build_notes(file_problems: Iterable[Problem | Diagnostic]) -> tuple[FileNot
     )
 
 
-def render_main_reason(provider: ProviderReview, row: HashRow, width: int) -> Iterator[Content]:
+def render_main_reason(
+    provider: ProviderReview, row: HashRow, width: int, mismatch: HashResult | None = None
+) -> Iterator[Content]:
     """Render two lines on why a hash has its result. The detail screen has all the evidence."""
-    result = get_hash_result(provider, row)
+    result = mismatch or get_hash_result(provider, row)
     reasons = (reason.text for reason in row.reasons if reason.tone is not Tone.ADVICE)
     text = format_sentence(result.text)
+    if mismatch is not None and not row.locked:
+        text += " Not locked."
     if result is HashResult.REMOVED_BAD or row.awaits_pin:
         text += f" {format_sentence(describe_hash_location(row))}"
     elif result is HashResult.APPROVED:  # The reason starts with the same word.
         text = format_sentence(next(reasons, result.text))
+    elif result is HashResult.OTHER_PLATFORM:
+        text += " The hash is the publisher's, but a mirror serves its package for another platform."
     elif unsigned := describe_unsigned_package(provider, row):
         text += f" {format_sentence(unsigned)}"
     else:

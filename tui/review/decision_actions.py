@@ -96,9 +96,7 @@ class DecisionActions:
         for (path, addresses), review in zip(members.items(), reviews, strict=True):
             providers = [provider for provider in review.providers if provider.address in addresses]
             state = transitions.with_root_filter(view.state, path, has_several_roots=view.files.has_multiple)
-            visible = {
-                key for item in providers for key in build_hash_keys(item, transitions.get_visible_rows(state, item))
-            }
+            visible = {key for item in providers for key in build_hash_keys(item, transitions.filter_rows(state, item))}
             step = accept_suggested(review, providers, self._input_guard.get_seen_review(path), visible)
             objections += step.objections
             if step.decisions:

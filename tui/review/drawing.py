@@ -38,6 +38,7 @@ from lockwarden.tui.state.entry_diffs import list_entry_diffs
 from lockwarden.tui.state.files import iter_reviews
 from lockwarden.tui.state.filters import explain_unmatched_value
 from lockwarden.tui.state.listing import Row, RowKind
+from lockwarden.tui.state.mismatches import find_mismatched_hashes
 from lockwarden.tui.state.review_state import Pane, Tab
 from lockwarden.tui.state.view import View
 from lockwarden.tui.widgets.drawing import update_if_changed
@@ -172,7 +173,8 @@ class ReviewRenderer:
             self._draw_hashes(pane, view, review, provider)
             pane.show_inline_diff(content)
             if hash_row is not None and state.is_hash_focused:
-                pane.reason.show(lambda width: tuple(render_main_reason(provider, hash_row, width)))
+                mismatch = find_mismatched_hashes(provider, review.context).get(hash_row.hash)
+                pane.reason.show(lambda width: tuple(render_main_reason(provider, hash_row, width, mismatch)))
         elif content.diff:  # A removed provider has no hashes, so its diff takes their place.
             pane.show_body(pane.text)
             pane.text.show((state.row, state.root, state.provider), (content,), lambda _: content.diff)
@@ -184,7 +186,8 @@ class ReviewRenderer:
 
     def _draw_hashes(self, pane: DetailPane, view: View, review: Review, provider: ProviderReview) -> None:
         state = view.state
-        rows = [add_mirror_download(row, provider, view.files) for row in transitions.get_visible_rows(state, provider)]
+        visible = transitions.get_visible_rows(state, review, provider)
+        rows = [add_mirror_download(row, provider, view.files) for row in visible]
         marked = frozenset(transitions.get_marked_keys(state, review))
         lines = build_hash_lines(
             review, provider, dict(zip(build_hash_keys(provider, rows), rows, strict=True)), marked
@@ -210,7 +213,7 @@ def _describe_selection(view: View) -> str:
     if marked := transitions.get_marked_keys(view.state, review):
         return f"{release}, {format_count(len(marked), 'hash', 'hashes')} selected"
     if view.state.hash_filter.active:
-        shown = len(transitions.get_visible_rows(view.state, provider))
+        shown = len(transitions.filter_rows(view.state, provider))
         return f"{release}, {shown} of {format_count(len(provider.rows), 'hash', 'hashes')} shown"
     return f"{release}, {format_count(entry.summary.counts.total, 'locked hash', 'locked hashes')}"
 

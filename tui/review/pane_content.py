@@ -22,7 +22,7 @@ from lockwarden.tui.render.text import render_plain
 from lockwarden.tui.review.steps import choose_steps
 from lockwarden.tui.state.entry_diffs import list_own_diffs
 from lockwarden.tui.state.listing import Row, RowKind
-from lockwarden.tui.state.review_state import Pane, Tab, get_visible_rows
+from lockwarden.tui.state.review_state import Pane, Tab, filter_rows
 from lockwarden.tui.state.sections import Section
 from lockwarden.tui.state.view import View
 
@@ -80,7 +80,7 @@ def _measure_table(view: View, max_hashes: int | None = None) -> int:
     """Return the height of the hash table with its header and the selected hash's reason."""
     if view.provider is None or view.state.tab is not Tab.HASHES:
         return 0
-    height = 1 + len(get_visible_rows(view.state, view.provider)[:max_hashes])
+    height = 1 + len(filter_rows(view.state, view.provider)[:max_hashes])
     if view.state.is_hash_focused:
         height += _REASON_LINES
     return height
