@@ -46,3 +46,10 @@ def test_limit_is_in_every_format(result, rests_on_report, words):
 
 def test_full_pass_has_no_limit():
     assert "limits" not in json.loads(render_organisation_report(build_tables(COMPLETE), "json"))
+
+
+def test_skipped_configurations_are_a_limit():
+    result = build_tables(COMPLETE).result
+    tables = OrganisationTables(result=replace(result, run=replace(result.run, skips_configurations=True)))
+    (limit,) = json.loads(render_organisation_report(tables, "json"))["limits"]
+    assert "--no-config" in limit
