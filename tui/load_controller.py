@@ -78,7 +78,7 @@ class LoadController:
     def fetch_modules(self) -> None:
         """Download the remote modules, now and whenever the files are read again."""
         self._fetches_modules = True
-        self.rerun()
+        self._start(partial(self._rerun, self._app.session.base, reuses_packages=True))
 
     def open_roots(self, directories: Iterable[Path]) -> None:
         """Add roots of the same repository to the review."""
@@ -88,7 +88,7 @@ class LoadController:
     def _start(self, task: Callable[[], Coroutine[Any, Any, None]]) -> None:
         run_in_worker(self._host, task, group="load", exclusive=False)
 
-    async def _rerun(self, base: str) -> None:
+    async def _rerun(self, base: str, *, reuses_packages: bool = False) -> None:
         async with self._lock:
             app, previous = self._app, self._app.files.freshness
             try:
@@ -106,6 +106,8 @@ class LoadController:
                 self._host.push_screen(build_error_dialog("Cannot compare with this revision", loaded.error))
                 return
             app.setup = setup
+            if not reuses_packages:
+                setup.hashed_packages.clear()
             sessions = app.files.sessions.items()
             rebased = {path: replace(session, base=base, sources=sources) for path, session in sessions}
             self._adopt(loaded)

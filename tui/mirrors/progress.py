@@ -11,6 +11,8 @@ from lockwarden.core.values.amounts import format_count
 class ComparisonProgress:
     releases: int
     """The number of releases to compare."""
+    has_every_release: bool = False
+    """Whether only the platforms that were not audited remain."""
     _done: set[tuple[ProviderAddress, Version]] = field(default_factory=set)
     _packages: int = 0
 
@@ -23,4 +25,6 @@ class ComparisonProgress:
 
     def describe(self) -> str:
         releases = f"{len(self._done):,} of {format_count(self.releases, 'release')} done"
+        if self.has_every_release:
+            return f"every release is listed. Comparing other platforms: {releases}"
         return f"downloading the mirror's packages: {releases}, {format_count(self._packages, 'package')} read"

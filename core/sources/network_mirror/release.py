@@ -10,6 +10,7 @@ from functools import cached_property, partial
 
 from msgspec import Struct
 
+from lockwarden.core.cache.hashed_packages import MirrorDownload
 from lockwarden.core.cache.package_metadata import InspectedPackage
 from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.events import EventCallback
@@ -33,12 +34,6 @@ from lockwarden.core.sources.protocols.mirror_documents import MirrorArchive
 from lockwarden.core.values import Hash, Platform, ProblemCode, ProviderAddress, Severity, Version
 from lockwarden.core.values.errors import SourceError
 from lockwarden.core.values.hashes import PREFERRED_SCHEMES
-
-
-class MirrorDownload(Struct, frozen=True, kw_only=True):
-    location: str
-    """The URL without its query and userinfo."""
-    stored: InspectedPackage
 
 
 class _PackageResult(Struct, frozen=True, kw_only=True):

@@ -2,6 +2,7 @@
 
 import asyncio
 import dataclasses
+import itertools
 import re
 from functools import partial
 
@@ -46,9 +47,10 @@ def replace_access(d: Driver, **methods) -> None:
 def hold_other_packages(d: Driver) -> asyncio.Event:
     """Let the comparison of the whole mirror wait for the returned event."""
     access, gate = d.app.setup.mirrors(), asyncio.Event()
+    calls = itertools.count()
 
     async def audit(reviews, mirror, platforms, report, only=None):
-        if only is None:
+        if next(calls) > 0:
             await gate.wait()
         return await access.audit(reviews, mirror, platforms, report, only)
 

@@ -92,9 +92,9 @@ def test_marks_do_not_hide_the_difference() -> None:
 def test_selection_does_not_cover_a_later_mark() -> None:
     package = compare_mirror_for_roots([build_review(DOWNLOADED, REBUILT)])[0]
     marked = replace(package, doubt="swapped")
-    review = MirrorReview(packages=(package,)).select_all().with_packages([marked], is_complete=True)
+    review = MirrorReview(packages=(package,)).select_all().with_packages([marked])
     assert not review.selection
-    assert review.toggle(marked).with_packages([marked], is_complete=True).selection
+    assert review.toggle(marked).with_packages([marked]).selection
 
 
 def test_approved_package_shows_its_difference_until_it_is_locked() -> None:

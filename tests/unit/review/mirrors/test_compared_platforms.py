@@ -1,0 +1,42 @@
+"""Which platforms the review of a mirror's problem compares."""
+
+import pytest
+from fakes.mirror_comparisons import CHECKSUMS, DOWNLOADED, FAITHFUL, LINUX, MAC, REBUILT, WIDGET, build_review
+from fakes.releases import mirror
+from msgspec.structs import replace
+
+from lockwarden.core.review.mirrors.compared_platforms import (
+    collect_audited_platforms,
+    merge_comparisons,
+    select_releases_to_complete,
+)
+from lockwarden.core.review.mirrors.comparison import compare_mirror
+from lockwarden.core.values import Platform
+
+ON_LINUX, ON_MAC = build_review(DOWNLOADED, REBUILT), build_review(CHECKSUMS, mirror(WIDGET, MAC))
+[ENTRY] = ON_LINUX.lock_file.entries
+RELEASE = ENTRY.address, ENTRY.version
+BOTH = frozenset(map(Platform.parse, (LINUX, MAC)))
+
+
+def test_audited_platforms_are_those_of_every_finished_audit() -> None:
+    running = replace(ON_LINUX, providers=(replace(ON_LINUX.providers[0], audit=None),))
+    assert collect_audited_platforms([running]) == {}
+    assert collect_audited_platforms([running, ON_LINUX, ON_MAC]) == {RELEASE: BOTH}
+
+
+@pytest.mark.parametrize(
+    ("served", "listed", "expected"),
+    [(REBUILT, BOTH, {RELEASE}), (FAITHFUL, BOTH, set()), (REBUILT, frozenset({Platform.parse(LINUX)}), set())],
+)
+def test_release_is_completed_if_it_needs_a_decision_and_has_more_packages(served, listed, expected) -> None:
+    packages = compare_mirror(build_review(DOWNLOADED, replace(served, platforms=listed)))
+    assert select_releases_to_complete(packages) == expected
+
+
+def test_later_comparison_replaces_only_the_releases_that_it_has() -> None:
+    skipped = replace(ON_LINUX, providers=(), skipped=(ENTRY,), evidence={})
+    merged = merge_comparisons([ON_LINUX, ON_LINUX, skipped, skipped], [ON_MAC, skipped, ON_MAC, skipped])
+    for review, expected in zip(merged, [ON_MAC, ON_LINUX, ON_MAC, skipped], strict=True):
+        assert (review.providers, review.skipped) == (expected.providers, expected.skipped)
+        assert review.evidence == expected.evidence
