@@ -51,8 +51,8 @@ def measure_startup(command: Sequence[str], *, directory: Path, environ: Mapping
 def measure_time_to_text(command: Sequence[str], text: bytes, *, directory: Path, environ: Mapping[str, str]) -> float:
     """Return the seconds until the program displays `text`, and then kill it."""
     start = time.perf_counter()
-    with _open_terminal(command, directory, environ) as terminal:
-        _wait_for(terminal, text)
+    with open_terminal(command, directory, environ) as terminal:
+        wait_for(terminal, text)
         return time.perf_counter() - start
 
 
@@ -63,8 +63,8 @@ def measure_key_presses(
     keys = file.parent / "keys.txt"
     command = [str(python), "-m", "benchmarks.large_review", str(file), str(keys)]
     root = Path(__file__).resolve().parent.parent
-    with _open_terminal(command, root, environ) as terminal:
-        _wait_for(terminal, script.ready)
+    with open_terminal(command, root, environ) as terminal:
+        wait_for(terminal, script.ready)
         for key in [*script.keys] * _ROUNDS:
             _press(terminal, key, log=keys)
     timings = [line.split() for line in keys.read_text(encoding="ascii").splitlines()]
@@ -76,15 +76,15 @@ def _press(terminal: int, key: bytes, *, log: Path) -> None:
     """Wait for the key's repaint. A busy TUI could otherwise lose an Escape, and take the next keys for a filter."""
     logged, deadline = log.stat().st_size, time.monotonic() + _TIMEOUT
     os.write(terminal, key)
-    _read_for(terminal, _KEY_INTERVAL)
+    read_for(terminal, _KEY_INTERVAL)
     while log.stat().st_size == logged:
         if time.monotonic() > deadline:
             raise RunError(f"the key {key!r} caused no repaint within {_TIMEOUT:.0f} s")
-        _read_for(terminal, _KEY_INTERVAL)
+        read_for(terminal, _KEY_INTERVAL)
 
 
 @contextmanager
-def _open_terminal(command: Sequence[str], directory: Path, environ: Mapping[str, str]) -> Iterator[int]:
+def open_terminal(command: Sequence[str], directory: Path, environ: Mapping[str, str]) -> Iterator[int]:
     child, terminal = pty.fork()
     if child == 0:
         os.chdir(directory)
@@ -98,15 +98,15 @@ def _open_terminal(command: Sequence[str], directory: Path, environ: Mapping[str
         os.close(terminal)
 
 
-def _wait_for(terminal: int, text: bytes) -> None:
+def wait_for(terminal: int, text: bytes) -> None:
     output, deadline = b"", time.monotonic() + _TIMEOUT
     while text not in output:
         if time.monotonic() > deadline:
             raise RunError(f"the program did not show {text.decode()!r} within {_TIMEOUT:.0f} s")
-        output = (output + _read_for(terminal, 0.005))[-200_000:]
+        output = (output + read_for(terminal, 0.005))[-200_000:]
 
 
-def _read_for(terminal: int, seconds: float) -> bytes:
+def read_for(terminal: int, seconds: float) -> bytes:
     chunks, deadline = [], time.monotonic() + seconds
     while (remaining := deadline - time.monotonic()) > 0:
         if select.select([terminal], [], [], remaining)[0]:
