@@ -50,7 +50,7 @@ def measure_mirror_approval(runner: Runner) -> Iterator[Row]:
     note = f"{traffic.describe()}."
     if baseline is not None:
         note += f" Baseline: {baseline.describe()}."
-    yield Row("TUI, cold approval of 2 patched packages, 10 releases, 2 of 14 platforms locked (2 MB)", {}, note)
+    yield Row("TUI, cold approval of 2 patched packages, 10 releases, 2 of 14 platforms locked", {}, note)
 
 
 def _serve_release(runner: Runner, release: Release, patched_platforms: tuple[str, ...] = ()) -> list[str]:

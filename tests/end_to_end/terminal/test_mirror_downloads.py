@@ -171,7 +171,7 @@ def test_stopped_review_approves_the_packages_in_use(mirror: CountedMirror, proj
         access.audit = hold_other_platforms
         d.app.setup = replace(d.app.setup, mirrors=lambda: access)
         await d.press("C")
-        await d.until_shown("very release is listed")
+        await d.until_shown("every release is listed")
         await d.press("escape")
         await d.until_shown("4 need a decision", SKIPPED, "A for all")
         await approve(d, "A")

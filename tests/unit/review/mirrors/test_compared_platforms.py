@@ -1,8 +1,9 @@
 """Which platforms the review of a mirror's problem compares."""
 
 import pytest
+from fakes.lock_files import signed
 from fakes.mirror_comparisons import CHECKSUMS, DOWNLOADED, FAITHFUL, LINUX, MAC, REBUILT, WIDGET, build_review
-from fakes.releases import mirror
+from fakes.releases import mirror, origin
 from msgspec.structs import replace
 
 from lockwarden.core.review.mirrors.compared_platforms import (
@@ -23,6 +24,21 @@ def test_audited_platforms_are_those_of_every_finished_audit() -> None:
     running = replace(ON_LINUX, providers=(replace(ON_LINUX.providers[0], audit=None),))
     assert collect_audited_platforms([running]) == {}
     assert collect_audited_platforms([running, ON_LINUX, ON_MAC]) == {RELEASE: BOTH}
+
+
+@pytest.mark.parametrize("is_trusted", [True, False])
+@pytest.mark.parametrize("locks_mac", [True, False])
+@pytest.mark.parametrize("served", [REBUILT, FAITHFUL])
+def test_mismatch_adds_the_locked_platforms_that_trust_has_skipped(served, locks_mac: bool, is_trusted: bool) -> None:
+    both = origin(WIDGET, downloaded=[LINUX, MAC])
+    hashes = tuple(signed(WIDGET))
+    if locks_mac:
+        hashes += (both.package(Platform.parse(MAC)).h1_directory,)
+    review = build_review(replace(both, packages=DOWNLOADED.packages), served, hashes=hashes)
+    [provider] = review.providers
+    provider = replace(provider, audit=replace(provider.audit, trusts_registry_hashes=is_trusted))
+    platforms = collect_audited_platforms([replace(review, providers=(provider,))])[RELEASE]
+    assert (platforms == BOTH) is (served is REBUILT and locks_mac and is_trusted)
 
 
 @pytest.mark.parametrize(
