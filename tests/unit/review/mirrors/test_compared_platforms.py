@@ -43,7 +43,12 @@ def test_mismatch_adds_the_locked_platforms_that_trust_has_skipped(served, locks
 
 @pytest.mark.parametrize(
     ("served", "listed", "expected"),
-    [(REBUILT, BOTH, {RELEASE}), (FAITHFUL, BOTH, set()), (REBUILT, frozenset({Platform.parse(LINUX)}), set())],
+    [
+        (REBUILT, BOTH, {RELEASE}),
+        (REBUILT, None, set()),
+        (FAITHFUL, BOTH, set()),
+        (REBUILT, frozenset({Platform.parse(LINUX)}), set()),
+    ],
 )
 def test_release_is_completed_if_it_needs_a_decision_and_has_more_packages(served, listed, expected) -> None:
     packages = compare_mirror(build_review(DOWNLOADED, replace(served, platforms=listed)))
