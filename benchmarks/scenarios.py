@@ -10,6 +10,7 @@ from benchmarks.approved_build import PATCHED_PROVIDER, measure_approved_build
 from benchmarks.bumps import measure_opentofu_bump, measure_small_bump, measure_terraform_bump
 from benchmarks.everyday import EVERYDAY_PROVIDERS, measure_everyday_checks
 from benchmarks.fill_mirror import MIRRORED_PROVIDERS, measure_fill_mirror
+from benchmarks.large_repositories import THREE_VERSIONS, measure_large_repositories
 from benchmarks.machine import find_clients
 from benchmarks.pins import measure_pin_edits
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
@@ -195,6 +196,7 @@ SCENARIOS: Final = {
     "real-size": Scenario(REAL_SIZED_PACKAGES, measure_real_sized_packages),
     "configuration": Scenario(_SHARED, _measure_configuration),
     "tree": Scenario(_SHARED, _measure_large_tree),
+    "large-repository": Scenario(THREE_VERSIONS, measure_large_repositories),
     "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),
     "fill-mirror": Scenario(MIRRORED_PROVIDERS, measure_fill_mirror),
     "approved-build": Scenario(PATCHED_PROVIDER, measure_approved_build),

@@ -5,11 +5,12 @@ an older signed file from being replayed.
 """
 
 from datetime import datetime
+from functools import lru_cache
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.approvals.model import Approval, Approvals, ApprovalSignature, DocumentVerdict
+from lockwarden.core.approvals.model import MAX_CACHED_VERSIONS, Approval, Approvals, ApprovalSignature, DocumentVerdict
 from lockwarden.core.policy.model import OtherKey, Policy
 from lockwarden.core.signing.ssh.allowed_signers import AllowedSigner
 from lockwarden.core.signing.ssh.errors import MalformedError, UnsupportedError
@@ -78,8 +79,16 @@ def verify_approvals_signature(
         return approvals, replace(verdict, signer=rejection.signer) if rejection.signer else verdict
     owner = next((rule.owner for layer_rules in rules for rule in layer_rules if rule.owner), "")
     verdict = replace(_build_verdict(parsed, EvidenceState.GOOD, "", approvals), signer=rules[0][0].signer, owner=owner)
+    return _sign_records(approvals, verdict, rules), verdict
+
+
+@lru_cache(maxsize=MAX_CACHED_VERSIONS)
+def _sign_records(
+    approvals: Approvals, verdict: DocumentVerdict, rules: tuple[tuple[_SignerRule, ...], ...]
+) -> Approvals:
+    """The verdict depends on the policy and the time, so only the steps before and after it are cached."""
     records = tuple(_attach_signature(record, verdict, rules) for record in approvals.records)
-    return replace(approvals, records=records), verdict
+    return replace(approvals, records=records)
 
 
 def _build_verdict(
@@ -94,6 +103,7 @@ def _build_verdict(
     return DocumentVerdict(state=state, scheme=scheme, signer=signer, detail=detail, serial=approvals.serial)
 
 
+@lru_cache(maxsize=MAX_CACHED_VERSIONS)
 def _parse_signature(signature: bytes) -> _ParsedSignature:
     try:
         text = signature.decode()
@@ -106,6 +116,7 @@ def _parse_signature(signature: bytes) -> _ParsedSignature:
     raise MalformedError("not an SSH, minisign or signify signature")
 
 
+@lru_cache(maxsize=MAX_CACHED_VERSIONS)
 def _verify_with_embedded_key(parsed: _ParsedSignature, document: bytes) -> None:
     """Run the checks that need no policy. Raises _RejectedSignatureError."""
     if not isinstance(parsed, SshSignature):

@@ -49,12 +49,11 @@ def enforce_signed_approvals(approvals: Approvals, policy: Policy) -> tuple[Appr
         return approvals, []
     signed = tuple(record for record in approvals.records if record.signature is not None)
     ignored = len(approvals.records) - len(signed)
-    problems: list[Problem] = []
-    if ignored:
-        from lockwarden.core.approvals.signature_problems import report_unsigned_approvals
+    if not ignored:
+        return approvals, []  # With a copy, each root would build its own index of the records.
+    from lockwarden.core.approvals.signature_problems import report_unsigned_approvals
 
-        problems.append(report_unsigned_approvals(approvals, ignored, policy))
-    return replace(approvals, records=signed), problems
+    return replace(approvals, records=signed), [report_unsigned_approvals(approvals, ignored, policy)]
 
 
 def evaluate_optional_signature(

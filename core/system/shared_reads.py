@@ -1,0 +1,34 @@
+"""Let the steps of a read-only run share what they read from the working tree.
+
+A run is one `check`, one load of the TUI, or `resolve` before its first write. A step that follows a write must not get
+the same object, because it would miss the edit.
+"""
+
+from collections.abc import Callable, Hashable
+from typing import Final, TypeVar, cast
+
+_T = TypeVar("_T")
+
+
+class SharedReads:
+    """All steps that use one instance must have the same environment and current directory."""
+
+    def __init__(self) -> None:
+        self.unrelated_directories: frozenset[str] | None = None
+        """The real paths below which there is no configuration and no lock file. None unless the run is a hook."""
+        self._results: dict[Hashable, object] = {}
+
+    def read_once(self, key: Hashable, read: Callable[[], _T]) -> _T:
+        """Return the run's result for the key. If `read` raises an error, the next step tries again."""
+        if key not in self._results:
+            self._results[key] = read()
+        return cast("_T", self._results[key])
+
+
+class _NotShared(SharedReads):
+    def read_once(self, key: Hashable, read: Callable[[], _T]) -> _T:  # noqa: ARG002 - stores nothing
+        return read()
+
+
+NOT_SHARED: Final[SharedReads] = _NotShared()
+"""The default, which is safe for a command that writes."""
