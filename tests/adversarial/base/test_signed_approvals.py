@@ -112,6 +112,20 @@ def test_replayed_serial_is_rejected(repo: ReviewRepo) -> None:
     )
 
 
+@pytest.mark.parametrize("start", ["", "/* Only the parser finds this serial. */\n", f"/*\n{document('', 1)}*/\n"])
+def test_highest_serial_counts_in_the_middle_of_the_history(repo: ReviewRepo, start: str) -> None:
+    repo.on_main(signed(start + document("", serial=8)))
+    repo.on_main(signed(document("", serial=99), by=MALLORY))
+    repo.on_main(signed(document("invalid", serial=98)))
+    repo.on_main(signed(start + document("", serial=6)))
+    repo.on_main(signed(document("", serial=7)))
+    for reused in (6, 8):
+        repo.commit(signed(document(serial=reused)))
+        assert "must be higher than 8" in assert_rejected(repo.check(), "approvals-replayed")
+    repo.commit(signed(document(serial=9)))
+    assert repo.check().code == 0
+
+
 def test_replay_check_follows_all_merge_parents(repo: ReviewRepo) -> None:
     """`main` is fast-forwarded to a merge, so its old commits are no longer first parents."""
     repo.commit(signed(document(serial=6)))

@@ -1,0 +1,215 @@
+"""Work on shared files does not grow with the repository, and no run uses what another has read."""
+
+import asyncio
+import os
+import pkgutil
+import sys
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import replace
+from pathlib import Path
+from subprocess import CalledProcessError
+from unittest.mock import Mock, patch
+
+import pytest
+from builders.document_signing import NAMESPACE, ed25519
+from builders.versioned_releases import LOCK_FILE
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_codes, require_widget
+from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, Team
+
+from lockwarden.core.system.shared_reads import SharedReads
+from lockwarden.tui.state.ports import LoadRequest
+
+PARSERS = {
+    "approvals": "lockwarden.core.approvals.read.read_blocks",
+    "signature": "lockwarden.core.approvals.signed_approvals.is_good_ssh",
+    "signed record": "lockwarden.core.approvals.signed_approvals._attach_signature",
+    "policy": "lockwarden.core.policy.read.read_blocks",
+    "key file": "lockwarden.core.workspace.files.policy_keys.read_gpg_key",
+    "HCL": "lockwarden.core.tfconfig.files.parse_native_body",
+    "JSON": "lockwarden.core.tfconfig.files.parse_json_body",
+}
+OWN_FILE = "# Only for "
+INCLUDE = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'
+LARGE = f"# {'.' * 70_000}\n"
+
+
+def sign_approvals(serial: int) -> dict[str, str]:
+    text = f'document {{\n  serial = {serial}\n  signer = "ada@example.test"\n}}\n'
+    text += f'approval "{ADDRESS}" {{\n  version = "0.{serial}.0"\n  hashes = ["zh:{serial:064}"]\n'
+    text += '  verdict = "repackaged"\n  by = "Ada"\n  at = "2020-01-01T00:00:00Z"\n  reason = "Our mirror"\n}\n'
+    return {APPROVALS: text, f"{APPROVALS}.sig": ed25519().over(text.encode())}
+
+
+def create_repository(project: Project, size: int) -> Team:
+    """Commit `size` plain roots, `size` Terragrunt units and `size` signings."""
+    team = Team(replace(project, directory=project.directory.with_name(f"size{size}")))
+    key = project.releases["old"].offered[0]
+    policy = f'signing_key "{key.fingerprint}" {{\n  providers = ["{ADDRESS}"]\n  public_key = "keys/acme.asc"\n}}\n'
+    policy += 'approvals {\n  allowed_signers = "keys/signers"\n  signed = true\n}\n'
+    files = {
+        "live/root.hcl": LARGE + 'terraform {\n  source = "../../modules/app"\n}\n',
+        "modules/app/main.tf": LARGE + require_widget(),
+        "modules/app/outputs.tf.json": "{}",
+        "web/locales/en.json": "{}",
+    }
+    for directory in (".", "live"):
+        files[f"{directory}/{POLICY}"] = policy
+        files[f"{directory}/keys/acme.asc"] = key.armor
+        files[f"{directory}/keys/signers"] = f'ada@example.test namespaces="{NAMESPACE}" {ed25519().public}\n'
+    call = 'module "app" {\n  source = "../../modules/app"\n}\n'
+    for number in range(size):
+        files[f"live/unit{number}/terragrunt.hcl"] = f"{OWN_FILE}{number}\n{INCLUDE}"
+        files[f"plain/root{number}/main.tf"] = f"{OWN_FILE}{number}\n{BACKEND}{call}"
+    team.project.write(files)
+    lock_all(team, "old")
+    for serial in range(1, size + 1):
+        team.merge(sign_approvals(serial))
+    return team
+
+
+def lock_all(team: Team, release: str) -> None:
+    top = team.project.directory
+    for root in (*top.glob("live/unit*"), *top.glob("plain/root*")):
+        (root / LOCK_FILE).write_text(team.project.render(release))
+
+
+def prepare_command(team: Team, command: str) -> Callable[[], object]:
+    if command == "upgrade":
+        return lambda: team.run("upgrade", "widget", "-r")
+    if command == "fix hook":
+        team.project.write({"modules/app/main.tf": require_widget("1.1.0")})
+        team.git("add", ".")
+        return lambda: team.run("fix", "--names-follow", "--", expected=1)
+    if command == "resolve":
+        team.git("branch", "other")
+        lock_all(team, "new")
+        team.merge()
+        team.git("switch", "other")
+        lock_all(team, "newest")
+        team.project.commit()
+        with pytest.raises(CalledProcessError):
+            team.git("merge", "main")
+        return lambda: team.run("resolve", "-r", "--write")
+    lock_all(team, "new")
+    team.project.write(sign_approvals(100))
+    team.git("add", ".")
+    if command == "hook":
+        return team.run_hook
+    return lambda: team.run(*command.split())
+
+
+def clear_content_caches() -> None:
+    """Commands run in this process, where an earlier one may have parsed the same text."""
+    for name, module in list(sys.modules.items()):
+        if name.startswith(("lockwarden.core.approvals", "lockwarden.core.tfconfig", "lockwarden.core.workspace")):
+            for value in list(vars(module).values()):
+                if hasattr(value, "cache_clear"):
+                    value.cache_clear()
+
+
+@contextmanager
+def spy_on(target: str) -> Iterator[Mock]:
+    with patch(target, wraps=pkgutil.resolve_name(target)) as spy:
+        yield spy
+
+
+def count_names(spy: Mock) -> Counter[str]:
+    """Count the calls by the last part of their path."""
+    paths = (call.args[0] for call in spy.call_args_list if not isinstance(call.args[0], int))
+    return Counter(Path(os.fsdecode(path)).name for path in paths)
+
+
+def count_shared_work(run: Callable[[], object]) -> dict[str, int]:
+    clear_content_caches()
+    with ExitStack() as stack:
+        spies = {name: stack.enter_context(spy_on(target)) for name, target in PARSERS.items()}
+        listings = stack.enter_context(spy_on("os.scandir"))
+        run()
+    counts = {name: spy.call_count for name, spy in spies.items()}
+    counts["HCL"] -= sum(call.args[0].startswith(OWN_FILE) for call in spies["HCL"].call_args_list)
+    assert all(counts.values()), counts
+    return counts | {"searches": count_names(listings)["web"]}
+
+
+@pytest.mark.parametrize("command", ["check -r", "check -r --base=HEAD", "hook", "upgrade", "resolve"])
+def test_parses_of_shared_files_do_not_grow_with_the_roots(project: Project, command: str) -> None:
+    project.publish("old", "new", "newest")
+    small, large = (count_shared_work(prepare_command(create_repository(project, size), command)) for size in (2, 5))
+    assert large == small
+
+
+@pytest.mark.parametrize("names", [(), (f"live/unit0/{LOCK_FILE}",)], ids=["plain hook", "pre-commit"])
+def test_hook_surveys_the_repository_once(project: Project, names: tuple[str, ...]) -> None:
+    team = create_repository(project, 4)
+    team.project.write({f"live/unit0/{LOCK_FILE}": project.render("new")})
+    team.git("add", ".")
+    with (
+        spy_on("os.scandir") as listings,
+        spy_on("lockwarden.core.git.changes.open_to_read") as comparisons,
+        spy_on("lockwarden.core.git.listing._parse_listing") as selections,
+        spy_on("lockwarden.core.workspace.layout.file_trees.read_requirements_from_disk") as evaluations,
+    ):
+        team.run("check", "--names-follow", "--base=HEAD", "--", *names)
+    assert project.list_downloads()
+    assert count_names(listings)["web"] == 0
+    assert count_names(listings)["live"] == 3, "for lock files, for roots, and for the units' include"
+    assert count_names(evaluations)["unit3"] == 1
+    assert count_names(comparisons)["en.json"] == 1
+    assert max(Counter(call.args for call in selections.call_args_list).values()) == 1
+
+
+def test_hook_follows_a_unit_into_a_directory_that_it_does_not_search(project: Project) -> None:
+    team = create_repository(project, 1)
+    unit = 'terraform {\n  source = "../../modules/${file("../../web/module.txt")}"\n}\n'
+    newer = require_widget("1.1.0")
+    team.merge({"live/unit0/terragrunt.hcl": unit, "web/module.txt": "app", "modules/newer/main.tf": newer})
+    team.project.write({"web/module.txt": "newer"})
+    team.git("add", ".")
+    assert list_codes(team.run_hook(expected=1).out) == ["version-not-allowed"]
+
+
+def test_next_check_and_hook_see_a_new_file(two_roots: Team) -> None:
+    two_roots.run("check", "-r")
+    two_roots.run_hook()
+    two_roots.project.write({"dev/override.tf": require_widget("1.1.0")})
+    two_roots.git("add", ".")
+    assert list_codes(two_roots.run("check", "-r", expected=1).out) == ["version-not-allowed"]
+    assert list_codes(two_roots.run_hook(expected=1).out) == ["version-not-allowed"]
+
+
+def test_next_load_of_the_tui_sees_a_new_file(two_roots: Team) -> None:
+    project = two_roots.project
+    setup = project.build_setup(project.publish("old"), "dev")
+
+    def load_codes() -> list[str]:
+        (file,) = asyncio.run(setup.load(LoadRequest(), lambda _: None)).state.files
+        return [problem.code for problem in file.context.problems]
+
+    assert load_codes() == []
+    project.write({"dev/override.tf": require_widget("1.1.0")})
+    assert load_codes() == ["version-not-allowed"]
+
+
+@pytest.mark.parametrize("command", ["resolve", "upgrade", "lock -r --platform=windows_amd64", "fix hook"])
+def test_nothing_read_before_a_write_is_shared_after_it(project: Project, command: str, monkeypatch) -> None:
+    project.publish("old", "new", "newest")
+    team = create_repository(project, 2)
+    run = prepare_command(team, command)
+
+    def read_lock_files() -> list[bytes]:
+        return [path.read_bytes() for path in sorted(team.project.directory.glob(f"*/*/{LOCK_FILE}"))]
+
+    at_first_use: dict[SharedReads, list[bytes]] = {}
+    read_once = SharedReads.read_once
+
+    def read_if_unchanged(reads: SharedReads, key, read):
+        current = read_lock_files()
+        assert at_first_use.setdefault(reads, current) == current
+        return read_once(reads, key, read)
+
+    monkeypatch.setattr(SharedReads, "read_once", read_if_unchanged)
+    before = read_lock_files()
+    run()
+    assert read_lock_files() != before
