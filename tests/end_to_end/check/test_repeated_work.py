@@ -16,7 +16,7 @@ import pytest
 from builders.document_signing import NAMESPACE, ed25519
 from builders.versioned_releases import LOCK_FILE
 from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_codes, require_widget
-from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, POLICY, Team
+from end_to_end.support.repositories.rule_changes import APPROVALS, BACKEND, MAIN, POLICY, Team
 
 from lockwarden.core.system.shared_reads import SharedReads
 from lockwarden.tui.state.ports import LoadRequest
@@ -90,7 +90,7 @@ def prepare_command(team: Team, command: str) -> Callable[[], object]:
         lock_all(team, "newest")
         team.project.commit()
         with pytest.raises(CalledProcessError):
-            team.git("merge", "main")
+            team.git("merge", MAIN)
         return lambda: team.run("resolve", "-r", "--write")
     lock_all(team, "new")
     team.project.write(sign_approvals(100))
