@@ -170,6 +170,16 @@ def test_hook_follows_a_unit_into_a_directory_that_it_does_not_search(project: P
     assert list_codes(team.run_hook(expected=1).out) == ["version-not-allowed"]
 
 
+def test_hook_does_not_take_line_endings_for_an_edit(two_roots: Team) -> None:
+    project = two_roots.project
+    two_roots.lock("dev", "new")
+    project.write({f"prod/app/{LOCK_FILE}": project.render("old").replace("\n", "\r\n")})
+    names = f"dev/{LOCK_FILE}", f"prod/app/{LOCK_FILE}"
+    with spy_on("lockwarden.cli.commands.check.render_report") as render:
+        two_roots.run("check", "--names-follow", "--base=HEAD", "--format=json", "--", *names)
+    assert [file.is_unaffected for file in render.call_args.args[0].files] == [False, True]
+
+
 def test_next_check_and_hook_see_a_new_file(two_roots: Team) -> None:
     two_roots.run("check", "-r")
     two_roots.run_hook()
