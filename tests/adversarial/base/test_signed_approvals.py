@@ -126,6 +126,16 @@ def test_highest_serial_counts_in_the_middle_of_the_history(repo: ReviewRepo, st
     assert repo.check().code == 0
 
 
+def test_deleting_the_signature_and_the_file_does_not_free_a_serial(repo: ReviewRepo) -> None:
+    repo.git("switch", "-q", "main")
+    for name in (SIGNATURE, APPROVALS):
+        repo.git("rm", "-q", name)
+        repo.commit()
+    repo.git("switch", "-q", "-C", "topic")
+    repo.commit({LOCK: repo.lock(PLANTED), **signed(document(serial=5))})
+    assert "must be higher than 5" in assert_rejected(repo.check(), "approvals-replayed")
+
+
 def test_replay_check_follows_all_merge_parents(repo: ReviewRepo) -> None:
     """`main` is fast-forwarded to a merge, so its old commits are no longer first parents."""
     repo.commit(signed(document(serial=6)))

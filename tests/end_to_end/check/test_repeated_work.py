@@ -180,6 +180,12 @@ def test_hook_does_not_take_line_endings_for_an_edit(two_roots: Team) -> None:
     assert [file.is_unaffected for file in render.call_args.args[0].files] == [False, True]
 
 
+def test_hook_reports_an_edit_that_makes_a_lock_file_unreadable(two_roots: Team) -> None:
+    two_roots.project.write({f"dev/{LOCK_FILE}": "provider {"})
+    two_roots.git("add", ".")
+    assert two_roots.run_hook("--format=json", expected=2).report["lock_files"][0]["problems"]
+
+
 def test_next_check_and_hook_see_a_new_file(two_roots: Team) -> None:
     two_roots.run("check", "-r")
     two_roots.run_hook()
