@@ -93,12 +93,17 @@ def check_bundle_age(
         return BundleAuthentication(
             untrusted_reason=f"the bundle's creation date, {created_at:%Y-%m-%d}, is in the future"
         )
-    if max_age is not None and now - created_at > max_age:
+    if max_age is not None and exceeds_max_age(created_at, now, max_age):
         return BundleAuthentication(
             untrusted_reason=f"the bundle was created on {created_at:%Y-%m-%d} and exceeds the "
             f"maximum age of {format_count(max_age.days, 'day')}"
         )
     return authentication
+
+
+def exceeds_max_age(created_at: datetime, now: datetime, max_age: timedelta | None) -> bool:
+    """Return whether a bundle is too old. None means no limit."""
+    return max_age is not None and now - created_at > max_age
 
 
 def _format_principals(entry: AllowedSigner) -> str:

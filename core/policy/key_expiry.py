@@ -10,7 +10,7 @@ from lockwarden.core.evidence.observations import Observation, SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Problem, SourceResult
 from lockwarden.core.policy.model import Policy, Rule
 from lockwarden.core.policy.pins import signers_by_document
-from lockwarden.core.values import ProblemCode, Severity
+from lockwarden.core.values import ProblemCode, ProviderAddress, Severity
 from lockwarden.core.values.key_copies import apply_key_copies, merge_key_copies, update_key
 from lockwarden.core.values.signing_keys import KeyEvaluation, KeyValidity, SignatureState
 
@@ -24,9 +24,15 @@ def apply_key_expiry(policy: Policy, audit: Audit, now: datetime) -> Audit:
     return replace(audit, source_answers=tuple(_update(result, copies, rule, now) for result in audit.source_answers))
 
 
+def list_policy_copies(policy: Policy, address: ProviderAddress) -> list[KeyValidity]:
+    """Return what the `public_key` files of every policy in force say about a provider's keys."""
+    keys = (key for layer in policy.layers for key in layer.keys_for(address))
+    return [part for key in keys for part in key.validity]
+
+
 def merge_policy_keys(policy: Policy, audit: Audit, now: datetime) -> Audit:
     """Return the audit with the key validity that the policy's copies establish. For display, not for verdicts."""
-    copies = [part for layer in policy.layers for key in layer.keys_for(audit.address) for part in key.validity]
+    copies = list_policy_copies(policy, audit.address)
     if not copies:
         return audit
     note = (

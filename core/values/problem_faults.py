@@ -49,6 +49,8 @@ FAULTS: Final = (
     Fault([ProblemCode.KEY_DENIED], [ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, *_UNVERIFIED]),
     Fault([ProblemCode.KEY_CHANGED], [ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNOFFICIAL_KEY, *_UNVERIFIED]),
     Fault(SIGNATURE_ERRORS, [ProblemCode.PINNED_KEY_MISSING, ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),
+    # An expired key leaves hashes unchecked only if the policy rejects it.
+    Fault([ProblemCode.SIGNING_KEY_EXPIRED], [ProblemCode.UNCHECKED], needs_same_plan=True),
     Fault([ProblemCode.PINNED_KEY_MISSING], [ProblemCode.SIGNING_SKIPPED, *_UNVERIFIED]),
     Fault([ProblemCode.VERSION_WITHDRAWN], [ProblemCode.INSTALL_FAILS, ProblemCode.DENIED_KEY_UNCHECKED, *_UNVERIFIED]),
     Fault([ProblemCode.NOT_AT_ORIGIN], [ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),

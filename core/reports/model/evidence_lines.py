@@ -26,8 +26,16 @@ def describe_evidence(recorded: RecordedEvidence) -> str:
     )
     return (
         f"recorded on {recorded.when}, by lockwarden {recorded.tool}, sha256 {recorded.digest[:_DIGITS]}, "
-        f"{signer}. {queried}. {_PROVEN if recorded.vouched else _UNPROVEN}"
+        f"{signer}. {queried}. {_describe_proof(recorded)}"
     )
+
+
+def _describe_proof(recorded: RecordedEvidence) -> str:
+    if recorded.is_too_old:
+        return "The evidence bundle is too old, so no provider can pass"
+    if recorded.vouched:
+        return _PROVEN
+    return _UNPROVEN
 
 
 class EvidenceJson(Struct, frozen=True, kw_only=True):

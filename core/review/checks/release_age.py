@@ -20,6 +20,7 @@ from lockwarden.core.evidence.observations import SignedBy
 from lockwarden.core.evidence.source_answers import Audit, Problem
 from lockwarden.core.policy.model import Policy, PolicyRequirement
 from lockwarden.core.review.verdicts.pending_checks import WITH_ORIGIN_HINT
+from lockwarden.core.review.verdicts.recorded_evidence import get_bundle_hint
 from lockwarden.core.values import ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 
@@ -106,7 +107,7 @@ def _explain_missing_date(audit: Audit, rule: PolicyRequirement) -> tuple[str, s
     if audit.registry_date.error:
         retry = "run the check again when the registry serves the date"
         if audit.recorded is not None:
-            retry = "use a signed evidence bundle that was created with this policy"
+            retry = get_bundle_hint(audit.recorded, "use a signed evidence bundle that was created with this policy")
         return f"the registry's release date is unavailable: {audit.registry_date.error}", retry
     return "the release has neither a date in the registry nor an accepted signature", _suggest_exemption(audit, rule)
 

@@ -10,7 +10,7 @@ from lockwarden.core.evidence.source_answers import Audit, DocumentSignature, Ou
 from lockwarden.core.policy.pins import signers_by_document
 from lockwarden.core.review.exit_codes import ExitCode, combine_exit_codes, select_exit_code
 from lockwarden.core.values import Hash, ProviderAddress, Version
-from lockwarden.core.values.key_copies import select_current_copies
+from lockwarden.core.values.key_copies import is_signer_revoked, select_current_copies
 from lockwarden.core.values.signing_keys import ConclusionKind, KeyEvaluation, KeySeen, SignatureState
 
 
@@ -46,6 +46,13 @@ class KeyUse(Struct, frozen=True, kw_only=True):
     @property
     def signed_hashes(self) -> frozenset[Hash]:
         return frozenset(hash_ for signing in self.signings for hash_ in signing.hashes)
+
+    def is_revoked_for(self, signing: SignedByKey) -> bool:
+        """Whether the key or subkey of a signature is revoked. Only another release's copy of the key may say so."""
+        if is_signer_revoked(self.key.validity, self.key.fingerprint, signing.signing_fingerprint):
+            return True
+        same_signer = (other for other in self.signings if other.signing_fingerprint == signing.signing_fingerprint)
+        return any(other.state is SignatureState.REVOKED for other in same_signer)
 
 
 def get_signatures_exit_code(audits: Iterable[Audit]) -> ExitCode:
