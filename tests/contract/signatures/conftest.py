@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import os
 import shutil
-import subprocess
-import tempfile
 from collections.abc import Iterator
 from datetime import datetime
 from pathlib import Path
@@ -13,7 +11,16 @@ from pathlib import Path
 import pytest
 from builders.verifying import verify_now
 from contract.signatures.forge import Forge
-from contract.signatures.gpg_keyring import DOCUMENT, NOW, GpgKeyring, Key, MakeGpg, SignatureEvaluator, VerifierAt
+from contract.signatures.gpg_keyring import (
+    DOCUMENT,
+    NOW,
+    GpgKeyring,
+    Key,
+    MakeGpg,
+    SignatureEvaluator,
+    VerifierAt,
+    open_keyring,
+)
 
 from lockwarden.core.signatures.verify import SignatureVerifier
 from lockwarden.core.values.signing_keys import KeyEvaluation
@@ -29,14 +36,8 @@ def gpg_program() -> Path:
 
 @pytest.fixture(scope="session")
 def keyring() -> Iterator[GpgKeyring]:
-    gpg = shutil.which("gpg")
-    assert gpg, "gpg is needed for these tests"
-    home = Path(tempfile.mkdtemp(prefix="lw-"))
-    try:
-        yield GpgKeyring(gpg, home)
-    finally:
-        subprocess.run(["gpgconf", "--homedir", str(home), "--kill", "all"], capture_output=True)
-        shutil.rmtree(home, ignore_errors=True)
+    with open_keyring() as opened:
+        yield opened
 
 
 @pytest.fixture

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import subprocess
+import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
@@ -147,6 +150,19 @@ class GpgKeyring:
     def without_cross_certification(self, data: bytes) -> bytes:
         """Remove the back signatures from subkey bindings. They are unhashed, so the bindings stay valid."""
         return b"".join(_strip_embedded(raw) if tag == 2 else raw for tag, raw in self.packets(data))
+
+
+@contextmanager
+def open_keyring() -> Iterator[GpgKeyring]:
+    """Create an empty keyring. Its path is short, because it contains the socket of gpg's agent."""
+    gpg = shutil.which("gpg")
+    assert gpg, "gpg is needed for these tests"
+    home = Path(tempfile.mkdtemp(prefix="lw-"))
+    try:
+        yield GpgKeyring(gpg, home)
+    finally:
+        subprocess.run(["gpgconf", "--homedir", str(home), "--kill", "all"], capture_output=True)
+        shutil.rmtree(home, ignore_errors=True)
 
 
 def _strip_embedded(raw: bytes) -> bytes:

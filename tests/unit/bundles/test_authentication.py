@@ -13,6 +13,7 @@ from lockwarden.core.bundles.authentication import (
     BundleAuthentication,
     authenticate_bundle,
     check_bundle_age,
+    exceeds_max_age,
 )
 from lockwarden.core.signing.ssh.allowed_signers import AllowedSigners, read_allowed_signers
 from lockwarden.core.values.errors import InputError
@@ -110,3 +111,10 @@ def test_old_or_future_bundle_is_untrusted(age: timedelta, max_days: int | None,
     assert reason in result.untrusted_reason
     assert result.fingerprint == ("" if reason else ALICE.fingerprint)
     assert check_bundle_age(BundleAuthentication(), NOW - age, NOW, max_age=timedelta(days=1)) == BundleAuthentication()
+
+
+def test_bundle_is_too_old_only_after_the_limit() -> None:
+    limit = timedelta(days=30)
+    assert not exceeds_max_age(NOW - limit, NOW, limit)
+    assert exceeds_max_age(NOW - limit - timedelta(seconds=1), NOW, limit)
+    assert not exceeds_max_age(NOW - 100 * limit, NOW, None)

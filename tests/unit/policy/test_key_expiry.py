@@ -6,16 +6,34 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
-from builders.audits import LINUX, ORIGIN, SUMS, audit, make_source_result, reported, signed, zh
+from builders.audits import (
+    DARWIN,
+    LINUX,
+    ORIGIN,
+    SUMS,
+    audit,
+    h1,
+    make_source_result,
+    origin_with,
+    reported,
+    signed,
+    zh,
+)
 from builders.registry_cases import MAIN_KEY, OTHER_KEY, SIGNED_AT, key, key_evaluation, signed_sums
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.expired_keys import build_expiry_warning
+from lockwarden.core.evidence.observations import SignedBy
+from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.policy.applied_policy import apply_policy
 from lockwarden.core.policy.key_expiry import merge_policy_keys
 from lockwarden.core.policy.model import Policy
 from lockwarden.core.policy.read import read_policy
+from lockwarden.core.review.listing.signers import identify_signers
+from lockwarden.core.review.model.context import build_evidence
 from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
+from lockwarden.core.values import Platform
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.key_copies import apply_key_copies, merge_key_copies, select_current_copies
 from lockwarden.core.values.signing_keys import KeyState, KeyValidity, SignatureState
@@ -139,3 +157,79 @@ def test_renewal_does_not_undo_a_served_revocation() -> None:
     updated = apply_key_copies(evaluation, [RENEWED, replace(RENEWED, fingerprint=OTHER_KEY)], NOW, "outdated")
     assert updated.state is SignatureState.REVOKED
     assert updated.keys[0].validity == (RENEWED, revoked_subkey)
+
+
+@pytest.mark.parametrize(
+    ("primary", "subkey_expires", "state"),
+    [
+        pytest.param(RENEWED, None, SignatureState.GOOD, id="subkey never expires"),
+        pytest.param(RENEWED, NOW + DAY, SignatureState.GOOD, id="subkey expires later"),
+        pytest.param(RENEWED, NOW - DAY, SignatureState.EXPIRED_KEY, id="subkey has expired since"),
+        pytest.param(RENEWED, OUTDATED.expires, SignatureState.EXPIRED_KEY, id="both expired together"),
+        pytest.param(replace(OUTDATED, expires=None), None, SignatureState.EXPIRED_KEY, id="no newer self-signature"),
+    ],
+)
+def test_subkey_that_gpg_lists_with_the_expiry_of_its_primary_key(
+    primary: KeyValidity, subkey_expires: datetime | None, state: SignatureState
+) -> None:
+    subkey = replace(OUTDATED, fingerprint=OTHER_KEY)
+    served = replace(EXPIRED.keys[0], validity=(OUTDATED, subkey))
+    evaluation = replace(EXPIRED, signing_fingerprint=OTHER_KEY, keys=(served,))
+    assert merge_key_copies(evaluation, [primary, replace(subkey, expires=subkey_expires)], NOW).state is state
+
+
+def audit_with_expired_key(*not_downloaded: Platform) -> Audit:
+    """Return the audit of a release whose Linux package was hashed."""
+    origin = origin_with(LINUX, listed_too=not_downloaded)
+    signature = {"fingerprint": MAIN_KEY, "signing_fingerprint": MAIN_KEY, "state": EXPIRED.state}
+    observations = tuple(
+        (hash_, replace(observation, **signature) if isinstance(observation, SignedBy) else observation)
+        for hash_, observation in origin.observations
+    )
+    signatures = (replace(signed_sums("", EXPIRED).signature, document=SUMS),)
+    return audit(replace(origin, observations=observations, signatures=signatures))
+
+
+@pytest.mark.parametrize(
+    ("text", "copy"),
+    [(REQUIRE, None), (PIN + REQUIRE, OUTDATED), (PIN, replace(OUTDATED, revoked=True))],
+    ids=["expired", "pinned and expired", "revoked"],
+)
+@pytest.mark.parametrize(
+    ("name", "not_downloaded", "verdict"),
+    [
+        ("linux_amd64", (), Verdict.UNCHECKED),
+        ("darwin_arm64", (DARWIN,), Verdict.UNCHECKED),
+        ("planted", (), Verdict.UNEXPLAINED),
+    ],
+)
+def test_h1_under_a_rejected_key(
+    text: str, copy: KeyValidity | None, name: str, not_downloaded: tuple[Platform, ...], verdict: Verdict
+) -> None:
+    applied = apply_policy(load_policy(text, copy), audit_with_expired_key(*not_downloaded), NOW)
+    evaluation = evaluate_locked_hash(h1(name), build_evidence(applied, frozenset({LINUX})))
+    (rejection,) = applied.audit.origin.problems
+    assert evaluation.verdict is verdict
+    assert (evaluation.reasons[-1].text == rejection.hint) is (verdict is Verdict.UNCHECKED)
+
+
+def test_expiry_warning_does_not_explain_an_unchecked_hash() -> None:
+    applied = apply_policy(load_policy(PIN, OUTDATED), audit_with_expired_key(DARWIN), NOW)
+    evaluation = evaluate_locked_hash(h1("darwin_arm64"), build_evidence(applied, frozenset({LINUX})))
+    (warning,) = applied.audit.origin.problems
+    assert evaluation.verdict is Verdict.UNCHECKED
+    assert evaluation.reasons[-1].text != warning.hint
+
+
+@pytest.mark.parametrize(
+    ("copy", "state", "is_accepted"),
+    [
+        (OUTDATED, SignatureState.EXPIRED_KEY, True),
+        (replace(OUTDATED, revoked=True), SignatureState.REVOKED, False),
+        (replace(OUTDATED, fingerprint=OTHER_KEY, revoked=True), SignatureState.EXPIRED_KEY, True),
+    ],
+    ids=["not revoked", "revoked", "unused subkey revoked"],
+)
+def test_listed_signer_reflects_a_revocation(copy: KeyValidity, state: SignatureState, is_accepted: bool) -> None:
+    (signer,) = identify_signers(audit_with_expired_key(), load_policy(PIN, copy)).keys
+    assert (signer.state, signer.is_accepted) == (state, is_accepted)

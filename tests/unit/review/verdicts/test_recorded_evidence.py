@@ -43,12 +43,13 @@ from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.model.context import ReviewContext, build_evidence
 from lockwarden.core.review.verdicts.reasons import ReasonKind, Tone
 from lockwarden.core.review.verdicts.recorded_evidence import (
+    get_bundle_hint,
     mark_as_recorded,
     require_recorded_origin,
     restrict_untrusted_bundle,
 )
 from lockwarden.core.review.verdicts.rules import Evaluation, Verdict, evaluate_locked_hash, evaluate_unlocked_hash
-from lockwarden.core.values import ProviderAddress
+from lockwarden.core.values import ProblemCode, ProviderAddress
 from lockwarden.core.values.clients import ClientSettings
 from lockwarden.core.values.hashes import Hash
 from lockwarden.core.values.provider_patterns import ProviderPattern
@@ -296,3 +297,16 @@ def test_recorded_proxy_replaces_a_public_origin_only_with_a_pinned_key() -> Non
     assert require_recorded_origin(public, policy_with_origin("*/*/*")).origin.outcome is Outcome.NO_ANSWER
     assert require_recorded_origin(public, policy_with_origin("*/*/*", key)) == public
     assert require_recorded_origin(private, policy_with_origin("*/*/*")) == private
+
+
+def test_only_a_new_bundle_helps_one_that_is_too_old() -> None:
+    origin, too_old = origin_with(LINUX), replace(UNSIGNED, is_too_old=True)
+    assert mark_as_recorded(audit(origin), UNSIGNED).problems == ()
+    (problem,) = mark_as_recorded(audit(origin), too_old).problems
+    assert problem.code is ProblemCode.EVIDENCE_TOO_OLD
+    assert problem.code.is_incomplete
+    assert not problem.code.can_be_ignored
+    reasons = evaluate(h1("linux_amd64"), too_old, origin).reasons
+    assert [reason.text for reason in reasons if reason.kind is ReasonKind.HINT] == [problem.hint]
+    assert not any("not signed by a trusted key" in reason.text for reason in reasons)
+    assert get_bundle_hint(UNSIGNED) != problem.hint

@@ -1,0 +1,52 @@
+"""Blocks that are appended to a policy's `public_key` file."""
+
+import base64
+
+import pytest
+from contract.signatures.forge import Forge, packet
+
+from lockwarden.core.workspace.files.policy_keys import read_gpg_key
+
+KEY, SUBKEY, OTHER = Forge(), Forge(), Forge()
+USER_ID = b"Widget <releases@widget.example>"
+PRIMARY = packet(6, KEY.body)
+IDENTITY = packet(13, USER_ID) + KEY.certificate(USER_ID)
+BINDING = KEY.subkey(SUBKEY)
+REVOCATION = KEY.signature(KEY.framed, kind=0x20)
+INVALID_REVOCATION = KEY.signature(OTHER.framed, kind=0x20)
+SUBKEY_REVOCATION = KEY.signature(KEY.framed + SUBKEY.framed, kind=0x28)
+OTHER_KEY = OTHER.block(USER_ID)
+BOTH = {KEY.fingerprint, SUBKEY.fingerprint}
+
+
+def block(*packets):
+    body = base64.encodebytes(b"".join(packets)).decode()
+    return f"-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n{body}-----END PGP PUBLIC KEY BLOCK-----\n"
+
+
+FIRST = block(PRIMARY, IDENTITY, BINDING)
+FILES = {
+    "copy": (FIRST + block(PRIMARY, REVOCATION, IDENTITY, BINDING), BOTH),
+    "certificate": (FIRST + block(REVOCATION), BOTH),
+    "no line break between the blocks": (FIRST.strip() + block(REVOCATION), BOTH),
+    "saved on Windows": (FIRST + "\ufeff" + block(REVOCATION).replace("\n", "\r\n"), BOTH),
+    "indented": (FIRST + block(REVOCATION).replace("\n", "\n  "), BOTH),
+    "before an older copy": (FIRST + block(REVOCATION) + FIRST, BOTH),
+    "after a truncated block": (FIRST + FIRST[:150] + "\n" + block(REVOCATION), BOTH),
+    "after bad signatures": (FIRST + block(packet(2, b"\x04"), INVALID_REVOCATION, REVOCATION), BOTH),
+    "in a keyring": (FIRST + block(OTHER_KEY, PRIMARY, REVOCATION, IDENTITY), BOTH),
+    "subkey": (FIRST + block(PRIMARY, IDENTITY, BINDING, SUBKEY_REVOCATION), {SUBKEY.fingerprint}),
+    "subkey without user IDs": (FIRST + block(PRIMARY, BINDING, SUBKEY_REVOCATION), {SUBKEY.fingerprint}),
+    "invalid certificate": (FIRST + block(INVALID_REVOCATION), set()),
+    "certificate by another key": (FIRST + block(OTHER.signature(KEY.framed, kind=0x20)), set()),
+    "disabled certificate": (FIRST + ":" + block(REVOCATION), set()),
+    "another revoked key": (FIRST + block(OTHER_KEY) + block(OTHER.signature(OTHER.framed, kind=0x20)), set()),
+    "no key": (FIRST + block(b"text") + block() + block(IDENTITY, BINDING), set()),
+}
+
+
+@pytest.mark.parametrize(("text", "revoked"), FILES.values(), ids=FILES)
+def test_later_blocks_update_only_the_key_of_the_first(text, revoked, gpg_program, tmp_path):
+    parts = read_gpg_key(text.encode(), environ={"PATH": str(gpg_program.parent)}, directory=tmp_path)
+    assert {part.fingerprint for part in parts} == BOTH
+    assert {part.fingerprint for part in parts if part.revoked} == revoked
