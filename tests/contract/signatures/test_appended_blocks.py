@@ -3,7 +3,7 @@
 import base64
 
 import pytest
-from contract.signatures.forge import Forge, packet
+from contract.signatures.forge import SIGNED, Forge, packet
 
 from lockwarden.core.workspace.files.policy_keys import read_gpg_key
 
@@ -50,3 +50,9 @@ def test_later_blocks_update_only_the_key_of_the_first(text, revoked, gpg_progra
     parts = read_gpg_key(text.encode(), environ={"PATH": str(gpg_program.parent)}, directory=tmp_path)
     assert {part.fingerprint for part in parts} == BOTH
     assert {part.fingerprint for part in parts if part.revoked} == revoked
+
+
+def test_later_copy_adds_its_newer_self_signature(gpg_program, tmp_path):
+    text = FIRST + block(PRIMARY, packet(13, USER_ID), KEY.certificate(USER_ID, created=SIGNED + 1))
+    parts = read_gpg_key(text.encode(), environ={"PATH": str(gpg_program.parent)}, directory=tmp_path)
+    assert max(part.self_signed_at.timestamp() for part in parts) == SIGNED + 1

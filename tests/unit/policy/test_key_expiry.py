@@ -9,6 +9,7 @@ import pytest
 from builders.audits import (
     DARWIN,
     LINUX,
+    MIRROR,
     ORIGIN,
     SUMS,
     audit,
@@ -32,8 +33,10 @@ from lockwarden.core.policy.read import read_policy
 from lockwarden.core.review.listing.signers import identify_signers
 from lockwarden.core.review.model.context import build_evidence
 from lockwarden.core.review.signers.key_use import collect_key_uses
+from lockwarden.core.review.verdicts.evidence import Evidence
+from lockwarden.core.review.verdicts.pending_checks import suggest_next_check
 from lockwarden.core.review.verdicts.rules import Verdict, evaluate_locked_hash
-from lockwarden.core.values import Platform
+from lockwarden.core.values import Platform, Severity
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.values.key_copies import apply_key_copies, merge_key_copies, select_current_copies
 from lockwarden.core.values.signing_keys import KeyState, KeyValidity, SignatureState
@@ -71,6 +74,9 @@ def load_policy(text: str, copy: KeyValidity | None) -> Policy:
         pytest.param(replace(RENEWED, self_signed_at=NOW + DAY), SignatureState.EXPIRED_KEY, id="future-dated"),
         pytest.param(replace(RENEWED, primary=OTHER_KEY), SignatureState.EXPIRED_KEY, id="subkey of another key"),
         pytest.param(replace(OUTDATED, revoked=True), SignatureState.REVOKED, id="revoked"),
+        pytest.param(
+            replace(OUTDATED, primary=OTHER_KEY, revoked=True), SignatureState.EXPIRED_KEY, id="revoked by another key"
+        ),
     ],
 )
 def test_newest_self_signature_decides(copy: KeyValidity, state: SignatureState) -> None:
@@ -233,3 +239,16 @@ def test_expiry_warning_does_not_explain_an_unchecked_hash() -> None:
 def test_listed_signer_reflects_a_revocation(copy: KeyValidity, state: SignatureState, is_accepted: bool) -> None:
     (signer,) = identify_signers(audit_with_expired_key(), load_policy(PIN, copy)).keys
     assert (signer.state, signer.is_accepted) == (state, is_accepted)
+
+
+def test_error_that_the_source_reports_is_not_a_rejection_by_the_policy() -> None:
+    error = replace(build_expiry_warning(EXPIRED, source=ORIGIN.id), severity=Severity.ERROR)
+    origin = replace(origin_with(LINUX, listed_too=(DARWIN,)), problems=(error,))
+    assert suggest_next_check(h1("darwin_arm64"), Evidence(audit(origin))) != error.hint
+
+
+def test_trusted_mirror_without_the_origin_has_no_key_to_reject() -> None:
+    mirror = replace(make_source_result(MIRROR), platforms=frozenset({DARWIN}))
+    rule = f'mirror "{MIRROR.location}" {{\n  trusted = true\n  providers = ["*/*/*"]\n}}\n'
+    applied = apply_policy(load_policy(REQUIRE + rule, None), audit(mirror), NOW)
+    assert str(DARWIN) in suggest_next_check(h1("darwin_arm64"), build_evidence(applied, frozenset({LINUX})))

@@ -37,7 +37,7 @@ from hypothesis import given
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.recorded import RecordedEvidence, format_age
-from lockwarden.core.evidence.source_answers import Audit, Outcome, SourceResult
+from lockwarden.core.evidence.source_answers import Audit, Outcome, RegistryDate, SourceResult
 from lockwarden.core.policy.model import NO_POLICY, OtherKey, Policy, Rule, SavedSources, TrustedKey
 from lockwarden.core.review.evaluation.batch import BatchEvaluator
 from lockwarden.core.review.model.context import ReviewContext, build_evidence
@@ -310,3 +310,10 @@ def test_only_a_new_bundle_helps_one_that_is_too_old() -> None:
     assert [reason.text for reason in reasons if reason.kind is ReasonKind.HINT] == [problem.hint]
     assert not any("not signed by a trusted key" in reason.text for reason in reasons)
     assert get_bundle_hint(UNSIGNED) != problem.hint
+
+
+def test_untrusted_bundle_does_not_prove_the_release_date() -> None:
+    dated = replace(audit(origin_with(LINUX)), registry_date=RegistryDate(at=NOW))
+    date = restrict_untrusted_bundle(mark_as_recorded(dated, UNSIGNED), NO_POLICY, NOW).registry_date
+    assert date.at is None
+    assert date.error
