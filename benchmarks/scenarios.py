@@ -12,6 +12,7 @@ from benchmarks.everyday import EVERYDAY_PROVIDERS, measure_everyday_checks
 from benchmarks.fill_mirror import MIRRORED_PROVIDERS, measure_fill_mirror
 from benchmarks.large_repositories import THREE_VERSIONS, measure_large_repositories
 from benchmarks.machine import find_clients
+from benchmarks.mirror_approval import REVIEWED_PROVIDERS, measure_mirror_approval
 from benchmarks.pins import measure_pin_edits
 from benchmarks.processes import LOCKWARDEN, RunError, Usage
 from benchmarks.releases import HOST, OPENTOFU_HOST, PLATFORMS, TERRAFORM_HOST, ProviderSet, Release
@@ -200,6 +201,7 @@ SCENARIOS: Final = {
     "small": Scenario(ProviderSet("small", 10, PLATFORMS[:5], 20 * _MB), _measure_small_packages),
     "fill-mirror": Scenario(MIRRORED_PROVIDERS, measure_fill_mirror),
     "approved-build": Scenario(PATCHED_PROVIDER, measure_approved_build),
+    "mirror-approval": Scenario(REVIEWED_PROVIDERS, measure_mirror_approval),
     "organisation": Scenario(_SHARED, _measure_organisation),
     "backfill": Scenario(ProviderSet("backfill", 1, PLATFORMS[:5], 2 * _MB), _measure_backfill),
     "tui": Scenario(_SHARED, measure_tui),
