@@ -119,12 +119,14 @@ def test_every_view_follows_the_key(project, history, step, gpg):
     assert f"{step.key} now" in keys
     assert f": {step.signature}," in keys
     assert ("signing time" in keys) is not is_revoked
+    assert not (is_revoked and "none of them locked" in keys)
 
     (release,) = json.loads(project.lockwarden.run("list", "--format=json", **options).out)["releases"]
     (signer,) = release["signers"]
     assert (signer["state"], signer["accepted"]) == (step.listed, not is_revoked)
 
     async def read_key_and_hash(d):
+        assert "n/a" in d.prose  # The registry lists no `h1`, whatever the state of its key.
         await d.select_hash(d.listed[0], Hash.parse(project.releases["old"].packages[LINUX].zh))
         await d.press("enter")
         assert f"gpg: {step.signature}" in d.prose
