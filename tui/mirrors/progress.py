@@ -26,5 +26,5 @@ class ComparisonProgress:
     def describe(self) -> str:
         releases = f"{len(self._done):,} of {format_count(self.releases, 'release')} done"
         if self.has_every_release:
-            return f"every release is listed. Comparing other platforms: {releases}"
+            return f"every release is listed. Other platforms (esc stops): {releases}"
         return f"downloading the mirror's packages: {releases}, {format_count(self._packages, 'package')} read"
