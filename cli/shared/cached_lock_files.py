@@ -12,7 +12,7 @@ from lockwarden.core.workspace.cached_lock_files import advise_on_cached_lock_fi
 _MAX_LENGTH_BELOW_REPORT: Final = 480
 """Six lines of a small terminal."""
 _REMINDER: Final = (
-    "Terragrunt would restore the old lock files. First run the command that is printed above this report.\n"
+    "Terragrunt may restore the old lock files. First run the command that is printed above this report.\n"
 )
 
 

@@ -141,7 +141,7 @@ class _Search:
             return
 
         # A called module's callers are found too, so only its own lock file matters.
-        if self._model.find_caller(directory) is not None:
+        if self._model.is_called(directory):
             self._visit_module(directory, shared)
             return
 
@@ -166,8 +166,9 @@ class _Search:
 
     def _visit_module(self, directory: Path, sites: Collection[ConstraintSite]) -> None:
         path = directory / LOCK_FILE_NAME
-        is_leftover = self._files.is_tracked(path) and not self._model.find_use(path).roots
-        if not is_leftover or (lock_file := self._read_lock_file(path)) is None:
+        other_roots = (root for root in self._model.find_use(path).roots if root != directory)
+        is_own_file = self._files.is_tracked(path) and not any(other_roots)
+        if not is_own_file or (lock_file := self._read_lock_file(path)) is None:
             return
         client = self._model.get_client(lock_file)
         for site in sites:

@@ -1,7 +1,7 @@
 """Keep a called module's own lock file working when a constraint that the module reads is edited.
 
-No root uses such a file, so an upgrade otherwise leaves it alone. Its callers obey all of the module's constraints, so
-it can take their version.
+This applies if no root uses the file, or if the module has tests but is only partly read. Its callers obey all of the
+module's constraints, so it can take their version.
 """
 
 from collections.abc import Iterable, Mapping

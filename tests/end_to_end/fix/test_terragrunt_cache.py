@@ -37,7 +37,10 @@ def is_current(project, unit="."):
     return (project.directory / unit / CACHED).read_text() == project.read_lock(unit)
 
 
-@pytest.mark.parametrize(("source", "is_advised"), [("", True), (".", True), ("../module", False), ("..//app", False)])
+@pytest.mark.parametrize(
+    ("source", "is_advised"),
+    [("", True), (".", True), ('${get_env("SOURCE")}', True), ("../module", False), ("..//app", False)],
+)
 def test_only_a_unit_that_is_its_own_source_needs_the_copy(project, source, is_advised):
     add_unit(project, "app", source, PLANTED_ZH)
     project.write({"module/versions.tf": ""})

@@ -9,6 +9,7 @@ from fakes.git_commands import git
 
 MODULE = "modules/network"
 MODULE_LOCK = f"{MODULE}/{LOCK_FILE}"
+REMOTE_SETUP = 'run "setup" {\n  module {\n    source = "s3::https://bucket.example.test/setup.zip"\n  }\n}\n'
 
 
 def add_module(project, test_file="tests/unit.tftest.hcl"):
@@ -65,3 +66,25 @@ def test_deletion_is_a_warning(project, is_staged):
     if is_staged:
         git(project.directory, "add", "--all")
     assert "warning[lock-file-unused]" in project.check("-r", "--base=HEAD").out
+
+
+@pytest.mark.parametrize("is_partly_read", [False, True])
+def test_shared_pin_moves_only_together_with_the_module(project, is_partly_read):
+    add_module(project)
+    pinned = project.render("old", constraints="1.0.0")
+    project.write({f"{MODULE}/main.tf": require_widget("1.0.0"), LOCK_FILE: pinned, MODULE_LOCK: pinned})
+    if is_partly_read:
+        project.write({f"{MODULE}/setup.tftest.hcl": REMOTE_SETUP})
+    project.commit()
+    project.run("upgrade", "--all", "--edit-constraints")
+    assert not git(project.directory, "diff")
+
+    project.run("upgrade", "--all", "--edit-constraints", "-r")
+    assert project.read_lock(".") == project.read_lock(MODULE) == project.render("new", constraints="1.1.0")
+
+
+def test_module_calls_are_still_checked_through_the_caller(project):
+    add_module(project)
+    project.write({f"{MODULE}/setup.tftest.hcl": REMOTE_SETUP})
+    project.commit()
+    assert "module-not-locked" not in list_codes(project.check("-r", "--modules").out)
