@@ -9,7 +9,11 @@ from fakes.git_commands import git
 
 MODULE = "modules/network"
 MODULE_LOCK = f"{MODULE}/{LOCK_FILE}"
-REMOTE_SETUP = 'run "setup" {\n  module {\n    source = "s3::https://bucket.example.test/setup.zip"\n  }\n}\n'
+BUCKET = "s3::https://bucket.example.test/setup.zip"
+
+
+def render_setup(source):
+    return f'run "setup" {{\n  module {{\n    source = "{source}"\n  }}\n}}\n'
 
 
 def add_module(project, test_file="tests/unit.tftest.hcl"):
@@ -74,7 +78,7 @@ def test_shared_pin_moves_only_together_with_the_module(project, is_partly_read)
     pinned = project.render("old", constraints="1.0.0")
     project.write({f"{MODULE}/main.tf": require_widget("1.0.0"), LOCK_FILE: pinned, MODULE_LOCK: pinned})
     if is_partly_read:
-        project.write({f"{MODULE}/setup.tftest.hcl": REMOTE_SETUP})
+        project.write({f"{MODULE}/setup.tftest.hcl": render_setup(BUCKET)})
     project.commit()
     project.run("upgrade", "--all", "--edit-constraints")
     assert not git(project.directory, "diff")
@@ -85,6 +89,20 @@ def test_shared_pin_moves_only_together_with_the_module(project, is_partly_read)
 
 def test_module_calls_are_still_checked_through_the_caller(project):
     add_module(project)
-    project.write({f"{MODULE}/setup.tftest.hcl": REMOTE_SETUP})
+    project.write({f"{MODULE}/setup.tftest.hcl": render_setup(BUCKET)})
     project.commit()
     assert "module-not-locked" not in list_codes(project.check("-r", "--modules").out)
+
+
+@pytest.mark.parametrize(("place", "code"), [("old test", 0), ("new test", 3), ("module", 3)])
+def test_failed_download_is_incomplete_if_it_is_new_or_a_caller_needs_it(project, place, code):
+    source = "registry.terraform.io/acme/private/aws"
+    add_module(project)
+    project.commit()
+    if place == "module":
+        project.write({f"{MODULE}/calls.tf": render_call(source)})
+    else:
+        project.write({f"{MODULE}/setup.tftest.hcl": render_setup(source)})
+    if place != "new test":
+        project.commit()
+    assert "partly read" in project.check("-r", "--fetch-modules", expected=code).out
