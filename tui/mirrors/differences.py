@@ -42,6 +42,9 @@ WORDINGS: Final = {
     GroupKind.WITHDRAWN_OR_OWN: Wording(
         _ERROR, "is WITHDRAWN or your own", "are WITHDRAWN or your own", "WITHDRAWN or yours"
     ),
+    GroupKind.OTHER_PLATFORM: Wording(
+        _ERROR, "is another platform's archive", "are archives of other platforms", "WRONG PLATFORM"
+    ),
     GroupKind.EXECUTABLE: Wording(_ERROR, "has another executable", "have another executable", "EXECUTABLE differs"),
     GroupKind.UNKNOWN_FILES: Wording(
         _ERROR, "may have another executable", "may have another executable", "files not compared"
@@ -112,7 +115,7 @@ def render_note(difference: Difference) -> Content:
 
 def describe_files(package: MirrorPackage, diff: PackageDiff | LockwardenError | None) -> str:
     """Return a sentence about any package. It names the differing files once they are known."""
-    if package.status is not MirrorStatus.DIFFERENT or diff is None:
+    if package.status is not MirrorStatus.DIFFERENT or diff is None or package.is_for_other_platform:
         return package.detail
     if isinstance(diff, LockwardenError):
         return f"{package.detail}, but could not be listed ({diff.message})"

@@ -21,6 +21,7 @@ class GroupKind(IntEnum):
     REPLACEMENT = auto()
     DENIED = auto()
     WITHDRAWN_OR_OWN = auto()
+    OTHER_PLATFORM = auto()
     EXECUTABLE = auto()
     UNKNOWN_FILES = auto()
     """The files differ, and the comparison cannot tell whether the executable is one of them."""
@@ -80,6 +81,8 @@ def find_difference(package: MirrorPackage, diffs: PackageDiffs) -> Difference:
         return Difference(GroupKind.IN_HOUSE)
     if package.status is not MirrorStatus.DIFFERENT:
         return Difference(_KINDS_BY_STATUS[package.status])
+    if package.is_for_other_platform:
+        return Difference(GroupKind.OTHER_PLATFORM)
 
     diff = diffs.get(package.identity)
     if diff is None:

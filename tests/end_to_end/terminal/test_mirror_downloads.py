@@ -189,3 +189,21 @@ def test_hook_downloads_each_package_once_for_the_old_and_new_rules(mirror: Coun
     repository.git("add", POLICY)
     project.check("--source", MIRROR_URL, "--names-follow", "--base", "HEAD", "--", POLICY)
     assert mirror.take_downloads() == IN_USE
+
+
+def test_one_approval_covers_the_platform_that_only_another_root_locks(mirror: CountedMirror) -> None:
+    mirror.patch("widget", PLATFORMS)
+    repository = mirror.create_repository()
+    repository.add_root("windows")
+    repository.lock("windows", "old", platforms=PLATFORMS)
+    repository.project.commit()
+
+    async def scenario(d: Driver) -> None:
+        await d.select(d.provider.address, next(path for path in d.app.files.sessions if "network" in path.parts))
+        assert any(problem.unused_platforms for problem in d.provider.problems)
+        await press(d, "C")
+        assert len(d.screen.compared.selection) == len(PLATFORMS)
+        await approve(d)
+        assert d.app.files.exit_code is ExitCode.OK
+
+    repository.open(scenario, **WITH_ORIGIN)

@@ -32,7 +32,9 @@ from lockwarden.core.evidence.source_answers import Outcome, SourceKind
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.evaluation.final_errors import keep_final_errors
 from lockwarden.core.review.mirrors.approval import build_record
+from lockwarden.core.review.mirrors.compared_platforms import collect_audited_platforms
 from lockwarden.core.review.mirrors.comparison import MirrorStatus, compare_mirror
+from lockwarden.core.review.mirrors.groups import GroupKind, find_difference
 from lockwarden.core.review.mirrors.unselected import verify_unselected_package
 from lockwarden.core.review.model.context import EMPTY_CONTEXT, RequiredPlatforms
 from lockwarden.core.review.own_builds import unused_platforms
@@ -151,6 +153,16 @@ class TestUnusedPlatform:
     def test_h1_without_a_package_makes_no_platform_used(self):
         assert rate(SWAPPED, locked=(*LOCKED, h1("planted"))) == WARNING
 
+    def test_review_lists_the_platform_early_only_if_it_is_in_use(self):
+        def is_listed(*roots):
+            (platforms,) = collect_audited_platforms(roots).values()
+            return WINDOWS in platforms
+
+        guessed = review(LOCKED, audit(ORIGIN, SWAPPED))
+        assert not is_listed(guessed)
+        assert is_listed(review((*LOCKED, h1("windows_amd64")), audit(ORIGIN, SWAPPED)), guessed)
+        assert is_listed(review(LOCKED, audit(ORIGIN, SWAPPED, serve({WINDOWS: "darwin_arm64"}, FOLDER))))
+
     def test_plugin_cache_is_no_mirror(self):
         assert rate(serve({WINDOWS: "swapped"}, replace(FOLDER, kind=SourceKind.PLUGIN_CACHE))) == ERROR
 
@@ -235,6 +247,7 @@ class TestAnotherPlatformsArchive:
         stand_in = compare_mirror(reviewed)[0]
         assert stand_in.status is MirrorStatus.DIFFERENT
         assert str(LINUX) in stand_in.detail
+        assert find_difference(stand_in, {}).kind is GroupKind.OTHER_PLATFORM
         record = build_record(reviewed, stand_in, reason="emulated", by="Ada", at=NOW, until=None)
         assert record.platform == DARWIN
         context = make_review_context(approvals=[record])
