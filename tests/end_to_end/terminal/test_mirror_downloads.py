@@ -207,3 +207,16 @@ def test_one_approval_covers_the_platform_that_only_another_root_locks(mirror: C
         assert d.app.files.exit_code is ExitCode.OK
 
     repository.open(scenario, **WITH_ORIGIN)
+
+
+def test_mirror_is_saved_for_a_provider_that_it_has_only_on_another_platform(mirror: CountedMirror, project) -> None:
+    mirror.patch("widget")
+    mirror.packages["gadget"] = {WINDOWS: mirror.packages["gadget"][WINDOWS]}
+
+    async def scenario(d: Driver) -> None:
+        await press(d, "C")
+        assert d.screen.compared.subject.address.type == "widget"
+        await approve(d)
+
+    mirror.create_repository(locked=[LINUX]).open(scenario, source=("direct", MIRROR_URL))
+    assert "acme/gadget" in (project.directory / POLICY).read_text()

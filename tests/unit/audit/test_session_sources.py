@@ -16,6 +16,10 @@ from lockwarden.core.cli_config.parser.locations import ClientEnvironment
 def build_runtime(directory, name):
     file = directory / f"{name}.tfrc"
     file.write_text(f'provider_installation {{\n  network_mirror {{ url = "https://{name}.example.test/" }}\n}}\n')
+    return load_runtime(directory, file)
+
+
+def load_runtime(directory, file):
     environ = {"HOME": str(directory), "TF_CLI_CONFIG_FILE": str(file)}
     configured = ClientConfiguration.load(ClientEnvironment.from_process(environ))
     return Runtime(environ=environ, now=lambda: datetime.now(UTC), cache_dir=None, configured=configured)
@@ -35,3 +39,13 @@ def test_adding_direct_keeps_the_other_clients_mirror(tmp_path, keeps_mirror, ex
 
     assert listed.resolve_sources(options) == edited
     assert [spec.location for spec in other.resolve_sources(options)] == expected
+
+
+def test_adding_direct_keeps_a_roots_vendored_mirror(tmp_path):
+    vendored = tmp_path / "app/terraform.d/plugins"
+    (vendored / "registry.opentofu.org/acme/widget/1.0.0/linux_amd64").mkdir(parents=True)
+    (tmp_path / "empty.tfrc").touch()
+    listed, other = build_runtime(tmp_path, "listed"), load_runtime(tmp_path, tmp_path / "empty.tfrc")
+    options = parse_audit_options(RawOptions(), directory=tmp_path, current=LINUX)
+    options = apply_session_choice(options, listed, (*listed.resolve_sources(options), ORIGINS), options.platforms)
+    assert str(vendored) in [spec.location for spec in other.resolve_root_sources(options, tmp_path / "app")]
