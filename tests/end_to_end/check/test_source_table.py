@@ -161,6 +161,15 @@ def run_tui(mirror, way, sources):
     return results[0]
 
 
+def predict_reuse(way, kind):
+    """Return the platforms whose hashes the TUI keeps from its first audit. A plain rerun forgets them."""
+    if way.runs_in != "tui" or kind != LISTED or way.is_plain or MIRROR not in way.methods:
+        return set()
+    if DIRECT in way.methods:
+        return {LINUX}
+    return {LINUX, DARWIN}
+
+
 def predict_downloads(way, kind, state):
     if way.runs_in == "bundle":
         return Downloads(origin=0, mirror=0)
@@ -176,7 +185,7 @@ def predict_downloads(way, kind, state):
         return Downloads(origin=len(from_origin), mirror=0)
     if kind == OCI and state.has_one_archive:
         return Downloads(origin=len(from_origin), mirror=1)
-    return Downloads(origin=len(from_origin), mirror=len(compared))
+    return Downloads(origin=len(from_origin), mirror=len(compared - predict_reuse(way, kind)))
 
 
 @pytest.mark.parametrize(("way", "kind", "state"), list(iter_cells()))

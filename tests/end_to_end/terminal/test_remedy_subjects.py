@@ -92,8 +92,8 @@ def test_approval_needs_a_reason_and_leaves_a_planted_hash_failing(project: Proj
     repository.open(scenario, source=WITH_MIRROR)
     assert read_approved(project) == {rebuilt.h1, rebuilt.zh}
     assert project.read_lock("network") == locked
-    # The roots share one audit, so `billing` had the same mismatch.
-    assert project.read_lock("billing") == project.render("old", rebuilt.h1)
+    # The roots share one audit, but `billing` does not use Windows.
+    assert project.read_lock("billing") == project.render("old")
 
 
 def test_only_the_named_ones_of_several_mismatches_are_approved(project: Project) -> None:
