@@ -16,7 +16,7 @@ from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.lockfile.model import LockFile
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.review import Review, SelectPackages
-from lockwarden.core.tfconfig.downloads import DownloadedModules
+from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
 from lockwarden.core.values.errors import UnknownRevisionError
 
 

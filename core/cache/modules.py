@@ -16,7 +16,7 @@ from lockwarden.core.cache.package_files import list_cache_files, make_private_d
 from lockwarden.core.cache.user_key import UserKey
 from lockwarden.core.system.log import LOG
 from lockwarden.core.system.safe_open import open_to_read
-from lockwarden.core.tfconfig.downloads import PackageFiles
+from lockwarden.core.tfconfig.inputs.downloads import PackageFiles
 from lockwarden.core.values.late_patterns import LazyPattern
 
 FORMAT_VERSION: Final = 1

@@ -11,9 +11,9 @@ from lockwarden.core.git.tracked_files import TrackedFiles
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.safe_open import read_regular_file
 from lockwarden.core.tfconfig.editing import VersionLiteral, find_version_spans, is_template
-from lockwarden.core.tfconfig.files import ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.syntax import Span
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
-from lockwarden.core.tfconfig.syntax import Span
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 _MAX_FILE_BYTES: Final = ConfigurationLimits().file_bytes

@@ -16,7 +16,7 @@ from lockwarden.core.fix.linked_files import LinkedFiles
 from lockwarden.core.fix.versions import collect_terms
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
 from lockwarden.core.review.model.constraint_conflicts import EditFacts
-from lockwarden.core.tfconfig.downloads import RemoteCall
+from lockwarden.core.tfconfig.inputs.downloads import RemoteCall
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, ProviderRequirement
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.constraint_edits import combine_texts, has_editable_term

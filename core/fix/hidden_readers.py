@@ -15,9 +15,9 @@ from lockwarden.core.git.revisions import is_head_unborn
 from lockwarden.core.git.trees import find_tree_file
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.safe_open import read_regular_file
-from lockwarden.core.tfconfig.names import may_define_root
+from lockwarden.core.tfconfig.parsing.names import may_define_root
 from lockwarden.core.tfconfig.requirements import NOTHING_REQUIRED, ConfigurationRequirements
-from lockwarden.core.tfconfig.unread_parts import UnreadPart
+from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
 from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT
 from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots
 from lockwarden.core.workspace.context_finder import ContextFinder

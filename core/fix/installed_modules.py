@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.fix.model import FixTarget
-from lockwarden.core.tfconfig.downloads import DownloadedModules
+from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, FloatingCopy
 from lockwarden.core.values import ProblemCode, Severity
 

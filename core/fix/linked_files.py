@@ -5,7 +5,7 @@ from functools import cached_property
 from pathlib import Path
 
 from lockwarden.core.system.walking import walk_directory
-from lockwarden.core.tfconfig.names import may_define_root
+from lockwarden.core.tfconfig.parsing.names import may_define_root
 from lockwarden.core.workspace.layout.roots import resolve_path
 
 

@@ -35,7 +35,7 @@ from lockwarden.core.review.own_builds.publisher_or_stranger import (
     has_unknown_publisher,
     was_approved_as_in_house,
 )
-from lockwarden.core.tfconfig.unknown_constraints import UnknownConstraint
+from lockwarden.core.tfconfig.unknowns.unknown_constraints import UnknownConstraint
 from lockwarden.core.values import Action, Hint, ProviderAddress, Version
 from lockwarden.core.values.candidate_versions import list_candidates
 from lockwarden.core.values.clients import is_placeholder_host

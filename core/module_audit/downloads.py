@@ -45,7 +45,13 @@ from lockwarden.core.modules.model.resolution import (
     is_short_commit,
 )
 from lockwarden.core.modules.model.sources import LocalSource, RegistryModuleSource, RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.downloads import CallFailure, DownloadedModules, PackageFiles, RemoteCall, UnreadCause
+from lockwarden.core.tfconfig.inputs.downloads import (
+    CallFailure,
+    DownloadedModules,
+    PackageFiles,
+    RemoteCall,
+    UnreadCause,
+)
 from lockwarden.core.tfconfig.requirements import UnreadCall
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError

@@ -22,7 +22,7 @@ from lockwarden.core.modules.model.resolution import PackageLocation, Resolved, 
 from lockwarden.core.modules.model.sources import LocalSource
 from lockwarden.core.system.configuration_files import DirectoryFiles
 from lockwarden.core.system.processes import get_temp_dir
-from lockwarden.core.tfconfig.downloads import PackageFiles
+from lockwarden.core.tfconfig.inputs.downloads import PackageFiles
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ArchiveError
 

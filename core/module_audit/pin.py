@@ -10,7 +10,7 @@ from lockwarden.core.modules.model.pins import PinnedFile, pin_file_sources
 from lockwarden.core.modules.rules.pin_plan import NOTHING_TO_PIN, find_pin_blocker, get_pinned_source
 from lockwarden.core.system.project_files import read_project_file, save_project_file
 from lockwarden.core.system.symlinks import find_symlinked_parent
-from lockwarden.core.tfconfig.files import ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
 from lockwarden.core.values import Action, Hint
 from lockwarden.core.values.errors import FileChangedError, InputError, LockwardenError, OwnFileError, SaveError
 

@@ -38,7 +38,7 @@ from lockwarden.core.modules.model.resolution import (
     pin_git_source,
 )
 from lockwarden.core.modules.model.sources import Getter, ModuleSource, RegistryModuleSource, RemoteSource
-from lockwarden.core.tfconfig.hosts import GENERIC_HOST
+from lockwarden.core.tfconfig.blocks.hosts import GENERIC_HOST
 from lockwarden.core.values import Client
 
 MAX_RESOLVED_SOURCES: Final = 500

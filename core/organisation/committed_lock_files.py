@@ -32,7 +32,7 @@ from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.review.checks.lock_file_names import check_lock_file_name
 from lockwarden.core.review.model.applied_rules import Rules
 from lockwarden.core.review.model.context import RequiredPlatforms, ReviewContext
-from lockwarden.core.tfconfig.names import may_define_root
+from lockwarden.core.tfconfig.parsing.names import may_define_root
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values import Client, ProblemCode, Severity
 from lockwarden.core.values.errors import GitError, LockFileError, UnknownRevisionError

@@ -13,12 +13,12 @@ from lockwarden.core.git.model import ObjectKind
 from lockwarden.core.git.trees import find_tree_directory, find_tree_file, read_tree_file
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.system.configuration_files import IgnoreTest
-from lockwarden.core.tfconfig.files import ConfigurationLimits, ReadBudget
-from lockwarden.core.tfconfig.module_files import ModuleCache
-from lockwarden.core.tfconfig.placements import Placement
+from lockwarden.core.tfconfig.module_tree.module_files import ModuleCache
+from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits, ReadBudget
+from lockwarden.core.tfconfig.parsing.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.reading import read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.terragrunt_model.placements import Placement
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT, CommittedFiles

@@ -8,12 +8,12 @@ from itertools import islice
 from typing import Final, NamedTuple
 
 from lockwarden.core.hcl.writing import quote_hcl_string
-from lockwarden.core.tfconfig.files import parse_configuration
-from lockwarden.core.tfconfig.json_parser import parse_json_body
-from lockwarden.core.tfconfig.names import STACK_SUFFIXES, is_configuration
-from lockwarden.core.tfconfig.native_parser import parse_native_body
-from lockwarden.core.tfconfig.syntax import Attribute, Block, Body, Span, Table, Text, UnreadableProblem
-from lockwarden.core.tfconfig.terragrunt_literals import iter_template_bodies
+from lockwarden.core.tfconfig.parsing.files import parse_configuration
+from lockwarden.core.tfconfig.parsing.json_parser import parse_json_body
+from lockwarden.core.tfconfig.parsing.names import STACK_SUFFIXES, is_configuration
+from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
+from lockwarden.core.tfconfig.parsing.syntax import Attribute, Block, Body, Span, Table, Text, UnreadableProblem
+from lockwarden.core.tfconfig.terragrunt.literals import iter_template_bodies
 from lockwarden.core.values.errors import OwnFileEditError
 
 _MAX_OCCURRENCES: Final = 20

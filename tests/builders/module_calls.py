@@ -5,7 +5,7 @@ from pathlib import Path
 
 from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.modules.model.calls import ModuleCall, describe_call
-from lockwarden.core.tfconfig.calls import extract_calls
+from lockwarden.core.tfconfig.blocks.calls import extract_calls
 from lockwarden.core.workspace.context_finder import ContextFinder
 
 

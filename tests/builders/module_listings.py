@@ -5,8 +5,8 @@ from __future__ import annotations
 from builders.module_calls import extract_module_calls
 from lockwarden.core.modules.model.installed import InstalledState
 from lockwarden.core.modules.model.listing import ListedCall, ModuleListing, ReadingProblem
-from lockwarden.core.tfconfig.native_parser import parse_native_body
-from lockwarden.core.tfconfig.syntax import SourceFile
+from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
+from lockwarden.core.tfconfig.parsing.syntax import SourceFile
 from lockwarden.core.values.clients import Client
 
 TEXT = """

@@ -10,10 +10,15 @@ from contextlib import suppress
 from pathlib import Path
 
 from fuzzing.oracle import ensure
-from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
+from lockwarden.core.tfconfig.parsing.files import (
+    ConfigurationLimits,
+    DirectoryListing,
+    ReadBudget,
+    parse_configuration,
+)
+from lockwarden.core.tfconfig.parsing.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.tfconfig.reading import read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, build_module
-from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values import Client
 
 _TOP = Path("/repository")

@@ -16,8 +16,8 @@ from lockwarden.core.modules.model.resolution import (
     pin_git_source,
 )
 from lockwarden.core.modules.model.sources import Getter, RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.native_parser import parse_native_body
-from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
+from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
+from lockwarden.core.tfconfig.parsing.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError
 from lockwarden.core.values.source_redaction import redact_source

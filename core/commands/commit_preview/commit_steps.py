@@ -13,7 +13,7 @@ from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.paths import resolve_parent
 from lockwarden.core.git.staging import StagedPaths, UnstagedPaths
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.tfconfig.names import UNIT_FILE, is_configuration
+from lockwarden.core.tfconfig.parsing.names import UNIT_FILE, is_configuration
 from lockwarden.core.values.errors import InputError
 from lockwarden.core.values.shell_words import quote_word
 from lockwarden.core.workspace.changes.edited_files import FileKind

@@ -11,7 +11,7 @@ from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.fix.installed_modules import check_installed_modules
 from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
-from lockwarden.core.tfconfig.downloads import DownloadedModules, UnreadCause
+from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules, UnreadCause
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker
 
 LoadedTargets: TypeAlias = tuple[list[FixTarget], list[FileResult], tuple[SkippedPaths, ...]]

@@ -8,9 +8,9 @@ from typing import Final
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.configuration_files import DirectoryFiles
 from lockwarden.core.system.walking import walk_directory
-from lockwarden.core.tfconfig.files import ConfigurationLimits
-from lockwarden.core.tfconfig.names import is_configuration
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.names import is_configuration
+from lockwarden.core.tfconfig.parsing.syntax import UnreadableProblem
 from lockwarden.core.values.printable import escape_controls
 
 _LIMITS: Final = ConfigurationLimits(files=50_000, bytes=64 * 1024 * 1024)

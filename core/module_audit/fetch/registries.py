@@ -33,7 +33,7 @@ from lockwarden.core.modules.model.indirection import (
 )
 from lockwarden.core.modules.model.registry_versions import select_newest_version
 from lockwarden.core.modules.model.resolution import RegistryModule
-from lockwarden.core.tfconfig.hosts import read_default_registry
+from lockwarden.core.tfconfig.blocks.hosts import read_default_registry
 from lockwarden.core.values import ProblemCode
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES

@@ -14,8 +14,8 @@ from lockwarden.core.modules.model.pinning import (
     classify_unknown_source,
 )
 from lockwarden.core.modules.model.sources import ModuleSource, parse_module_source
-from lockwarden.core.tfconfig.calls import ChildModule
-from lockwarden.core.tfconfig.syntax import Reference, Span, Text, Value
+from lockwarden.core.tfconfig.blocks.calls import ChildModule
+from lockwarden.core.tfconfig.parsing.syntax import Reference, Span, Text, Value
 from lockwarden.core.values.errors import ModuleSourceError
 
 _MAX_QUOTED_LENGTH: Final = 100

@@ -12,8 +12,8 @@ import msgspec
 from msgspec import Struct
 
 from lockwarden.core.modules.model.sources import ModuleSource, RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.names import DEFAULT_DATA_DIRECTORY
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
+from lockwarden.core.tfconfig.parsing.names import DEFAULT_DATA_DIRECTORY
+from lockwarden.core.tfconfig.parsing.syntax import UnreadableProblem
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError, read_json

@@ -8,7 +8,7 @@ from lockwarden.core.modules.model.installed import load_module_manifest
 from lockwarden.core.modules.model.pinning import Pinning, classify_module_source
 from lockwarden.core.modules.model.registry_versions import select_newest_version
 from lockwarden.core.modules.model.sources import parse_module_source
-from lockwarden.core.tfconfig.calls import ChildModule
+from lockwarden.core.tfconfig.blocks.calls import ChildModule
 from lockwarden.core.tfconfig.reading import InstalledCopy, InstalledFinder
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError

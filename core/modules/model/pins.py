@@ -6,8 +6,8 @@ from msgspec import Struct
 
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.tfconfig.editing import parse_body, replace_strings, splice_spans
-from lockwarden.core.tfconfig.names import is_json
-from lockwarden.core.tfconfig.syntax import Body, Span, Text, UnreadableProblem
+from lockwarden.core.tfconfig.parsing.names import is_json
+from lockwarden.core.tfconfig.parsing.syntax import Body, Span, Text, UnreadableProblem
 from lockwarden.core.values.errors import FileChangedError
 from lockwarden.core.values.source_redaction import redact_committed_source
 

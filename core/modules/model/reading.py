@@ -21,19 +21,19 @@ from lockwarden.core.modules.model.terragrunt_calls import (
     build_unit_call,
     iter_generated_calls,
 )
-from lockwarden.core.tfconfig.calls import ChildModule
-from lockwarden.core.tfconfig.files import ConfigurationFiles, ConfigurationLimits
-from lockwarden.core.tfconfig.instances import ModuleInstance
-from lockwarden.core.tfconfig.module_files import Entries, ModuleDirectory, ModuleReader
-from lockwarden.core.tfconfig.names import DEFAULT_DATA_DIRECTORY, TERRAGRUNT_FILES, UNIT_FILE
-from lockwarden.core.tfconfig.package_calls import split_package_path
-from lockwarden.core.tfconfig.placements import Placement
+from lockwarden.core.tfconfig.blocks.calls import ChildModule
+from lockwarden.core.tfconfig.inputs.root_inputs import RootInputs
+from lockwarden.core.tfconfig.module_tree.instances import ModuleInstance
+from lockwarden.core.tfconfig.module_tree.module_files import Entries, ModuleDirectory, ModuleReader
+from lockwarden.core.tfconfig.module_tree.package_calls import split_package_path
+from lockwarden.core.tfconfig.module_tree.walker import Destination, Refusal, Visit, walk_modules
+from lockwarden.core.tfconfig.parsing.files import ConfigurationFiles, ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.names import DEFAULT_DATA_DIRECTORY, TERRAGRUNT_FILES, UNIT_FILE
+from lockwarden.core.tfconfig.parsing.syntax import UnreadableProblem
 from lockwarden.core.tfconfig.requirements import Module
-from lockwarden.core.tfconfig.root_inputs import RootInputs
-from lockwarden.core.tfconfig.syntax import UnreadableProblem
-from lockwarden.core.tfconfig.terragrunt import UnitReader
-from lockwarden.core.tfconfig.unread_parts import UnreadPart
-from lockwarden.core.tfconfig.walker import Destination, Refusal, Visit, walk_modules
+from lockwarden.core.tfconfig.terragrunt.units import UnitReader
+from lockwarden.core.tfconfig.terragrunt_model.placements import Placement
+from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import ModuleSourceError
 from lockwarden.core.values.go_json import BodyError

@@ -10,8 +10,8 @@ from typing import Final
 
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.sources import RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.names import UNIT_FILE
-from lockwarden.core.tfconfig.terragrunt_unit import TerragruntUnit
+from lockwarden.core.tfconfig.parsing.names import UNIT_FILE
+from lockwarden.core.tfconfig.terragrunt_model.unit import TerragruntUnit
 from lockwarden.core.values.errors import ModuleSourceError
 
 UNSUPPORTED_FILES: Final = ("terragrunt.hcl.json", "terragrunt.stack.hcl")

@@ -8,10 +8,10 @@ from enum import Enum, auto
 from typing import Final
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.tfconfig.downloads import UnreadCause
+from lockwarden.core.tfconfig.inputs.downloads import UnreadCause
+from lockwarden.core.tfconfig.inputs.unknown_paths import UnknownPath
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall
-from lockwarden.core.tfconfig.unknown_paths import UnknownPath
-from lockwarden.core.tfconfig.unread_parts import UnreadPart
+from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 
 FETCH_HINT: Final = Hint("add `--fetch-modules` to read the requirements of remote modules", Action.FETCH_MODULES)

@@ -42,7 +42,7 @@ from lockwarden.core.sources.protocols.release_dates import ReleaseDates, read_d
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.single_flight import SingleFlight
 from lockwarden.core.system.budget import get_current_budget
-from lockwarden.core.tfconfig.hosts import GENERIC_HOST
+from lockwarden.core.tfconfig.blocks.hosts import GENERIC_HOST
 from lockwarden.core.values import Client, Platform, ProblemCode, ProviderAddress, Version
 from lockwarden.core.values.addresses import Hostname
 from lockwarden.core.values.clients import DEFAULT_REGISTRIES, TERRAFORM_REGISTRY

@@ -9,13 +9,18 @@ from typing import Final
 
 from lockwarden.core.git.executable import Git
 from lockwarden.core.git.trees import TreeDirectory, find_tree_directory, read_small_files, read_tree_file
-from lockwarden.core.tfconfig.files import ConfigurationLimits, DirectoryListing, ReadBudget, parse_configuration
-from lockwarden.core.tfconfig.module_files import ModuleCache
-from lockwarden.core.tfconfig.names import is_configuration
-from lockwarden.core.tfconfig.placements import Placement
+from lockwarden.core.tfconfig.module_tree.module_files import ModuleCache
+from lockwarden.core.tfconfig.parsing.files import (
+    ConfigurationLimits,
+    DirectoryListing,
+    ReadBudget,
+    parse_configuration,
+)
+from lockwarden.core.tfconfig.parsing.names import is_configuration
+from lockwarden.core.tfconfig.parsing.syntax import Body, UnreadableProblem
 from lockwarden.core.tfconfig.reading import read_requirements
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.syntax import Body, UnreadableProblem
+from lockwarden.core.tfconfig.terragrunt_model.placements import Placement
 from lockwarden.core.values import Client
 from lockwarden.core.values.errors import GitError
 

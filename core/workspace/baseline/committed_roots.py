@@ -5,9 +5,9 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from lockwarden.core.git.repository import Repository
-from lockwarden.core.tfconfig.module_files import ModuleCache
-from lockwarden.core.tfconfig.placements import Placement
+from lockwarden.core.tfconfig.module_tree.module_files import ModuleCache
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
+from lockwarden.core.tfconfig.terragrunt_model.placements import Placement
 from lockwarden.core.values import Client
 from lockwarden.core.workspace.baseline.committed_configuration import COMMIT_ROOT, read_committed_requirements
 from lockwarden.core.workspace.layout.roots import RepositoryModel

@@ -10,10 +10,10 @@ from lockwarden.core.git.trees import read_tree_file
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.lockfile.read import client_named_in
 from lockwarden.core.modules.model.sources import RegistryModuleSource, RemoteSource, parse_module_source
-from lockwarden.core.tfconfig.downloads import DownloadedModules, RemoteCall
-from lockwarden.core.tfconfig.files import ConfigurationLimits
-from lockwarden.core.tfconfig.module_files import ModuleCache
-from lockwarden.core.tfconfig.names import may_define_root
+from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules, RemoteCall
+from lockwarden.core.tfconfig.module_tree.module_files import ModuleCache
+from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.names import may_define_root
 from lockwarden.core.tfconfig.reading import read_requirements
 from lockwarden.core.tfconfig.requirements import UnreadCall
 from lockwarden.core.values import Client

@@ -17,7 +17,7 @@ from lockwarden.core.lockfile.second_reader import SecondReader
 from lockwarden.core.review.changes.model import BaseSide
 from lockwarden.core.review.changes.root_moves import RootContent, match_moved_roots
 from lockwarden.core.system.project_files import read_project_file
-from lockwarden.core.tfconfig.names import may_define_root
+from lockwarden.core.tfconfig.parsing.names import may_define_root
 from lockwarden.core.values.errors import GitError, OwnFileError
 from lockwarden.core.workspace.baseline.baselines import Baseline
 from lockwarden.core.workspace.baseline.history import parse_base_lock_file

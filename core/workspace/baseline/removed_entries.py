@@ -23,10 +23,10 @@ from lockwarden.core.review.changes.removal_rules import check_removed_entries a
 from lockwarden.core.review.changes.removal_rules import check_unreadable_removal as evaluate_unreadable_removal
 from lockwarden.core.review.changes.removal_rules import report_unlocked_requirements
 from lockwarden.core.review.repairs.repair_rules import may_allow
-from lockwarden.core.tfconfig.files import parse_configuration
-from lockwarden.core.tfconfig.names import is_configuration, is_test
+from lockwarden.core.tfconfig.parsing.files import parse_configuration
+from lockwarden.core.tfconfig.parsing.names import is_configuration, is_test
+from lockwarden.core.tfconfig.parsing.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.tfconfig.requirements import build_module, merge_requirements
-from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values import Hint, ProviderAddress
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.values.hints import suggest_fix

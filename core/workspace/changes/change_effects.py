@@ -1,6 +1,6 @@
 """Work out which configurations of one repository a change affects.
 
-Reading a configuration records the paths that it depends on (see `core/tfconfig/input_paths.py`). A configuration is
+Reading a configuration records the paths that it depends on (see `core/tfconfig/inputs/input_paths.py`). A configuration is
 *touched* if the change edits one of them, or if we cannot tell. `_is_touched` has those rules, and `affects_directory`
 the ones that follow from them.
 
@@ -19,7 +19,7 @@ from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.git.repository import Repository
 from lockwarden.core.git.trees import find_tree_file
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
-from lockwarden.core.tfconfig.names import TESTS, may_define_root
+from lockwarden.core.tfconfig.parsing.names import TESTS, may_define_root
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.errors import GitError
 from lockwarden.core.workspace.baseline.committed_roots import CommittedRoots, find_on_disk

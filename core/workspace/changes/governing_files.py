@@ -10,7 +10,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.modules.model.names import MODULE_LOCK
 from lockwarden.core.policy.model import MAX_BYTES, POLICY_FILE_NAME
 from lockwarden.core.system.project_files import read_project_file
-from lockwarden.core.tfconfig.names import may_define_root
+from lockwarden.core.tfconfig.parsing.names import may_define_root
 from lockwarden.core.values.errors import InputError, PolicyError
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.policy_files import build_policy, get_explicit_policy, resolve_policy_path

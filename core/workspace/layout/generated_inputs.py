@@ -11,8 +11,8 @@ from pathlib import Path
 
 from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.system.watching import TOOL_DIRECTORIES
-from lockwarden.core.tfconfig.input_paths import InputPaths
-from lockwarden.core.tfconfig.names import is_configuration
+from lockwarden.core.tfconfig.inputs.input_paths import InputPaths
+from lockwarden.core.tfconfig.parsing.names import is_configuration
 
 
 class GeneratedInputs:

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from lockwarden.core.git.paths import find_git_root
-from lockwarden.core.tfconfig.names import DEFAULT_DATA_DIRECTORY, is_configuration
+from lockwarden.core.tfconfig.parsing.names import DEFAULT_DATA_DIRECTORY, is_configuration
 from lockwarden.core.values.errors import GitError, ToolError
 
 if TYPE_CHECKING:

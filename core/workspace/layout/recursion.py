@@ -14,7 +14,7 @@ from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.system.environment import get_environ
 from lockwarden.core.system.lock_file_search import FoundLockFile, walk_lock_files
 from lockwarden.core.system.walking import walk_directory
-from lockwarden.core.tfconfig.names import TERRAGRUNT_FILES, UNIT_FILE, may_define_root
+from lockwarden.core.tfconfig.parsing.names import TERRAGRUNT_FILES, UNIT_FILE, may_define_root
 from lockwarden.core.values.errors import GitError, ToolError
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
 from lockwarden.core.workspace.layout.roots import LIBRARY_DIRECTORIES, RepositoryModel, resolve_path

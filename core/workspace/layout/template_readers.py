@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from lockwarden.core.tfconfig.names import is_configuration
+from lockwarden.core.tfconfig.parsing.names import is_configuration
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 
 

@@ -16,11 +16,11 @@ from lockwarden.core.git.changes import ChangedPaths
 from lockwarden.core.lockfile.names import is_lock_file_name
 from lockwarden.core.policy.model import POLICY_FILE_NAME
 from lockwarden.core.system.safe_open import read_regular_file
-from lockwarden.core.tfconfig.files import ConfigurationLimits
-from lockwarden.core.tfconfig.input_paths import InputPaths
-from lockwarden.core.tfconfig.names import UNIT_FILE, is_configuration
+from lockwarden.core.tfconfig.inputs.input_paths import InputPaths
+from lockwarden.core.tfconfig.inputs.unknown_paths import FILE_CALL, PathPattern, UnknownPath
+from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.names import UNIT_FILE, is_configuration
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.unknown_paths import FILE_CALL, PathPattern, UnknownPath
 from lockwarden.core.workspace.layout.generated_inputs import GeneratedInputs
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.downloads import DownloadedModules
+from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.unknown_constraints import UnknownCause
+from lockwarden.core.tfconfig.unknowns.unknown_constraints import UnknownCause
 from lockwarden.core.values.clients import Client
 
 UNIT = "live/app/terragrunt.hcl"

@@ -4,7 +4,7 @@ from pathlib import Path
 
 from builders.configurations.on_disk import write_files
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.downloads import DownloadedModules, RemoteCall
+from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules, RemoteCall
 from lockwarden.core.values.clients import Client
 
 SOURCE = "acme/net/cloud"

@@ -27,8 +27,8 @@ PARSERS = {
     "signed record": "lockwarden.core.approvals.signed_approvals._attach_signature",
     "policy": "lockwarden.core.policy.read.read_blocks",
     "key file": "lockwarden.core.workspace.files.policy_keys.read_gpg_key",
-    "HCL": "lockwarden.core.tfconfig.files.parse_native_body",
-    "JSON": "lockwarden.core.tfconfig.files.parse_json_body",
+    "HCL": "lockwarden.core.tfconfig.parsing.files.parse_native_body",
+    "JSON": "lockwarden.core.tfconfig.parsing.files.parse_json_body",
 }
 OWN_FILE = "# Only for "
 INCLUDE = 'include "root" {\n  path = find_in_parent_folders("root.hcl")\n}\n'

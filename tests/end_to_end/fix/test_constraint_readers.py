@@ -11,7 +11,7 @@ from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, Pin
 from end_to_end.support.repositories.rule_changes import BACKEND, POLICY
 
 from lockwarden.core.fix.constraint_users import Reason
-from lockwarden.core.tfconfig.files import ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
 from lockwarden.core.workspace.layout.roots import RepositoryModel
 
 MODULE = "modules/shared"

@@ -187,7 +187,7 @@ def test_module_that_a_default_selects_lowers_no_version(roots: PinnedRoots) -> 
 def test_default_is_unknown_after_an_unfinished_search_for_variable_files(roots: PinnedRoots, monkeypatch) -> None:
     roots.add("dev", "", SELECTED_CALL)
     roots.merge({"classic/main.tf": require_widget("2.0.0"), "dev/a/b/live.tfvars": 'edition = "current"\n'})
-    monkeypatch.setattr("lockwarden.core.tfconfig.variable_files._MAX_DIRECTORIES", 1)
+    monkeypatch.setattr("lockwarden.core.tfconfig.inputs.variable_files._MAX_DIRECTORIES", 1)
     roots.run("fix", "dev")
     assert not roots.list_changed()
 

@@ -6,9 +6,9 @@ from builders.module_calls import extract_module_calls
 
 from lockwarden.core.modules.model.calls import ModuleCall
 from lockwarden.core.modules.model.pinning import Pinning
-from lockwarden.core.tfconfig.json_parser import parse_json_body
-from lockwarden.core.tfconfig.native_parser import parse_native_body
-from lockwarden.core.tfconfig.syntax import SourceFile
+from lockwarden.core.tfconfig.parsing.json_parser import parse_json_body
+from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
+from lockwarden.core.tfconfig.parsing.syntax import SourceFile
 
 REGISTRY = "registry.opentofu.org"
 

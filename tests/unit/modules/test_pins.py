@@ -9,7 +9,7 @@ from builders.tables import table
 from lockwarden.core.modules.model.listing import ListedCall
 from lockwarden.core.modules.model.pins import PinnedFile, pin_file_sources
 from lockwarden.core.tfconfig.editing import parse_body
-from lockwarden.core.tfconfig.syntax import SourceFile
+from lockwarden.core.tfconfig.parsing.syntax import SourceFile
 from lockwarden.core.values.errors import FileChangedError
 
 SECRET = 'module "s" {\n  source = "https://ada:s3cret@example.test/v.zip"\n}\n'

@@ -17,7 +17,7 @@ from lockwarden.core.modules.model.listing import ModuleListing
 from lockwarden.core.modules.model.pinning import Pinning
 from lockwarden.core.modules.model.reading import LIMITS, list_calls
 from lockwarden.core.system.configuration_files import DirectoryFiles
-from lockwarden.core.tfconfig.files import ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
 from lockwarden.core.values.clients import Client
 
 

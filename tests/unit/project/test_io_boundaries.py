@@ -95,9 +95,9 @@ PURE_PACKAGES: Final = (
 NOT_FILE_ACCESS: Final = {
     "core/modules/model/reading.py": ("self._files.",),
     "core/modules/model/terragrunt_calls.py": ("exists",),
-    "core/tfconfig/expressions.py": ("resolve",),
-    "core/tfconfig/terragrunt.py": ("self._files.",),
-    "core/tfconfig/terragrunt_scope.py": ("self._files.", "self.files."),
+    "core/tfconfig/evaluation/expressions.py": ("resolve",),
+    "core/tfconfig/terragrunt/units.py": ("self._files.",),
+    "core/tfconfig/terragrunt/scope.py": ("self._files.", "self.files."),
     "core/signing/ssh/ssh_signature.py": ("reader.read_bytes",),
     "core/signing/ssh/ssh_wire.py": ("self.read_bytes",),
 }

@@ -10,8 +10,8 @@ from builders.configurations.blocks import calls, uses
 from builders.configurations.on_disk import types, write_files
 
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.files import ConfigurationLimits
-from lockwarden.core.tfconfig.names import is_configuration, select_configuration_files
+from lockwarden.core.tfconfig.parsing.files import ConfigurationLimits
+from lockwarden.core.tfconfig.parsing.names import is_configuration, select_configuration_files
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
 from lockwarden.core.values.clients import Client
 

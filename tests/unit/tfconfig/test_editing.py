@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from lockwarden.core.tfconfig.editing import parse_body, replace_strings
-from lockwarden.core.tfconfig.syntax import Attribute, Body, Span, UnreadableProblem
+from lockwarden.core.tfconfig.parsing.syntax import Attribute, Body, Span, UnreadableProblem
 from lockwarden.core.values.errors import OwnFileEditError
 
 NATIVE = """\ufeff# source = "a"

@@ -6,10 +6,10 @@ import pytest
 from builders.configurations.blocks import required
 from builders.tables import table
 
-from lockwarden.core.tfconfig.json_parser import parse_json_body
-from lockwarden.core.tfconfig.native_parser import parse_native_body
+from lockwarden.core.tfconfig.parsing.json_parser import parse_json_body
+from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
+from lockwarden.core.tfconfig.parsing.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, Module, build_module
-from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values.addresses import ProviderAddress
 
 

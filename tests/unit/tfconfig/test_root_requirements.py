@@ -8,10 +8,10 @@ from builders.configurations.blocks import INCLUDE, declare, generate
 from builders.configurations.on_disk import UNIT, summarize
 
 from lockwarden.core.system.configuration_files import read_requirements_from_disk
-from lockwarden.core.tfconfig.expressions import evaluate_string
-from lockwarden.core.tfconfig.native_parser import parse_native_body
+from lockwarden.core.tfconfig.evaluation.expressions import evaluate_string
+from lockwarden.core.tfconfig.parsing.native_parser import parse_native_body
+from lockwarden.core.tfconfig.parsing.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, build_module, merge_requirements
-from lockwarden.core.tfconfig.syntax import SourceFile, UnreadableProblem
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.clients import Client
 

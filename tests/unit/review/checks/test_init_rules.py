@@ -18,7 +18,7 @@ from lockwarden.core.review.checks.configuration_rules import (
 )
 from lockwarden.core.review.evaluation.entry import review_provider
 from lockwarden.core.review.model.context import RequiredPlatforms, ReviewContext
-from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
+from lockwarden.core.tfconfig.inputs.downloads import CallFailure, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.requirements import (
     ConfigurationRequirements,
     InvalidFile,

@@ -9,7 +9,7 @@ from lockwarden.core.review.checks.unread_modules import (
     report_not_read,
     select_changed_calls,
 )
-from lockwarden.core.tfconfig.downloads import CallFailure, RemoteCall, UnreadCause
+from lockwarden.core.tfconfig.inputs.downloads import CallFailure, RemoteCall, UnreadCause
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall
 from lockwarden.core.values import Client
 

@@ -2,7 +2,7 @@
 
 from lockwarden.core.review.checks.unread_modules import select_changed_parts
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements
-from lockwarden.core.tfconfig.unread_parts import UnreadPart
+from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
 
 PART = UnreadPart(reason="computed", origin="new", input_path="vendor/net")
 

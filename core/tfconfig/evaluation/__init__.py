@@ -1,0 +1,1 @@
+"""Evaluate the expressions whose values are known before `init` runs."""

@@ -1,0 +1,1 @@
+"""The paths, variable files and downloaded modules that a root reads."""

@@ -1,0 +1,1 @@
+"""Walk a root module and the modules that it calls."""

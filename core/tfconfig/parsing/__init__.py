@@ -1,0 +1,1 @@
+"""Classify configuration files by name, and parse native HCL and JSON into one syntax tree."""

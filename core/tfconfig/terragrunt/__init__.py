@@ -1,0 +1,1 @@
+"""Read Terragrunt's units and stacks without running Terragrunt."""

@@ -1,0 +1,102 @@
+"""Read what a Terragrunt unit passes to the client: options of `init`, and values for variables."""
+
+import dataclasses
+import re
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from lockwarden.core.tfconfig.evaluation.expressions import (
+    LazyObject,
+    get_attribute,
+    list_term_values,
+    to_partial_string,
+    to_string,
+)
+from lockwarden.core.tfconfig.inputs.root_inputs import describe_assignments
+from lockwarden.core.tfconfig.inputs.variable_files import VARIABLE_FILE_SUFFIXES
+from lockwarden.core.tfconfig.parsing.members import find_member
+from lockwarden.core.tfconfig.parsing.syntax import Attribute, Block, UnreadableProblem
+from lockwarden.core.tfconfig.terragrunt.scope import Evaluation, Scope
+from lockwarden.core.tfconfig.terragrunt_model.unit import UpgradeArgument
+
+_UPGRADE: Final = re.compile(r"(?<!\S)--?upgrade(?:=(?!(?:false|False|FALSE|f|F|0)\b)\S+)?(?!\S)")
+_INIT_VARIABLE: Final = re.compile(r"\bTF_CLI_ARGS(?:_init)?\b")
+_INIT_COMMAND_LIST: Final = "get_terraform_commands_that_need_input"
+"""The only one of Terragrunt's command lists that has `init`."""
+
+
+def _list_extra_arguments(scopes: Sequence[Scope]) -> list[tuple[Scope, Block]]:
+    """A later block replaces one with the same label."""
+    by_label = {}
+    for scope in scopes:
+        for terraform in scope.body.get_blocks("terraform"):
+            for block in terraform.body.get_blocks("extra_arguments"):
+                by_label[block.labels] = scope, block
+    return list(by_label.values())
+
+
+def iter_upgrade_arguments(
+    scopes: Sequence[Scope], list_definitions: Callable[[Scope, Attribute], list[str]]
+) -> Iterator[UpgradeArgument]:
+    """Yield the `extra_arguments` that pass `-upgrade` to `init`, under any condition.
+
+    `list_definitions` returns an attribute's expression, and the expressions that it refers to.
+    """
+    for scope, block in _list_extra_arguments(scopes):
+        commands = block.body.get_attribute("commands")
+        if commands is None or not _has_init(list_definitions(scope, commands)):
+            continue
+        for attribute in block.body.attributes:
+            if attribute.name not in {"arguments", "env_vars"}:
+                continue
+            definitions = list_definitions(scope, attribute)
+            reaches_init = attribute.name == "arguments" or any(map(_INIT_VARIABLE.search, definitions))
+            if reaches_init and any(map(_UPGRADE.search, _iter_strings(definitions))):
+                yield UpgradeArgument(path=str(scope.path), line=attribute.line)
+
+
+def _has_init(definitions: Sequence[str]) -> bool:
+    return "init" in _iter_strings(definitions) or any(_INIT_COMMAND_LIST in text for text in definitions)
+
+
+def _iter_strings(expressions: Sequence[str]) -> Iterator[str]:
+    """Yield the string literals. A search of the text would also find those in comments."""
+    for expression in expressions:
+        yield from map(to_partial_string, list_term_values(expression, lambda *_: None))
+
+
+def find_input(scope: Scope, name: str) -> str | None:
+    """Return one value of a file's `inputs`, an empty string if the file does not set it, or None if it is unknown."""
+    if not scope.body.get_values("inputs"):
+        return ""
+    inputs = scope.evaluate(scope.body, "inputs")
+    if not isinstance(inputs, LazyObject):
+        return None
+    if inputs.names is not None and name not in inputs.names:
+        return ""
+    return to_string(get_attribute(inputs, name))
+
+
+def isolate_input(scope: Scope, name: str) -> Attribute:
+    """Return a file's `inputs`, reduced to one value if possible. Most changes edit some other input."""
+    inputs = next(attribute for attribute in scope.body.attributes if attribute.name == "inputs")
+    return dataclasses.replace(inputs, expression=find_member(inputs, name) or inputs.expression)
+
+
+def iter_argument_assignments(
+    scopes: Sequence[Scope], name: str, directory: Path, evaluation: Evaluation
+) -> Iterator[str]:
+    """Yield the texts through which the `extra_arguments` of the unit in `directory` may set a variable."""
+    evaluation.trace = []
+    for scope, block in _list_extra_arguments(scopes):
+        scope.evaluate_all(block.body)
+    assignment = re.compile(rf"\bTF_VAR_{re.escape(name)}\b|\b{re.escape(name)}=")
+    if any(map(assignment.search, evaluation.trace)):
+        yield from evaluation.trace
+    for text in evaluation.traced_strings:
+        if text.endswith((*VARIABLE_FILE_SUFFIXES, ".json")):
+            path = evaluation.locate(directory / text.removeprefix("-var-file="))
+            with suppress(UnreadableProblem):  # An optional file need not exist.
+                yield describe_assignments(path, name, evaluation.files)

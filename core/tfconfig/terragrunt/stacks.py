@@ -1,0 +1,202 @@
+"""Find where a Terragrunt stack places its units, and what it passes to them.
+
+A stack copies each unit to `.terragrunt-stack/PATH`, and runs it there. A unit's includes and relative paths therefore
+start from that directory, not from the catalog that holds its files and its lock file.
+"""
+
+import os
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from lockwarden.core.tfconfig.evaluation.expressions import to_partial_string
+from lockwarden.core.tfconfig.inputs.input_paths import RecordedFiles
+from lockwarden.core.tfconfig.inputs.unknown_paths import build_pattern
+from lockwarden.core.tfconfig.parsing.names import GENERATED_STACK_DIRECTORY, STACK_FILE, UNIT_FILE
+from lockwarden.core.tfconfig.parsing.syntax import Block, UnreadableProblem
+from lockwarden.core.tfconfig.terragrunt.scope import Evaluation, Scope, ValuesLoader, load_values_file
+from lockwarden.core.tfconfig.terragrunt.settings import UnknownSetting, iter_unknown_settings
+from lockwarden.core.tfconfig.terragrunt_model.invalid_stacks import InvalidStack, describe_invalid_stack
+from lockwarden.core.tfconfig.terragrunt_model.placements import PlacedUnit, Placement
+
+_AUTOINCLUDE_FILE: Final = "terragrunt.autoinclude.stack.hcl"
+_MAX_DEPTH: Final = 8
+_MAX_BLOCKS: Final = 2_000
+"""Limits per stack. A stack that contains itself has no end."""
+_REMOTE_SOURCE: Final = re.compile(r"\w+::|\w+://|[\w-]+@|[\w-]+\.[\w.-]+/")
+"""The start of a source such as `git::…`, `https://…`, `git@…` or `github.com/…`."""
+_UNKNOWN_UNIT: Final = "the Terragrunt stack has a unit whose `source` is not a unit in this repository"
+
+
+class Copy(NamedTuple):
+    """A unit or nested stack, as it is after `terragrunt stack generate`."""
+
+    directory: Path
+    source: Path
+    values: ValuesLoader | None = None
+    """None if no stack sets `values`."""
+    autoinclude: Scope | None = None
+    """The stack's `autoinclude` block. Terragrunt evaluates its expressions in the stack's file."""
+    unknown_settings: tuple[UnknownSetting, ...] = ()
+    """Those of every block that leads to this copy."""
+    is_directory_known: bool = True
+
+    def open_file(self, name: str, evaluation: Evaluation) -> Scope:
+        """Raises UnreadableProblem."""
+        values = self.values or evaluation.cache_values(partial(load_values_file, self.directory, evaluation))
+        return Scope(self.directory / name, self.directory, evaluation, load_values=values)
+
+    def list_overrides(self, name: str, evaluation: Evaluation) -> list[Scope]:
+        """Return the `autoinclude` block, or else the file that it would replace. Raises UnreadableProblem."""
+        if self.autoinclude is not None:
+            return [self.autoinclude]
+        if evaluation.has_file(self.directory / name):
+            return [self.open_file(name, evaluation)]
+        return []
+
+
+class _Component(NamedTuple):
+    """A `unit` or `stack` block, with the scope of its expressions."""
+
+    scope: Scope
+    block: Block
+
+
+class StackContents(NamedTuple):
+    units: tuple[PlacedUnit, ...]
+    gaps: tuple[str, ...]
+    errors: tuple[InvalidStack, ...]
+    replaced_directories: tuple[Path, ...]
+
+
+def list_placed_units(stack: Path, files: RecordedFiles) -> StackContents:
+    """Return the local units and nested stacks of a stack, and the reasons why any are missing."""
+    units: list[PlacedUnit] = []
+    gaps: list[str] = []
+    errors: list[InvalidStack] = []
+    replaced: list[Path] = []
+    pending = [(Placement(stack, ()), Copy(stack, stack), Evaluation(files=files))]
+    while pending:
+        outer, stack_copy, evaluation = pending.pop()
+        try:
+            components = _list_components(stack_copy, evaluation, gaps)
+            for file in evaluation.unknown_files:  # An `include` with a computed path may add any unit.
+                pattern = build_pattern(file.text, file.directory, "", locate=evaluation.locate)
+                files.note_unknown(pattern, stack_copy.source / STACK_FILE, 0)
+            for name, component in components.items():
+                placement = Placement(stack, (*outer.blocks, name))
+                if len(units) >= _MAX_BLOCKS or len(placement.blocks) > _MAX_DEPTH:
+                    raise UnreadableProblem(f"it has more than {_MAX_BLOCKS} units or {_MAX_DEPTH} levels")
+                copy = _read_component(component, stack_copy, evaluation)
+                if copy is None:
+                    gaps.append(_UNKNOWN_UNIT)
+                    replaced += _iter_replaced_directories(component, stack_copy)
+                    continue
+                directory = None
+                if component.block.type == "stack":
+                    copies = [*evaluation.copies, (copy.directory, copy.source)]
+                    pending.append((placement, copy, Evaluation(files=files, copies=copies)))
+                elif copy.is_directory_known:
+                    directory = copy.directory
+                units.append(PlacedUnit(copy.source, placement, directory))
+        except UnreadableProblem as problem:
+            gaps.append(f"cannot read {STACK_FILE}: {problem}")
+        for path, error in evaluation.syntax_errors.items():
+            invalid = describe_invalid_stack(stack_copy.source, path, error, files)
+            errors += (invalid, invalid._replace(directory=stack_copy.directory))
+    return StackContents(tuple(units), tuple(dict.fromkeys(gaps)), tuple(dict.fromkeys(errors)), tuple(replaced))
+
+
+def place_unit(placement: Placement, evaluation: Evaluation) -> Copy | None:
+    """Add a unit's copy to an evaluation. Return None if the stack no longer has it. Raises UnreadableProblem."""
+    copy = Copy(placement.stack, placement.stack)
+    for name in placement.blocks:
+        component = _list_components(copy, evaluation, []).get(name)
+        if component is None:
+            return None
+        inner = _read_component(component, copy, evaluation)
+        if inner is None:
+            return None
+        copy = inner
+        evaluation.copies.append((copy.directory, copy.source))
+    return copy
+
+
+def find_unit_source(placement: Placement, files: RecordedFiles) -> Path | None:
+    """Return the directory that a stack copies for a unit, or None if the stack has no such local unit."""
+    with suppress(UnreadableProblem):
+        if copy := place_unit(placement, Evaluation(files=files)):
+            return copy.source
+    return None
+
+
+def _list_components(stack: Copy, evaluation: Evaluation, gaps: list[str]) -> dict[tuple[str, str], _Component]:
+    """Return a stack's blocks by type and name. An `autoinclude` replaces a whole block."""
+    own = stack.open_file(STACK_FILE, evaluation)
+    components = {}
+    for scope in (own, *_iter_includes(own, gaps), *stack.list_overrides(_AUTOINCLUDE_FILE, evaluation)):
+        for block in scope.body.get_blocks("unit", "stack"):
+            components[block.type, "".join(block.labels)] = _Component(scope, block)
+    return components
+
+
+def _iter_includes(stack: Scope, gaps: list[str]) -> Iterator[Scope]:
+    """An included file can only add blocks. They are evaluated as if they were in the stack's own file."""
+    for block in stack.body.get_blocks("include"):
+        try:
+            included = stack.open_include(block)
+        except UnreadableProblem as problem:
+            stack.note_if_unknown(stack.evaluate(block.body, "path"), is_relative_to_unit=True)
+            gaps.append(f"cannot read the `include` at {STACK_FILE}:{block.line}: {problem}")
+        else:
+            yield stack.with_body(included.body, included.path)
+
+
+def _iter_replaced_directories(component: _Component, stack: Copy) -> Iterator[Path]:
+    """Yield the component's directory if Terragrunt is known to delete it. It only adds files from other sources."""
+    scope, block = component
+    source = to_partial_string(scope.evaluate(block.body, "source"))
+    has_subdirectory = "//" in source.partition("?")[0].replace("://", "")
+    if not (_REMOTE_SOURCE.match(source) and has_subdirectory):
+        return
+    path = scope.evaluate_string(block.body, "path")
+    if path and stack.is_directory_known:
+        yield Path(os.path.normpath(_find_parent_directory(component, stack) / path))
+
+
+def _find_parent_directory(component: _Component, stack: Copy) -> Path:
+    scope, block = component
+    if scope.evaluate(block.body, "no_dot_terragrunt_stack") is True:
+        return stack.directory
+    return stack.directory / GENERATED_STACK_DIRECTORY
+
+
+def _read_component(component: _Component, stack: Copy, evaluation: Evaluation) -> Copy | None:
+    """Return None if the source is remote, unknown or missing."""
+    scope, block = component
+    source = evaluation.find_local_source(scope.evaluate_string(block.body, "source"), stack.directory)
+    if source is None:
+        return None
+    listing = evaluation.files.list_directory(source)
+    evaluation.files.note_paths([source / UNIT_FILE, source / STACK_FILE])
+    if listing is None or not {UNIT_FILE, STACK_FILE}.intersection(listing.names):
+        return None
+
+    parent = _find_parent_directory(component, stack)
+    path = scope.evaluate_string(block.body, "path")
+    values = None
+    if block.body.get_values("values"):
+        values = evaluation.cache_values(partial(scope.evaluate, block.body, "values"))
+    autoincludes = (scope.with_body(inner.body, scope.path) for inner in block.body.get_blocks("autoinclude"))
+    return Copy(
+        # If the path is unknown, any name gives the same parent directories.
+        directory=Path(os.path.normpath(parent / (path or "".join(block.labels)))),
+        source=listing.path,
+        values=values,
+        autoinclude=next(autoincludes, None),
+        unknown_settings=(*stack.unknown_settings, *iter_unknown_settings(scope, block)),
+        is_directory_known=stack.is_directory_known and path is not None,
+    )

@@ -1,0 +1,1 @@
+"""What a root's requirements record about its Terragrunt unit and stacks. `terragrunt` reads their files."""

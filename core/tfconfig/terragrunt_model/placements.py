@@ -1,0 +1,23 @@
+"""Name the places where Terragrunt stacks run a unit. See `terragrunt/stacks.py`."""
+
+from pathlib import Path
+from typing import NamedTuple
+
+
+class Placement(NamedTuple):
+    """Identifies one copy of a unit in any revision."""
+
+    stack: Path
+    """The directory of the outermost stack."""
+    blocks: tuple[tuple[str, str], ...]
+    """The type and name of each `stack` block on the way, and of the `unit` block."""
+    is_generated_root: bool = False
+    """Whether the root is the generated directory itself. Its files are then read from the unit's `source`."""
+
+
+class PlacedUnit(NamedTuple):
+    source: Path
+    """The directory that is copied: a unit, or a nested stack."""
+    placement: Placement
+    directory: Path | None = None
+    """The directory that is generated for a unit. None for a nested stack, and if the path is unknown."""

@@ -1,0 +1,1 @@
+"""Describe the parts of a configuration that are unread, unknown or invalid."""
