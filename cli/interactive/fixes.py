@@ -12,8 +12,8 @@ from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.commands.loading import Selection
 from lockwarden.core.fix.model import FixedFile, FixResult
-from lockwarden.core.fix.pending_builds import AssumedApprovals, assume_approvals
-from lockwarden.core.fix.version_choices import VersionChoice
+from lockwarden.core.fix.own_builds.pending_builds import AssumedApprovals, assume_approvals
+from lockwarden.core.fix.versions.version_choices import VersionChoice
 from lockwarden.core.values import ProviderAddress
 from lockwarden.core.values.argument_lists import split_release
 

@@ -20,7 +20,7 @@ def add_advice(results: Iterable[FileResult], finder: ContextFinder) -> tuple[Fi
 
         files = tuple(map(TargetAdvisor(finder).advise, files))
     if any(review.offers_constraint_edit(provider) for review in reviews for provider in review.providers):
-        from lockwarden.core.fix.edit_survey import review_edit_offers
+        from lockwarden.core.fix.constraints.edit_survey import review_edit_offers
 
         files = tuple(review_edit_offers(files, finder))
     return mark_unmerged_approvals(files, finder)

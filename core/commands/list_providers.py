@@ -13,10 +13,10 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.commands.fix_steps.targets import load_with_modules
 from lockwarden.core.evidence.events import EventCallback, ignore_event
-from lockwarden.core.fix.listed_releases import describe_release, query_sources
 from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.fix.releases import Releases
 from lockwarden.core.fix.targets import load_targets
+from lockwarden.core.fix.versions.listed_releases import describe_release, query_sources
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.listing.model import (
     ListedRelease,

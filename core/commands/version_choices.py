@@ -13,11 +13,11 @@ from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
 from lockwarden.core.evidence.events import ignore_event
 from lockwarden.core.fix.model import FixRefusedError, FixTarget, Upgrade
-from lockwarden.core.fix.previous_entries import find_starting_version
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.fix.targets import load_targets
-from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
-from lockwarden.core.fix.versions import select_version
+from lockwarden.core.fix.versions.previous_entries import find_starting_version
+from lockwarden.core.fix.versions.selection import select_version
+from lockwarden.core.fix.versions.version_choices import Obstacle, VersionChoice
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.changes.signer_rules import has_other_signer
 from lockwarden.core.review.checks.denials import check_denied_signers

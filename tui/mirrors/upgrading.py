@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from lockwarden.core.approvals.model import Approval
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.fix.model import FixedFile, FixResult, list_configuration_edits
-from lockwarden.core.fix.pending_builds import AssumedApprovals, PendingBuilds, find_pending_builds
+from lockwarden.core.fix.own_builds.pending_builds import AssumedApprovals, PendingBuilds, find_pending_builds
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.diffs import compute_file_diffs
 from lockwarden.core.reports.model.release_groups import summarize_roots

@@ -12,7 +12,7 @@ from textual.widgets import Button, OptionList, Static
 from textual.widgets.option_list import Option
 
 from lockwarden.core.fix.model import Upgrade
-from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
+from lockwarden.core.fix.versions.version_choices import Obstacle, VersionChoice
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.values import Severity, Version
 from lockwarden.core.values.amounts import format_count

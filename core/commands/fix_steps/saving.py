@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.fix.groups import group_by_shared_files
+from lockwarden.core.fix.constraints.groups import group_by_shared_files
 from lockwarden.core.fix.model import FixedFile, FixResult, list_configuration_edits
 from lockwarden.core.reports.model.result import FileResult
 from lockwarden.core.system.project_files import save_project_file

@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from lockwarden.core.audit.runtime import Runtime
 from lockwarden.core.audit.settings.options import AuditOptions
-from lockwarden.core.fix.installed_modules import check_installed_modules
 from lockwarden.core.fix.model import FixTarget
+from lockwarden.core.fix.results.installed_modules import check_installed_modules
 from lockwarden.core.reports.model.result import FileResult, SkippedPaths
 from lockwarden.core.tfconfig.inputs.downloads import DownloadedModules, UnreadCause
 from lockwarden.core.workspace.configuration_checks import ConfigurationChecker

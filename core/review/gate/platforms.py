@@ -1,4 +1,4 @@
-"""The gate's rules for the platforms of a repaired entry. `fix/entries.py` has a table of them."""
+"""The gate's rules for the platforms of a repaired entry. `fix/entries/planning.py` has a table of them."""
 
 from collections.abc import Iterator
 

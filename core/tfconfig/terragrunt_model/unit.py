@@ -1,6 +1,6 @@
 """Data types for a Terragrunt unit's configuration.
 
-They are separate from the reader in `terragrunt.py`, so that a check without Terragrunt does not import that module.
+They are separate from the reader in `terragrunt/units.py`, so that a check without Terragrunt does not import it.
 """
 
 from collections.abc import Callable, Mapping

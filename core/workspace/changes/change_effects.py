@@ -1,8 +1,8 @@
 """Work out which configurations of one repository a change affects.
 
-Reading a configuration records the paths that it depends on (see `core/tfconfig/inputs/input_paths.py`). A configuration is
-*touched* if the change edits one of them, or if we cannot tell. `_is_touched` has those rules, and `affects_directory`
-the ones that follow from them.
+Reading a configuration records the paths that it depends on (see `core/tfconfig/inputs/input_paths.py`). A
+configuration is *touched* if the change edits one of them, or if we cannot tell. `_is_touched` has those rules, and
+`affects_directory` the ones that follow from them.
 
 A change to one root must not cost the time of parsing a thousand, so only the possible readers of a changed path are
 parsed. Paths are handled as strings where pathlib would dominate the time.

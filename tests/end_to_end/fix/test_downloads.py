@@ -47,7 +47,7 @@ def wide_releases(key_maker):
 
 @pytest.fixture
 def project(project: Project, wide_releases, monkeypatch) -> Project:
-    for module in ("core.audit.scheduling.scheduler", "cli.shared.user_settings", "core.fix.entries", "api"):
+    for module in ("core.audit.scheduling.scheduler", "cli.shared.user_settings", "core.fix.entries.planning", "api"):
         monkeypatch.setattr(f"lockwarden.{module}.current_platform", lambda: Platform.parse(LINUX))
     project.releases.update(wide_releases)
     project.publish(*wide_releases)

@@ -67,7 +67,7 @@ def test_file_that_cannot_be_put_back_is_named(roots: PinnedRoots, planned: FixR
 
 
 def test_lock_file_that_cannot_be_edited_stops_its_group(roots: PinnedRoots, monkeypatch) -> None:
-    monkeypatch.setattr("lockwarden.core.fix.editing._plan_arguments", lambda *_: ())
+    monkeypatch.setattr("lockwarden.core.fix.entries.editing._plan_arguments", lambda *_: ())
     roots.share("dev", "prod")
     roots.merge({f"prod/{LOCK_FILE}": roots.project.read_lock("prod") + "# Reviewed\n"})
     assert "not-written" in list_codes(roots.run("upgrade", "widget", EDIT, expected=2).out)

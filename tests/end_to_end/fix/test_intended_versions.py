@@ -9,7 +9,7 @@ from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_c
 from end_to_end.support.repositories.pinned_roots import CALL, EDIT, SHARED, PinnedRoots, list_obstacles
 from end_to_end.support.repositories.rule_changes import POLICY
 
-from lockwarden.core.fix.holds import KEPT_CEILING
+from lockwarden.core.fix.versions.holds import KEPT_CEILING
 
 ROUTINE = "--all", "--level=minor"
 SELECTED_CALL = """

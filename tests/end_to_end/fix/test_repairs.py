@@ -401,6 +401,6 @@ def test_other_entries_and_comments_survive_in_a_repository_without_commits(proj
 
 
 def test_faulty_edit_is_not_written(project: Project, monkeypatch) -> None:
-    monkeypatch.setattr("lockwarden.core.fix.editing._plan_arguments", lambda *_: ())
+    monkeypatch.setattr("lockwarden.core.fix.entries.editing._plan_arguments", lambda *_: ())
     project.lock_file.write_text(project.render("old") + "# Reviewed\n")
     assert list_codes(project.assert_unchanged(*UPGRADE, expected=2)) == ["not-written"]

@@ -4,7 +4,7 @@ from itertools import product
 
 import pytest
 
-from lockwarden.core.fix.constraint_files import is_generated
+from lockwarden.core.fix.constraints.files import is_generated
 from lockwarden.core.tfconfig.editing import VersionLiteral, find_version_spans
 from lockwarden.core.values import Version
 from lockwarden.core.values.constraint_edits import edit_constraint

@@ -17,7 +17,7 @@ from fakes.repositories import (
 )
 from msgspec.structs import replace
 
-from lockwarden.core.fix.version_choices import Obstacle, VersionChoice
+from lockwarden.core.fix.versions.version_choices import Obstacle, VersionChoice
 from lockwarden.core.values import Version
 from lockwarden.tui.render.facts import list_facts
 from lockwarden.tui.render.listing import RowLayout

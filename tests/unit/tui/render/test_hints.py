@@ -74,7 +74,7 @@ CLI_ONLY_PATHS: Final = (
     "core/workspace/files/approvals_signing.py",  # `approve-sign` only
     "core/module_audit/fetch/git_packages.py",  # Git options
     "core/module_audit/fetch/git_scratch.py",
-    "core/fix/listed_releases.py",  # `list` only
+    "core/fix/versions/listed_releases.py",  # `list` only
     "core/review/listing/",
     "core/modules/rules/review.py",  # `check --modules` only
 )
@@ -89,10 +89,10 @@ CLI_ONLY_TERMS: Final = {
     "core/values/approval_remedies.py": "lockwarden fix, --upgrade",  # no key locks several versions in one write
     "core/conflicts/merge.py": "--take",  # argument errors of `resolve`
     "core/conflicts/resolution.py": "--take",
-    "core/fix/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
+    "core/fix/versions/missing_versions.py": "--source, --upgrade",  # interpolated into a `Hint`
     "core/fix/model.py": "--level, --edit-constraints",  # interpolated into a `Hint`
-    "core/fix/summary.py": "--exclude",  # only `upgrade` has this option
-    "core/fix/upgrades.py": "--exclude",
+    "core/fix/results/summary.py": "--exclude",  # only `upgrade` has this option
+    "core/fix/versions/upgrades.py": "--exclude",
     "core/review/gate/replacement_messages.py": "--accept-unmatched-mirror",  # the hint names the TUI too
     "core/audit/scheduling/unfinished_audits.py": "--timeout",  # interpolated into a `Hint`
     "core/review/runs/skipped_entries.py": "lockwarden check",  # only the hooks print this warning

@@ -10,10 +10,10 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from lockwarden.core.fix.constraint_files import ConstraintFiles, ConstraintSite
-from lockwarden.core.fix.hidden_readers import HiddenReaders
-from lockwarden.core.fix.linked_files import LinkedFiles
-from lockwarden.core.fix.versions import collect_terms
+from lockwarden.core.fix.constraints.files import ConstraintFiles, ConstraintSite
+from lockwarden.core.fix.constraints.hidden_readers import HiddenReaders
+from lockwarden.core.fix.constraints.linked_files import LinkedFiles
+from lockwarden.core.fix.versions.selection import collect_terms
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME, LockedProvider, LockFile
 from lockwarden.core.review.model.constraint_conflicts import EditFacts
 from lockwarden.core.tfconfig.inputs.downloads import RemoteCall

@@ -6,11 +6,11 @@ from contextlib import suppress
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.candidates import DeniedVersions
-from lockwarden.core.fix.missing_versions import find_mirror_lag
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
 from lockwarden.core.fix.releases import AuditRequest, Releases
-from lockwarden.core.fix.versions import select_version
+from lockwarden.core.fix.versions.candidates import DeniedVersions
+from lockwarden.core.fix.versions.missing_versions import find_mirror_lag
+from lockwarden.core.fix.versions.selection import select_version
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.checks.denials import DENIAL_CODES, check_denials, check_enclosing_denials

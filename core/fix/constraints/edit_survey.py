@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.constraint_files import ConstraintFiles, ConstraintSite
-from lockwarden.core.fix.constraint_users import (
+from lockwarden.core.fix.constraints.files import ConstraintFiles, ConstraintSite
+from lockwarden.core.fix.constraints.users import (
     Reason,
     find_other_users,
     has_upper_bound,

@@ -12,8 +12,10 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
-from lockwarden.core.fix.candidates import DeniedVersions, select_candidate
-from lockwarden.core.fix.missing_versions import (
+from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
+from lockwarden.core.fix.releases import Releases
+from lockwarden.core.fix.versions.candidates import DeniedVersions, select_candidate
+from lockwarden.core.fix.versions.missing_versions import (
     NoMatchingVersionError,
     blame_lagging_mirror,
     build_all_denied_error,
@@ -29,9 +31,7 @@ from lockwarden.core.fix.missing_versions import (
     build_unknown_constraint_error,
     name_hidden_directory,
 )
-from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
-from lockwarden.core.fix.previous_entries import find_equivalent_entry, find_starting_version
-from lockwarden.core.fix.releases import Releases
+from lockwarden.core.fix.versions.previous_entries import find_equivalent_entry, find_starting_version
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.hints.version_advice import read_recorded_bounds

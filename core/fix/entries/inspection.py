@@ -5,10 +5,10 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.entries import find_committed_entry, find_old_entry
+from lockwarden.core.fix.entries.planning import find_committed_entry, find_old_entry
+from lockwarden.core.fix.entries.tampering import find_swapped_package, inspect_entry
 from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.fix.releases import Releases
-from lockwarden.core.fix.tampering import find_swapped_package, inspect_entry
 from lockwarden.core.review.gate.model import Refusal, Tampering
 from lockwarden.core.review.repairs.repair_rules import FIXED_BY_HASHES, find_unfixable_error
 from lockwarden.core.values import Platform, ProviderAddress, Version

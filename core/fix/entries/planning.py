@@ -35,11 +35,11 @@ from msgspec.structs import replace
 from lockwarden.core.audit.release_scope.release_plans import PlatformChoice, RegistryTrust
 from lockwarden.core.audit.release_scope.requested_platforms import get_explicit_platforms, resolve_platforms
 from lockwarden.core.audit.replacements.release_evidence import EvidenceCollector
+from lockwarden.core.fix.entries.proposals import pass_gate, refuse_early
 from lockwarden.core.fix.model import EntryFix, EntryPlan, FixTarget
-from lockwarden.core.fix.previous_entries import find_equivalent_entry
-from lockwarden.core.fix.proposals import pass_gate, refuse_early
 from lockwarden.core.fix.releases import AuditRequest, Releases
-from lockwarden.core.fix.versions import Selection
+from lockwarden.core.fix.versions.previous_entries import find_equivalent_entry
+from lockwarden.core.fix.versions.selection import Selection
 from lockwarden.core.lockfile.model import LockedHash, LockedProvider
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.review.gate.model import Tampering

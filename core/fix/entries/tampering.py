@@ -9,7 +9,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.intact_base import advise_restoring
+from lockwarden.core.fix.entries.intact_base import advise_restoring
 from lockwarden.core.fix.model import FixTarget
 from lockwarden.core.fix.releases import AuditRequest, Releases
 from lockwarden.core.lockfile.model import LockedProvider

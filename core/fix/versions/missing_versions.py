@@ -8,8 +8,8 @@ from typing import Final
 from lockwarden.core.audit.source_selection.source_specs import SourceSpec
 from lockwarden.core.evidence.source_answers import Problem, SourceKind
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, MirrorLag, Upgrade
-from lockwarden.core.fix.previous_entries import find_starting_version
 from lockwarden.core.fix.releases import Releases
+from lockwarden.core.fix.versions.previous_entries import find_starting_version
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.checks.configuration_rules import list_unread_parts
 from lockwarden.core.review.checks.requirement_hints import (

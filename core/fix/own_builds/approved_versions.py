@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from lockwarden.core.fix.jobs import FixJob
 from lockwarden.core.fix.model import Upgrade
-from lockwarden.core.fix.previous_entries import find_starting_version
+from lockwarden.core.fix.versions.previous_entries import find_starting_version
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.review.model.constraint_conflicts import select_allowed
 from lockwarden.core.review.verdicts.package_approvals import list_downloaded_packages

@@ -8,8 +8,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import Final
 
-from lockwarden.core.fix.constraint_files import ConstraintFiles
-from lockwarden.core.fix.linked_files import list_configuration_files
+from lockwarden.core.fix.constraints.files import ConstraintFiles
+from lockwarden.core.fix.constraints.linked_files import list_configuration_files
 from lockwarden.core.git.listing import list_tracked_files
 from lockwarden.core.git.revisions import is_head_unborn
 from lockwarden.core.git.trees import find_tree_file

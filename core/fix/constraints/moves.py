@@ -5,13 +5,13 @@ from functools import partial
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.candidates import DeniedVersions
-from lockwarden.core.fix.constraint_files import ConstraintSite
+from lockwarden.core.fix.constraints.files import ConstraintSite
 from lockwarden.core.fix.jobs import FixJob
-from lockwarden.core.fix.missing_versions import build_ceiling_error
 from lockwarden.core.fix.model import FixRefusedError, Upgrade
-from lockwarden.core.fix.previous_entries import find_starting_version
-from lockwarden.core.fix.versions import Selection, collect_terms, select_version
+from lockwarden.core.fix.versions.candidates import DeniedVersions
+from lockwarden.core.fix.versions.missing_versions import build_ceiling_error
+from lockwarden.core.fix.versions.previous_entries import find_starting_version
+from lockwarden.core.fix.versions.selection import Selection, collect_terms, select_version
 from lockwarden.core.review.model.constraint_conflicts import EditFacts
 from lockwarden.core.tfconfig.requirements import ProviderRequirement
 from lockwarden.core.values import ProviderAddress, Version

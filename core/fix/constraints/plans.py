@@ -12,9 +12,11 @@ from typing import Final, TypeAlias
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.constraint_files import ConstraintFiles, ConstraintSite
-from lockwarden.core.fix.constraint_moves import Move
-from lockwarden.core.fix.constraint_users import (
+from lockwarden.core.fix.constraints.files import ConstraintFiles, ConstraintSite
+from lockwarden.core.fix.constraints.groups import find_connected
+from lockwarden.core.fix.constraints.module_locks import Follower
+from lockwarden.core.fix.constraints.moves import Move
+from lockwarden.core.fix.constraints.users import (
     OtherUsers,
     PassiveReader,
     Reason,
@@ -22,11 +24,9 @@ from lockwarden.core.fix.constraint_users import (
     find_other_users,
     has_upper_bound,
 )
-from lockwarden.core.fix.groups import find_connected
 from lockwarden.core.fix.jobs import FixJob
 from lockwarden.core.fix.model import FixIncompleteError, FixRefusedError, FixTarget, Upgrade
-from lockwarden.core.fix.module_locks import Follower
-from lockwarden.core.fix.versions import Selection
+from lockwarden.core.fix.versions.selection import Selection
 from lockwarden.core.reports.model.edits import ConstraintEdit, FileEdit
 from lockwarden.core.reports.model.release_groups import summarize_roots
 from lockwarden.core.review.model.constraint_conflicts import EditFacts, find_edit_obstacle

@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from lockwarden.core.fix.model import FixTarget
-from lockwarden.core.fix.versions import collect_terms
+from lockwarden.core.fix.versions.selection import collect_terms
 from lockwarden.core.git.revisions import list_path_history
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values.constraints import Operator, Term, VersionConstraints

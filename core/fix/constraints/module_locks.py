@@ -6,10 +6,10 @@ module's constraints, so it can take their version.
 
 from collections.abc import Iterable, Mapping
 
-from lockwarden.core.fix.constraint_files import ConstraintSite
-from lockwarden.core.fix.constraint_users import PassiveReader
+from lockwarden.core.fix.constraints.files import ConstraintSite
+from lockwarden.core.fix.constraints.users import PassiveReader
 from lockwarden.core.fix.jobs import FixJob
-from lockwarden.core.fix.versions import Selection
+from lockwarden.core.fix.versions.selection import Selection
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.values import Version
 from lockwarden.core.values.constraints import VersionConstraints

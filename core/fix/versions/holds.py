@@ -4,10 +4,10 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from lockwarden.core.fix.candidates import DeniedVersions
-from lockwarden.core.fix.missing_versions import may_offer_edit, select_blocking
 from lockwarden.core.fix.model import FixTarget, Upgrade
 from lockwarden.core.fix.releases import Releases
+from lockwarden.core.fix.versions.candidates import DeniedVersions
+from lockwarden.core.fix.versions.missing_versions import may_offer_edit, select_blocking
 from lockwarden.core.lockfile.model import LockedProvider
 from lockwarden.core.reports.model.edits import Hold
 from lockwarden.core.review.model.constraint_conflicts import (

@@ -1,0 +1,1 @@
+"""Plan the edits of `--edit-constraints`, and find the roots and modules that they affect."""

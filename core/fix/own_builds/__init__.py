@@ -1,0 +1,1 @@
+"""Handle a fix that needs an approval of a patched or in-house build."""

@@ -1,0 +1,1 @@
+"""Summarise a fix, and add the warnings that concern a whole root or run."""
