@@ -121,3 +121,19 @@ def test_full_search_of_another_root_does_not_stop_an_approved_upgrade(mirror, a
     mirror.project.write({"ahead/main.tf": require_widget(), f"ahead/{LOCK_FILE}": upgraded})
     mirror.run("upgrade", "--all", "-r", *NAMED, expected=code)
     assert (NEW in mirror.project.read_lock(".")) is (code == 0)
+
+
+@pytest.mark.parametrize("names_platform", [True, False])
+@pytest.mark.parametrize(("swapped", "code"), [((), 0), ((DARWIN,), 1)])
+def test_approved_patch_does_not_let_an_upgrade_pass_a_swap_on_a_guessed_platform(
+    mirror, swapped, code, names_platform
+):
+    mirror.kind = UNLISTED
+    mirror.patch(LINUX, "solaris_amd64", *swapped, version=NEW)
+    mirror.serve()
+    mirror.approve(LINUX, version=NEW, names_platform=names_platform)
+    # This package is never downloaded, so its approval is no sign of a rebuild.
+    mirror.approve("solaris_amd64", version=NEW)
+    mirror.lock(platforms=(LINUX, WINDOWS))
+    mirror.run("upgrade", "--all", f"--source={MIRROR_URL}", "--with-origin", expected=code)
+    assert (NEW in mirror.project.read_lock(".")) is (code == 0)
