@@ -1,0 +1,55 @@
+"""The README's claim: both clients accept an old signed release under a new number, and Lockwarden reports it."""
+
+import shutil
+import subprocess
+from dataclasses import replace
+
+import pytest
+from builders.versioned_releases import PLATFORMS, render_entry, render_header
+from end_to_end.support.repositories.fix_project import MIRROR_URL, Project, list_codes, require_widget
+from servers.https import make_world_handler
+
+from lockwarden.demo.world import Response
+
+NEW_NUMBER = "1.1.0"
+
+
+def replay(project: Project, name: str, client: str) -> None:
+    """Serve a release's own metadata and signed files under a new number, and lock it. That needs no signing key."""
+    old = project.releases[name]
+    replayed = replace(old, version=NEW_NUMBER)
+    project.releases = project.releases | {"replayed": replayed}
+    world = project.publish(name, "replayed", mirrored=["replayed"])
+    metadata = {replayed.metadata_path(platform): Response.from_json(old.metadata(platform)) for platform in PLATFORMS}
+    project.server.serve(make_world_handler(world.with_responses(old.host, metadata)))
+    project.write({"main.tf": require_widget(NEW_NUMBER)})
+    hashes = [hash_ for package in old.packages.values() for hash_ in package.hashes]
+    project.lock_file.write_text(render_header(client) + render_entry(replayed, hashes))
+
+
+@pytest.mark.parametrize(
+    ("client", "name"),
+    [
+        pytest.param("terraform", "old", marks=pytest.mark.needs("terraform")),
+        pytest.param("tofu", "old for tofu", marks=pytest.mark.needs("tofu")),
+    ],
+)
+def test_real_client_installs_the_replayed_release_that_check_reports(project: Project, client, name) -> None:
+    replay(project, name, client)
+
+    command = [shutil.which(client), "init", "-lockfile=readonly", "-no-color"]
+    environment = project.lockwarden.environment
+    init = subprocess.run(command, cwd=project.directory, env=environment, capture_output=True, text=True, check=False)
+
+    assert init.returncode == 0, init.stderr
+    assert project.releases[name].offered[0].key_id in init.stdout
+    installed = project.directory / ".terraform/providers" / project.releases[name].address / NEW_NUMBER
+    assert list(installed.glob("*/terraform-provider-widget_v1.0.0*"))
+    assert "answer-for-other-release" in list_codes(project.check(expected=1).out)
+
+
+def test_replay_behind_a_mirror_is_found_only_with_the_origin(project: Project) -> None:
+    replay(project, "old", "terraform")
+    mirror = f"--source={MIRROR_URL}"
+    assert "mirror-only" in list_codes(project.check(mirror, expected=0).out)
+    assert "answer-for-other-release" in list_codes(project.check(mirror, "--with-origin", expected=1).out)
