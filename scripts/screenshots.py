@@ -17,6 +17,7 @@ from typing import Final
 
 import msgspec
 from moved_modules import HOST, moved_modules
+from patched_mirror import MIRROR_URL, ROOTS, build_patched_mirror
 from pull_request import PullRequest, pull_request
 from signed_index import TEMPLATE, SignedIndex, signed_index
 from textual.pilot import Pilot
@@ -32,10 +33,11 @@ from lockwarden.core.system.environment import get_utc_now
 from lockwarden.core.values.platforms import Platform
 from lockwarden.core.values.terminals import GlyphSet
 from lockwarden.demo.builder import DemoWorld, build_demo
+from lockwarden.demo.lockfile import NAME
 from lockwarden.demo.scenario import FOUR_PLATFORMS, build_demo_packages
 from lockwarden.demo.story import DemoStory, build_story
 from lockwarden.demo.transport import WorldTransport
-from lockwarden.demo.world import Site
+from lockwarden.demo.world import Site, World
 from lockwarden.tui.app import LockwardenApp
 from lockwarden.tui.screens.file_diff import FileDiffScreen
 from lockwarden.tui.state.ports import Appearance
@@ -63,8 +65,8 @@ _STORY: Final[_Shots] = (
     ("keys", (120, 34), ("j", "j", "K")),
     ("key-change", (100, 30), ("j", "j", "j", "K")),
     ("sources-100x30", (100, 30), ("s",)),
-    ("approve-mirror", (100, 30), ("s", "a", "enter")),
 )
+_APPROVAL: Final[_Shots] = (("approve-mirror", (100, 24), ("C",)),)
 _SIGNED: Final[_Shots] = (("signers", (110, 30), ("K",)),)
 _PULL_REQUEST: Final[_Shots] = (
     ("pull-request", (100, 36), ()),
@@ -90,7 +92,7 @@ async def draw(app: LockwardenApp, path: Path, size: tuple[int, int], keys: tupl
         for key in keys:
             await pilot.press(key)
             await _wait_until_idle(app, pilot)
-            while keys[0] in {"M", "s"} and not all(worker.is_finished for worker in app.workers):
+            while keys[0] in {"C", "M", "s"} and not all(worker.is_finished for worker in app.workers):
                 await pilot.pause()
         # The approval preview waits for the user's identity from Git.
         while "R" in keys and not isinstance(app.screen, FileDiffScreen):
@@ -141,12 +143,7 @@ def build_change_app(change: PullRequest) -> LockwardenApp:
         use_cache=False,
         base="main",
     )
-    runtime = Runtime(
-        environ={"PATH": os.environ.get("PATH", os.defpath), "HOME": str(change.folder)},
-        now=get_utc_now,
-        cache_dir=change.folder.parent / "cache",
-        transport=WorldTransport(change.world, latency=0.0),
-    )
+    runtime = build_runtime(change.folder, change.world)
     return build_app(LaunchOptions(paths=(change.lock_file,), options=options, runtime=runtime, title=_TITLE))
 
 
@@ -156,14 +153,30 @@ def build_signed_index_app(signed: SignedIndex) -> LockwardenApp:
         platforms=PlatformChoice(requested=frozenset({LINUX})),
         use_cache=False,
     )
-    directory = signed.lock_file.parent
-    runtime = Runtime(
-        environ={"PATH": os.environ.get("PATH", os.defpath), "HOME": str(directory)},
-        now=get_utc_now,
-        cache_dir=directory.parent / "cache",
-        transport=WorldTransport(signed.world, latency=0.0),
-    )
+    runtime = build_runtime(signed.lock_file.parent, signed.world)
     return build_app(LaunchOptions(paths=(signed.lock_file,), options=options, runtime=runtime, title=_TITLE))
+
+
+def build_approval_app(directory: Path, world: World) -> LockwardenApp:
+    options = AuditOptions(
+        sources=(
+            SourceSpec(kind=SourceKind.DIRECT, location=DIRECT),
+            SourceSpec(kind=SourceKind.NETWORK_MIRROR, location=MIRROR_URL),
+        ),
+        platforms=PlatformChoice(requested=frozenset({LINUX}), explain=True),
+        use_cache=False,
+    )
+    paths = tuple(Path(root, NAME) for root in ROOTS)
+    return build_app(LaunchOptions(paths=paths, options=options, runtime=build_runtime(directory, world)))
+
+
+def build_runtime(home: Path, world: World) -> Runtime:
+    return Runtime(
+        environ={"PATH": os.environ.get("PATH", os.defpath), "HOME": str(home)},
+        now=get_utc_now,
+        cache_dir=home.parent / "cache",
+        transport=WorldTransport(world, latency=0.0),
+    )
 
 
 def draw_all(shots: _Shots, directory: Path, make: Callable[[], LockwardenApp]) -> None:
@@ -193,6 +206,10 @@ def main() -> None:
         change = pull_request(Path(scratch) / "repository", now=now)
         os.chdir(change.folder)
         draw_all(_PULL_REQUEST, directory, lambda: build_change_app(change))
+        roots = Path(scratch) / "patched"
+        servers = build_patched_mirror(roots, now=now)
+        os.chdir(roots)
+        draw_all(_APPROVAL, directory, lambda: build_approval_app(roots, servers))
 
 
 if __name__ == "__main__":
