@@ -43,6 +43,7 @@ nav:
       - Terms: terms.md
   - Everyday:
       - Review a change: review.md
+      - Use the TUI: tui.md
       - Upgrade a provider: upgrade.md
       - Provider requirements: requirements.md
       - Keys: keys.md
@@ -85,7 +86,8 @@ nav:
       - In-house reference: in-house.md
       - Module reference: module-rules.md
       - Evidence bundle reference: bundle-rules.md
-      - TUI and settings: tui.md
+      - TUI reference: tui-rules.md
+      - Settings and themes: settings.md
       - Reports and exit codes: reports.md
       - Problem codes: problem-codes.md
       - Python API: api.md
