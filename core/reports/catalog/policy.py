@@ -185,7 +185,7 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     # Proposed changes
     ProblemCode.POLICY_PROPOSED: ProblemDescription(
         "policy proposed",
-        "The change under review edits the policy file. This problem code used to be named `policy-changed`.",
+        "The change under review edits the policy file.",
         "Review the new policy. The base revision's policy applies until the change is merged.",
         severity=Severity.NOTE,
     ),
