@@ -49,9 +49,12 @@ POLICY: Final[Mapping[ProblemCode, ProblemDescription]] = {
     ),
     ProblemCode.REPLACEMENT_UNKNOWN: ProblemDescription(
         "replacement not ruled out",
-        "Lockwarden added a package, but cannot tell whether it has replaced an earlier one. Usually another root "
-        "locks an h1 that your mirror does not have. An h1 does not name its platform.",
-        "Check the roots that lock this version with `--with-origin`.",
+        "Lockwarden added a package's hash, but cannot rule out that the package was replaced after this version was "
+        "first locked. For example, you add the hash to `prod`, and `dev` locks the same version with an h1 that "
+        "matches no package on your mirror. That h1 may belong to a platform that the mirror lacks, which is "
+        "harmless. It may also belong to the original of a replaced package. Lockwarden cannot tell which, because an "
+        "h1 does not name its platform.",
+        "Run `lockwarden check --with-origin` on every root that locks this version.",
     ),
     ProblemCode.PATTERN_MISSES_HOST: ProblemDescription(
         "rule does not apply",
