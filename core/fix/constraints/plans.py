@@ -91,11 +91,9 @@ class ConstraintPlan:
             is_module = set(job.target.roots) <= {directory} and self._model.is_called(directory)
             if is_module:
                 self._module_jobs[directory] = job
-            may_follow = is_module and directory not in self._model.named_roots
             for address in job.target.addresses:
                 upgrade = upgrades.get(address, Upgrade())
-                # A tested module may lack the inputs or the installed modules of its callers. It then follows them.
-                follows_callers = may_follow and not job.target.knows_all_constraints(address)
+                follows_callers = job.target.follows_callers(address)
                 if upgrade.edits_constraints and job.target.original is not None and not follows_callers:
                     self._moves.append(Move(job, address, upgrade))
         for move in self._moves:

@@ -92,6 +92,9 @@ def _list_excluding(entry: LockedProvider, target: FixTarget, version: Version) 
     constraints = (*target.locate_constraints(entry.address), *locate_constraints(uncertain, target.format_path))
     if excluding := [located for located in constraints if not located.allows(version)]:
         return excluding
-    # No readable requirement excludes it, so it was the lock file's record of the unread ones.
     location = f"{target.lock_file.path}:{entry.line}"
+    if target.follows_callers(entry.address):
+        locked = VersionConstraints.parse(str(entry.version))
+        return [LocatedConstraint(locked, location, "kept because this tested module was only partly read")]
+    # No readable requirement excludes it, so it was the lock file's record of the unread ones.
     return [LocatedConstraint(VersionConstraints.parse(entry.constraints), location, "recorded for a partly read root")]

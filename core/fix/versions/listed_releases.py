@@ -108,7 +108,7 @@ async def _add_allowed(row: ListedRelease, target: FixTarget, releases: Releases
     requirements = target.requirements
     if requirements.is_complete or not requirements.has_configuration:
         return row
-    if target.has_failed_download:
+    if target.has_failed_download and not target.is_called_module:
         reason = list_unread_parts(requirements, target.format_path)[0]
         hint = "restore access to the module, or add `--no-fetch-modules`"
         return _add_note(row, Column.ALLOWED, reason, hint, ExitCode.INCOMPLETE)

@@ -88,8 +88,11 @@ async def select_version(
 
     # 2. Without an upgrade, `init` keeps a locked version that the configuration allows. `fix` leaves a denied one.
     is_denied = selector.previous is not None and await denied.find(selector.previous.version) is not None
-    if entry is not None and upgrade is None and selector.may_allow(entry.version) and not is_denied:
-        return Selection(entry.version, selector.format_constraints(entry.version))
+    if entry is not None and selector.may_allow(entry.version) and not is_denied:
+        if upgrade is None:
+            return Selection(entry.version, selector.format_constraints(entry.version))
+        if target.follows_callers(address):
+            return Selection(entry.version, entry.constraints)
 
     # 3. No version helps if the provider itself is denied, so no source is queried.
     if denial := denied.get_provider_denial():

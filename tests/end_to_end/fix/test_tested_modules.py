@@ -1,10 +1,11 @@
 """A called module is a root if it has test files and a tracked lock file, which `terraform test` uses."""
 
 import pytest
-from builders.versioned_releases import LOCK_FILE
+from builders.versioned_releases import LINUX, LOCK_FILE
 from end_to_end.support.modules.remote_modules import render_call
+from end_to_end.support.registries.incidents import deny_versions
 from end_to_end.support.repositories.fix_project import UPGRADE, list_codes, require_widget
-from end_to_end.support.repositories.rule_changes import BACKEND
+from end_to_end.support.repositories.rule_changes import BACKEND, POLICY
 from fakes.git_commands import git
 
 MODULE = "modules/network"
@@ -94,8 +95,8 @@ def test_module_calls_are_still_checked_through_the_caller(project):
     assert "module-not-locked" not in list_codes(project.check("-r", "--modules").out)
 
 
-@pytest.mark.parametrize(("place", "code"), [("old test", 0), ("new test", 3), ("module", 3)])
-def test_failed_download_is_incomplete_if_it_is_new_or_a_caller_needs_it(project, place, code):
+@pytest.mark.parametrize(("place", "code"), [("old test", 0), ("new test", 0), ("module", 3)])
+def test_failed_download_is_incomplete_only_if_a_caller_needs_it(project, place, code):
     source = "registry.terraform.io/acme/private/aws"
     add_module(project)
     project.commit()
@@ -106,3 +107,48 @@ def test_failed_download_is_incomplete_if_it_is_new_or_a_caller_needs_it(project
     if place != "new test":
         project.commit()
     assert "partly read" in project.check("-r", "--fetch-modules", expected=code).out
+    codes = list_codes(project.check("-r", "--fetch-modules", "--base=HEAD", expected=code).out)
+    assert ("module-change-unchecked" in codes) is (place == "new test")
+
+
+def add_partly_read_module(project):
+    add_module(project)
+    project.write({f"{MODULE}/setup.tftest.hcl": render_setup("registry.terraform.io/acme/private/aws")})
+    project.commit()
+
+
+@pytest.mark.parametrize("options", [(), ("--edit-constraints",), ("--fetch-modules",)])
+def test_partly_read_module_is_not_upgraded_with_its_caller(project, options):
+    add_partly_read_module(project)
+    output = project.run("upgrade", "--all", "-r", *options).out
+    assert project.read_lock(".") == project.render("new")
+    assert project.read_lock(MODULE) == project.render("old")
+    assert f"`1.0.0` at {MODULE_LOCK}" in output
+    project.lockwarden.run("list", "-r", folder=project.directory, expected=0)
+
+
+def test_partly_read_module_is_an_ordinary_root_if_it_is_named(project):
+    add_partly_read_module(project)
+    project.run("fix", "--fetch-modules", MODULE, expected=3)
+    project.run("upgrade", "--all", MODULE)
+    assert project.read_lock(MODULE) == project.render("new")
+
+
+@pytest.mark.parametrize(
+    "files", [{f"{MODULE}/main.tf": require_widget("1.1.0")}, {POLICY: deny_versions("1.0.0")}], ids=["pin", "ban"]
+)
+def test_partly_read_module_moves_if_it_must(project, files):
+    add_partly_read_module(project)
+    project.write(files)
+    project.run("upgrade", "--all", "-r")
+    assert project.releases["new"].packages[LINUX].h1 in project.read_lock(MODULE)
+
+
+@pytest.mark.parametrize(("locked", "code"), [("old", 1), ("new", 0)])
+def test_hook_checks_the_module_that_gains_its_first_test(project, locked, code):
+    add_module(project, "unit.txt")
+    project.write({f"{MODULE}/main.tf": require_widget("1.1.0"), MODULE_LOCK: project.render(locked)})
+    project.lock_file.write_text(project.render("new", constraints="1.1.0"))
+    project.commit()
+    git(project.directory / MODULE, "mv", "unit.txt", "unit.tftest.hcl")
+    project.check("--base=HEAD", "--names-follow", "--", expected=code)
