@@ -17,11 +17,9 @@ from lockwarden.tui.screens.file_diff import FileDiffScreen
 
 
 async def approve(driver: Driver) -> None:
-    await driver.press("s", "a")
-    await driver.fill(MIRROR_URL)
-    await driver.press("enter")
-    await driver.until_shown("1 needs a decision")
-    await driver.press("space", "a")
+    await driver.press("C")
+    await driver.until_shown("Packages:")
+    await driver.press("a")
     await driver.reach(ApprovalScreen)
     await driver.fill("our build")
     await driver.press("enter")
@@ -56,7 +54,8 @@ def test_own_build_reaches_the_default_branch(project: Project, *, is_saved: boo
 
     # Steps 1 to 5.
     with chdir(project.directory):
-        drive(LockwardenApp(project.build_setup(world, paths=(".",), recursive=True)), approve, size=(100, 30))
+        setup = project.build_setup(world, paths=(".",), recursive=True, source=(MIRROR_URL,), with_origin=True)
+        drive(LockwardenApp(setup), approve, size=(100, 30))
     team.review(expected=1)  # One pull request for everything would approve its own hash.
 
     # Step 6.
