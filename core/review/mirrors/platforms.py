@@ -4,6 +4,7 @@ from msgspec import Struct
 
 from lockwarden.core.review.model.provider_review import ProviderReview
 from lockwarden.core.review.review import Review
+from lockwarden.core.review.verdicts.package_approvals import find_approved_packages
 from lockwarden.core.values import Platform
 from lockwarden.core.values.hashes import H1
 
@@ -41,6 +42,10 @@ def list_required_platforms(
             platforms |= row.platforms
             if row.approval is not None and row.approval.platform is not None:
                 platforms.add(row.approval.platform)
+    # An approved stand-in, such as the Intel archive on Apple silicon, has the `h1` of another platform.
+    for build in find_approved_packages(audit, review.context.approvals, review.context.today):
+        if build.facts.h1s & provider.entry.hash_set:
+            platforms.add(build.platform)
     if all_platforms:
         platforms.update(*((result.platforms or frozenset()) - result.absent for result in audit.source_answers))
     return frozenset(platforms)

@@ -22,6 +22,7 @@ from end_to_end.support.repositories.fix_project import MIRROR_URL, require_widg
 from end_to_end.support.repositories.rule_changes import BACKEND
 from fakes.git_commands import git
 
+INTEL = "darwin_amd64"
 NAMED = ("--source=direct", f"--source={MIRROR_URL}")
 
 
@@ -137,3 +138,38 @@ def test_approved_patch_does_not_let_an_upgrade_pass_a_swap_on_a_guessed_platfor
     mirror.lock(platforms=(LINUX, WINDOWS))
     mirror.run("upgrade", "--all", f"--source={MIRROR_URL}", "--with-origin", expected=code)
     assert (NEW in mirror.project.read_lock(".")) is (code == 0)
+
+
+@pytest.fixture
+def stand_in(compared_mirror):
+    """The mirror serves the Intel archive for Apple silicon too, and the root locks the Intel `h1`."""
+    compared_mirror.packages[OLD][DARWIN] = compared_mirror.packages[OLD][INTEL]
+    compared_mirror.serve()
+    compared_mirror.lock(platforms=(LINUX, INTEL))
+    return compared_mirror
+
+
+@pytest.mark.parametrize(
+    ("options", "copied"),
+    [(NAMED, {INTEL, DARWIN}), ((*NAMED, f"--platform={DARWIN}"), {INTEL, DARWIN}), (("--source=direct",), {INTEL})],
+)
+def test_fill_copies_an_approved_stand_in(stand_in, tmp_path, options, copied):
+    stand_in.approve(DARWIN)
+    stand_in.run("fill-mirror", "-o", tmp_path / "filled", *options, expected=0)
+    copies = {path.stem.partition(f"{OLD}_")[2]: path.read_bytes() for path in tmp_path.glob("filled/**/*darwin*.zip")}
+    assert copies == dict.fromkeys(copied, stand_in.releases[OLD].packages[INTEL].archive)
+
+
+def test_approved_stand_in_does_not_hide_a_swap_of_the_intel_package(stand_in):
+    stand_in.approve(DARWIN)
+    stand_in.run("check", *NAMED, expected=0)
+    stand_in.patch(INTEL)
+    stand_in.serve()
+    assert "error[other-bytes]" in stand_in.run("check", *NAMED, expected=1).out
+
+
+def test_publishers_hash_stays_confirmed_when_the_stand_ins_approval_expires(stand_in):
+    stand_in.approve(DARWIN, age_days=400)
+    codes = find_codes(stand_in.run("check", "--format=json", *NAMED, expected=1))
+    assert "other-bytes" in codes
+    assert "[unexplained]" not in stand_in.run("check", *NAMED, expected=1).out
