@@ -19,6 +19,8 @@ class Fault(NamedTuple):
     """Whether each effect stays as a note with its code, because it tells a reviewer more than the cause does."""
     needs_same_plan: bool = False
     """For an effect that can have other causes: it belongs to the fault only if the planner gave both one hint."""
+    separate_errors: Collection[ProblemCode] = ()
+    """The effects that belong to the fault only as warnings."""
 
 
 _UNVERIFIED: Final = (ProblemCode.UNCHECKED, ProblemCode.PLATFORM_UNCHECKED)
@@ -48,6 +50,12 @@ FAULTS: Final = (
     ),
     Fault([ProblemCode.KEY_DENIED], [ProblemCode.KEY_CHANGED, ProblemCode.CHANGE_NEW_SIGNER, *_UNVERIFIED]),
     Fault([ProblemCode.KEY_CHANGED], [ProblemCode.CHANGE_NEW_SIGNER, ProblemCode.UNOFFICIAL_KEY, *_UNVERIFIED]),
+    # `init` does not see a revocation in `public_key`. Its error has another cause, such as a replaced package.
+    Fault(
+        [ProblemCode.SIGNING_KEY_REVOKED],
+        [ProblemCode.PINNED_KEY_MISSING, ProblemCode.INSTALL_FAILS, *_UNVERIFIED],
+        separate_errors=[ProblemCode.INSTALL_FAILS],
+    ),
     Fault(SIGNATURE_ERRORS, [ProblemCode.PINNED_KEY_MISSING, ProblemCode.INSTALL_FAILS, *_UNVERIFIED]),
     # An expired key leaves hashes unchecked only if the policy rejects it.
     Fault([ProblemCode.SIGNING_KEY_EXPIRED], [ProblemCode.UNCHECKED], needs_same_plan=True),

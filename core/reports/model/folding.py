@@ -61,7 +61,7 @@ def find_folds(findings: Iterable[Finding]) -> Iterator[Fold]:
     remaining = [finding for finding in findings if finding.ignored_by is None]
     for fault in FAULTS:
         causes = [finding for finding in remaining if _is_cause(finding, fault)]
-        effects = [finding for finding in remaining if finding.code in fault.effects]
+        effects = [finding for finding in remaining if _is_effect(finding, fault)]
         if fault.needs_same_plan:
             causes = [cause for cause in causes if any(_has_same_plan(effect, cause) for effect in effects)]
         if not causes:
@@ -91,6 +91,11 @@ def _has_same_plan(effect: Finding, cause: Finding) -> bool:
 
 def _decides_exit_code(finding: Finding) -> bool:
     return finding.severity is Severity.ERROR or finding.is_incomplete
+
+
+def _is_effect(finding: Finding, fault: Fault) -> bool:
+    has_other_cause = finding.severity is Severity.ERROR and finding.code in fault.separate_errors
+    return finding.code in fault.effects and not has_other_cause
 
 
 def _is_cause(finding: Finding, fault: Fault) -> bool:

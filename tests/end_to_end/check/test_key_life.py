@@ -162,3 +162,13 @@ def test_json_names_the_primary_key_that_signed_the_archive_of_an_h1(project, hi
     assert signers[package.h1] == ([], key_ids)
     assert signers[package.zh] == (key_ids, [])
     assert signers[PLANTED_H1] == ([], [])
+
+
+@pytest.mark.parametrize(
+    ("name", "locked", "is_shown"),
+    [("revoked", "linux replaced", True), ("revoked", "old", False), ("revoked at the registry", "old", False)],
+)
+def test_revocation_does_not_hide_a_package_that_matches_no_hash(project, history, name, locked, is_shown):
+    take_step(project, history, STEPS[name])
+    project.lock_file.write_text(project.render(locked))
+    assert ("install-fails" in list_codes(project.run("check", expected=1).out)) is is_shown
