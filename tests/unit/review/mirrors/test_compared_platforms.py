@@ -29,7 +29,7 @@ def test_audited_platforms_are_those_of_every_finished_audit() -> None:
 @pytest.mark.parametrize("is_trusted", [True, False])
 @pytest.mark.parametrize("locks_mac", [True, False])
 @pytest.mark.parametrize("served", [REBUILT, FAITHFUL])
-def test_mismatch_adds_the_locked_platforms_that_trust_has_skipped(served, locks_mac: bool, is_trusted: bool) -> None:
+def test_review_adds_the_locked_platforms_that_trust_has_skipped(served, locks_mac: bool, is_trusted: bool) -> None:
     both = origin(WIDGET, downloaded=[LINUX, MAC])
     hashes = tuple(signed(WIDGET))
     if locks_mac:
@@ -38,7 +38,13 @@ def test_mismatch_adds_the_locked_platforms_that_trust_has_skipped(served, locks
     [provider] = review.providers
     provider = replace(provider, audit=replace(provider.audit, trusts_registry_hashes=is_trusted))
     platforms = collect_audited_platforms([replace(review, providers=(provider,))])[RELEASE]
-    assert (platforms == BOTH) is (served is REBUILT and locks_mac and is_trusted)
+    assert (platforms == BOTH) is (locks_mac and is_trusted)
+
+
+def test_release_is_searched_again_if_an_audit_did_not_reach_a_locked_h1() -> None:
+    mac_h1 = origin(WIDGET, downloaded=[MAC]).package(Platform.parse(MAC)).h1_directory
+    unfinished = build_review(DOWNLOADED, FAITHFUL, hashes=(*signed(WIDGET), mac_h1))
+    assert collect_audited_platforms([unfinished, ON_LINUX]) == {}
 
 
 @pytest.mark.parametrize(
