@@ -1,1 +1,1 @@
-"""What a root's requirements record about its Terragrunt unit and stacks. `terragrunt` reads their files."""
+"""Data types and rules for Terragrunt's units and stacks. The `terragrunt` package reads their files."""
