@@ -58,7 +58,12 @@ def _has_pending_downloads(targets: Sequence[FixTarget], downloads: DownloadedMo
 
 def _has_failed_download(target: FixTarget, checker: ConfigurationChecker) -> bool:
     """A changed call that cannot be downloaded at all, such as one to an S3 bucket, counts as a failed download."""
-    unread_calls = target.requirements.unread_calls
+    if not target.requirements.unread_calls:
+        return False
+    # A tested module may share its caller's lock file, but not the modules that the caller has installed.
+    callers = [root for root in target.roots if not checker.model.is_called(root)]
+    roots = callers or target.roots
+    unread_calls = (unread for root in roots for unread in checker.model.read(root, target.client).unread_calls)
     if any(unread.cause is UnreadCause.DOWNLOAD_FAILED for unread in unread_calls):
         return True
-    return bool(unread_calls) and any(checker.find_unread_changes(root, target.client).calls for root in target.roots)
+    return any(checker.find_unread_changes(root, target.client).calls for root in roots)

@@ -55,6 +55,7 @@ async def find_hold(
         constraints=tuple(select_blocking(list(dict.fromkeys(constraints)), [next_step, newest], upgrade)),
         edit_options=options,
         has_ceiling=has_ceiling,
+        is_partly_read_module=target.follows_callers(entry.address),
         other_roots=frozenset(list_other_roots(located for located in constraints if not located.allows(next_step))),
     )
 

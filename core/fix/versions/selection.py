@@ -91,7 +91,7 @@ async def select_version(
     if entry is not None and selector.may_allow(entry.version) and not is_denied:
         if upgrade is None:
             return Selection(entry.version, selector.format_constraints(entry.version))
-        if target.follows_callers(address):
+        if upgrade.version is None and target.follows_callers(address):
             return Selection(entry.version, entry.constraints)
 
     # 3. No version helps if the provider itself is denied, so no source is queried.
@@ -314,7 +314,7 @@ class _Selector:
     def _choose_despite_unread_modules(self, previous: LockedProvider, allowed: Sequence[Version]) -> Version:
         probable = self._list_probable_terms(previous)
         preferred = [version for version in allowed if _allow(probable, version)]
-        if self._upgrade is not None:
+        if self._upgrade is not None and not self._target.follows_callers(self._address):
             if preferred:
                 return preferred[0]
             # Every available version probably violates an unread constraint, so the locked one is the best guess.

@@ -157,6 +157,8 @@ class Hold(Struct, frozen=True, kw_only=True):
     """The directories that this `upgrade` must also select, because they share a constraint."""
     has_ceiling: bool = False
     """Whether a `<` bound inside a major version excludes the next release."""
+    is_partly_read_module: bool = False
+    """Whether a tested module keeps its version, even if no known constraint excludes the newer ones."""
 
 
 class Exclusions(Struct, frozen=True, kw_only=True):

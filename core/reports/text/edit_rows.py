@@ -166,6 +166,8 @@ class EditRows:
             address, newest = holds[0].address, holds[0].newest
             if address not in last_rows:
                 summary = f"{self._name(address)} {newest} is available, but a version constraint excludes it."
+                if all(hold.is_partly_read_module for hold in holds):
+                    summary = f"{self._name(address)} {newest} is available, but a version constraint may exclude it."
                 yield Item(summary, details=(self._describe_holds(holds),))
         if omitted := len(ranked) - len(listed):
             yield Item(f"{omitted} more constraints hold an upgrade back (`-v` lists them)")

@@ -135,10 +135,13 @@ def test_partly_read_module_is_an_ordinary_root_if_it_is_named(project):
 
 
 @pytest.mark.parametrize(
-    "files", [{f"{MODULE}/main.tf": require_widget("1.1.0")}, {POLICY: deny_versions("1.0.0")}], ids=["pin", "ban"]
+    "files",
+    [{f"{MODULE}/main.tf": require_widget(">= 1.1.0")}, {POLICY: deny_versions("1.0.0")}],
+    ids=["constraint", "ban"],
 )
-def test_partly_read_module_moves_if_it_must(project, files):
+def test_partly_read_module_takes_the_smallest_step_if_it_must_move(project, files):
     add_partly_read_module(project)
+    project.publish("old", "new", "newest")
     project.write(files)
     project.run("upgrade", "--all", "-r")
     assert project.releases["new"].packages[LINUX].h1 in project.read_lock(MODULE)
@@ -152,3 +155,31 @@ def test_hook_checks_the_module_that_gains_its_first_test(project, locked, code)
     project.commit()
     git(project.directory / MODULE, "mv", "unit.txt", "unit.tftest.hcl")
     project.check("--base=HEAD", "--names-follow", "--", expected=code)
+
+
+def test_untracked_test_does_not_block_an_unrelated_commit(project):
+    add_module(project, "unit.txt")
+    project.write({f"{MODULE}/main.tf": require_widget("1.1.0"), LOCK_FILE: project.render("new", constraints="1.1.0")})
+    project.commit()
+    project.write({f"{MODULE}/tests/unit.tftest.hcl": 'run "plans" {}\n', "README.md": "Text\n"})
+    git(project.directory, "add", "README.md")
+    project.check("--base=HEAD", "--names-follow", "--", "README.md", expected=0)
+
+
+def test_partly_read_module_takes_a_named_version(project):
+    add_partly_read_module(project)
+    assert "may exclude" in project.run("upgrade", "--all", "-r", MODULE).out
+    project.run("upgrade", "acme/widget@1.1.0", "-r")
+    assert project.read_lock(MODULE) == project.render("new")
+
+
+@pytest.mark.parametrize(("does_caller_need_it", "code"), [(False, 0), (True, 3)])
+def test_shared_lock_file_waits_only_for_the_callers_downloads(project, does_caller_need_it, code):
+    add_partly_read_module(project)
+    (project.directory / MODULE_LOCK).unlink()
+    (project.directory / MODULE_LOCK).symlink_to(f"../../{LOCK_FILE}")
+    if does_caller_need_it:
+        project.write({f"{MODULE}/calls.tf": render_call("registry.terraform.io/acme/private/aws")})
+    project.commit()
+    project.run("upgrade", "--all", "--fetch-modules", expected=code)
+    assert (project.read_lock(".") == project.render("old")) is does_caller_need_it
