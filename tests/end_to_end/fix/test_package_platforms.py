@@ -129,12 +129,13 @@ def test_full_search_of_another_root_does_not_stop_an_approved_upgrade(mirror, a
 def test_approved_patch_does_not_let_an_upgrade_pass_a_swap_on_a_guessed_platform(
     mirror, swapped, code, names_platform
 ):
-    mirror.kind = UNLISTED
+    mirror.patch(LINUX, version=NEW, label="expired")
+    mirror.approve(LINUX, version=NEW, age_days=400)
     mirror.patch(LINUX, "solaris_amd64", *swapped, version=NEW)
     mirror.serve()
     mirror.approve(LINUX, version=NEW, names_platform=names_platform)
     # This package is never downloaded, so its approval is no sign of a rebuild.
-    mirror.approve("solaris_amd64", version=NEW)
+    mirror.approve("solaris_amd64", version=NEW, names_platform=names_platform)
     mirror.lock(platforms=(LINUX, WINDOWS))
     mirror.run("upgrade", "--all", f"--source={MIRROR_URL}", "--with-origin", expected=code)
     assert (NEW in mirror.project.read_lock(".")) is (code == 0)
