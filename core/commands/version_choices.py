@@ -79,9 +79,6 @@ async def list_version_choices(
 
 
 async def _select_newest(address: ProviderAddress, target: FixTarget, releases: Releases) -> Version | None:
-    # Such a module keeps its version, although a newer one may be allowed.
-    if target.follows_callers(address):
-        return None
     # The marks of the other versions show why none is allowed.
     with suppress(FixRefusedError):
         return (await select_version(address, target, releases, Upgrade())).version
