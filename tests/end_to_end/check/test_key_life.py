@@ -171,4 +171,6 @@ def test_json_names_the_primary_key_that_signed_the_archive_of_an_h1(project, hi
 def test_revocation_does_not_hide_a_package_that_matches_no_hash(project, history, name, locked, is_shown):
     take_step(project, history, STEPS[name])
     project.lock_file.write_text(project.render(locked))
-    assert ("install-fails" in list_codes(project.run("check", expected=1).out)) is is_shown
+    codes = set(list_codes(project.run("check", expected=1).out))
+    assert ("install-fails" in codes) is is_shown
+    assert codes - {"install-fails"} == {REVOKED}

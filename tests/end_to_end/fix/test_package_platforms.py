@@ -174,3 +174,13 @@ def test_publishers_hash_stays_confirmed_when_the_stand_ins_approval_expires(sta
     codes = find_codes(stand_in.run("check", "--format=json", *NAMED, expected=1))
     assert "other-bytes" in codes
     assert "[unexplained]" not in stand_in.run("check", *NAMED, expected=1).out
+
+
+def test_patch_that_the_mirror_no_longer_serves_is_no_rebuild(mirror):
+    mirror.patch(LINUX, DARWIN, version=NEW)
+    mirror.approve(LINUX, version=NEW)
+    mirror.packages[NEW][LINUX] = mirror.releases[NEW].packages[LINUX]
+    mirror.serve()
+    mirror.lock(platforms=(LINUX, WINDOWS))
+    mirror.run("upgrade", "--all", f"--source={MIRROR_URL}", "--with-origin", expected=1)
+    assert NEW not in mirror.project.read_lock(".")

@@ -183,3 +183,19 @@ def test_shared_lock_file_waits_only_for_the_callers_downloads(project, does_cal
     project.commit()
     project.run("upgrade", "--all", "--fetch-modules", expected=code)
     assert (project.read_lock(".") == project.render("old")) is does_caller_need_it
+
+
+def test_named_version_must_meet_the_recorded_constraints_of_a_partly_read_module(project):
+    add_partly_read_module(project)
+    capped = project.render("old", constraints="< 1.1.0")
+    project.write({MODULE_LOCK: capped})
+    project.commit()
+    project.run("upgrade", "acme/widget@1.1.0", "-r", expected=3)
+    assert project.read_lock(MODULE) == capped
+
+
+def test_fully_read_module_is_upgraded_like_any_root(project):
+    add_module(project)
+    project.commit()
+    project.run("upgrade", "--all", "-r")
+    assert project.read_lock(MODULE) == project.render("new")

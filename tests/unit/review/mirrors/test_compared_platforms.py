@@ -47,6 +47,12 @@ def test_release_is_searched_again_if_an_audit_did_not_reach_a_locked_h1() -> No
     assert collect_audited_platforms([unfinished, ON_LINUX]) == {}
 
 
+def test_unchecked_zh_needs_no_second_search() -> None:
+    behind_mirror = build_review(FAITHFUL, hashes=tuple(signed(WIDGET)))
+    assert behind_mirror.providers[0].incomplete
+    assert RELEASE in collect_audited_platforms([behind_mirror])
+
+
 @pytest.mark.parametrize(
     ("served", "listed", "expected"),
     [
