@@ -98,9 +98,9 @@ UNUSED = {
         "sources.local",
         "sources.network_mirror",
         "sources.oci_mirror",
-        "tfconfig.stacks",
+        "tfconfig.terragrunt.stacks",
         "tfconfig.terragrunt",
-        "tfconfig.terragrunt_scope",
+        "tfconfig.terragrunt.scope",
     )
 }
 """Modules needed only for `--base`, Git, policies, mirrors, Terragrunt, package downloads or other report formats."""
