@@ -42,3 +42,16 @@ class HookCommand(Command):
 
 def is_hook_run() -> bool:
     return bool(click.get_current_context().meta[NAMES_FOLLOW])
+
+
+def is_run_by_git() -> bool:
+    """Return whether Git is committing, merging or pushing on a developer's machine.
+
+    CI systems often run a team's hooks with `pre-commit run`, and not all of them set `CI`.
+    """
+    from lockwarden.core.system.environment import get_environ
+
+    environ = get_environ()
+    is_commit_or_merge = bool(environ.get("GIT_INDEX_FILE"))
+    is_push = bool(environ.get("PRE_COMMIT_REMOTE_NAME"))
+    return (is_commit_or_merge or is_push) and not environ.get("CI")

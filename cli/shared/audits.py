@@ -23,9 +23,11 @@ def run_audits(loaded: Sequence[LoadedLockFile], options: AuditOptions, runtime:
         return run_interruptible(audit_files(loaded, options, runtime, report))
 
 
-def run_with_progress(work: Callable[[Runtime], Coroutine[Any, Any, _Result]], runtime: Runtime) -> _Result:
+def run_with_progress(
+    work: Callable[[Runtime], Coroutine[Any, Any, _Result]], runtime: Runtime, *, offers_deferral: bool = False
+) -> _Result:
     """Run asynchronous work to completion, with progress on stderr."""
     from lockwarden.cli.shared.progress import show_progress
 
-    with show_progress() as report:
+    with show_progress(offers_deferral=offers_deferral) as report:
         return run_interruptible(work(replace(runtime, report=report)))

@@ -37,6 +37,8 @@ class HashCounts(Struct, frozen=True, kw_only=True):
     """Includes `reported`."""
     reported: int = 0
     """Confirmed only because the registry's hashes are trusted."""
+    left_to_ci: int = 0
+    """Unchecked because of `--defer-other-platforms`."""
     approved: int = 0
     """Unlike in the other counts, a hash that several lock files share counts once."""
     approved_files: int = 0
@@ -48,6 +50,8 @@ class HashCounts(Struct, frozen=True, kw_only=True):
         caveats = []
         if self.reported:
             caveats.append(f"{self.reported:,} only registry-reported")
+        if self.left_to_ci:
+            caveats.append(f"{format_count(self.left_to_ci, 'hash', 'hashes')} left to CI")
         if self.approved:
             caveats.append(self.describe_approved())
         return tuple(caveats)
@@ -174,6 +178,7 @@ def count_hashes(provider: ProviderReview) -> HashCounts:
         total=sum(row.locked for row in provider.rows),
         confirmed=provider.counts.get(Verdict.CONFIRMED, 0),
         reported=provider.reported_count,
+        left_to_ci=len(provider.left_to_ci),
         approved=provider.approved_count,
     )
 

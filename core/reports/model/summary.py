@@ -209,18 +209,20 @@ def summarize(groups: Sequence[ReleaseGroup], roots: Sequence[RootProblems] = ()
 
 
 def _add_up_counts(variants: Sequence[Variant]) -> HashCounts:
-    total = confirmed = reported = 0
+    total = confirmed = reported = left_to_ci = 0
     for variant in variants:
         counts, entries = variant.summary.counts, len(variant.entries)
         total += counts.total * entries
         confirmed += counts.confirmed * entries
         reported += counts.reported * entries
+        left_to_ci += counts.left_to_ci * entries
     # One approval covers a hash in every root, so a sum would overstate what was approved.
     approved = [variant for variant in variants if variant.summary.counts.approved]
     return HashCounts(
         total=total,
         confirmed=confirmed,
         reported=reported,
+        left_to_ci=left_to_ci,
         approved=len(collect_approved_hashes(variant.entries[0].provider for variant in approved)),
         approved_files=len({path for variant in approved for path in variant.paths}),
     )

@@ -11,6 +11,7 @@ from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.comparison.changes import RuleChange
 from lockwarden.core.policy.model import Rule
 from lockwarden.core.review.exit_codes import ExitCode
+from lockwarden.core.values import Hash
 from lockwarden.core.values.amounts import summarize_names
 
 _MAX_HASHES: Final = 4
@@ -63,6 +64,8 @@ class RootOutcome(Struct, frozen=True, kw_only=True):
     """Why the root does not pass under the new rules."""
     is_newly_rejected: bool = False
     """Whether a ban or a key pin rejects one of its providers only under the new rules."""
+    left_to_ci: frozenset[Hash] = frozenset()
+    """The hashes that a Git hook has not checked under the new rules."""
 
     @property
     def is_known(self) -> bool:

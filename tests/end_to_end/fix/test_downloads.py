@@ -233,6 +233,16 @@ class TestCheck:
         result = api.check(project.directory, options=api.Options(trust_registry_hashes=True))
         assert (result.exit_code, len(project.list_downloads())) == (0, 1)
 
+    def test_tui_says_that_a_required_signature_overrides_the_option(self, project: Project) -> None:
+        project.write({".lockwarden.hcl": render_rule("require", "signed = true")})
+        app = LockwardenApp(project.build_setup(project.publish("tofu new"), trust_registry_hashes=True))
+
+        async def scenario(d: Driver) -> None:
+            assert app.session.review.providers[0].reported_count == 0
+            assert "overrides registry trust" in d.text
+
+        drive(app, scenario, size=(80, 24))
+
     def test_tui_can_turn_the_option_off(self, project: Project) -> None:
         app = LockwardenApp(project.build_setup(project.publish("tofu new"), trust_registry_hashes=True))
 

@@ -15,6 +15,7 @@ from lockwarden.core.evidence.events import (
     AuditEvent,
     AuditPlanned,
     BytesArrived,
+    DownloadsPlanned,
     LookupStarted,
     PackageChecked,
     ProviderAudited,
@@ -22,6 +23,7 @@ from lockwarden.core.evidence.events import (
     RequestSent,
     RetryScheduled,
 )
+from lockwarden.core.values import ProviderAddress, Version
 from lockwarden.core.values.errors import Stage
 
 PLANNED = AuditPlanned(releases=((EDGE.address, EDGE.version),))
@@ -97,6 +99,22 @@ class TestUnderPreCommit:
                 assert len(shown) < 10_000
                 shown += reader.read(1000)
         assert b"\x1b" not in shown
+        assert capsys.readouterr() == ("", "")
+
+    def test_note_goes_to_the_terminal_before_the_download(self, monkeypatch, capsys) -> None:
+        screen, terminal = os.openpty()
+        monkeypatch.setattr("lockwarden.cli.shared.progress._TERMINAL", os.ttyname(terminal))
+        monkeypatch.setattr("lockwarden.cli.shared.progress.is_due", lambda *_: False)
+        address, version = ProviderAddress.parse("acme/widget"), Version.parse("1.0.0")
+        sizes = ((LINUX, 2_400_000_000),)
+        shown = b""
+        with os.fdopen(screen, "rb", buffering=0) as reader, os.fdopen(terminal, "wb"):
+            with show_progress(offers_deferral=True) as report:
+                report(DownloadsPlanned(address=address, version=version, source="origin", sizes=sizes))
+            while b"--defer-other-platforms" not in shown:
+                assert select.select([reader], [], [], 10)[0]
+                shown += reader.read(1000)
+        assert b"2.4 GB" in shown
         assert capsys.readouterr() == ("", "")
 
     def test_nothing_is_written_without_a_terminal(self, monkeypatch, capsys, tmp_path, line_is_due) -> None:
