@@ -25,7 +25,7 @@ _COMMAND_EQUIVALENTS: Final = {
     "outdated": "list --outdated",
 }
 _OPTION_EQUIVALENTS: Final = {
-    **{name: ("--format", name) for name in ("json", "sarif", "junit", "markdown", "html")},
+    **{name: ("--format", name) for name in ("json", "sarif", "junit", "github", "gitlab", "markdown", "html")},
     "no-color": ("--color", "never"),
     "mirror": ("--source", ""),
     "net-mirror": ("--source", ""),

@@ -5,12 +5,15 @@ from __future__ import annotations
 import json
 from xml.etree import ElementTree as ET
 
+from builders.ci_reports import read_annotations, read_code_quality
 from builders.log_commands import CI_LOG_COMMAND
 from builders.sample_reviews import attacked
 from builders.thorough import with_fewer_examples
 from hypothesis import given
 from hypothesis import strategies as st
 
+from lockwarden.core.reports.ci.github import render_annotations
+from lockwarden.core.reports.ci.gitlab import render_code_quality
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.junit import render_junit
 from lockwarden.core.reports.markdown.report import markdown_report
@@ -47,6 +50,7 @@ RENDERERS = {
     "markdown": markdown_report,
     "sarif": lambda result: render_sarif(result, version="1"),
     "junit": render_junit,
+    "gitlab": render_code_quality,
 }
 
 
@@ -61,6 +65,18 @@ def test_reports_contain_no_ci_commands(text: str) -> None:
     json.loads(reports["json"])
     json.loads(reports["sarif"])
     ET.fromstring(reports["junit"])
+    read_code_quality(reports["gitlab"])
+
+
+@with_fewer_examples
+@given(TEXTS)
+def test_each_line_of_the_github_report_is_one_annotation(text: str) -> None:
+    report = render_annotations(attacked(text))
+    annotations = read_annotations(report)
+    assert len(annotations) == len(report.splitlines()) > 0
+    assert "##[" not in report
+    for annotation in annotations:
+        assert not CI_LOG_COMMAND.search(annotation.message)
 
 
 @with_fewer_examples

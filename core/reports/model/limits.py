@@ -12,6 +12,8 @@ from lockwarden.core.values.hints import encode_hint
 
 Bounded = TypeVar("Bounded")
 _MAX_SOURCE_LENGTH: Final = 200
+MAX_RULE_ROOTS: Final = 20
+"""The roots that one line names in the comparison of the old and the new rules."""
 MAX_JSON_SIZE: Final = 50_000_000
 """Bytes of a JSON report as written, including indentation."""
 _PROVIDER_ITEM_DEPTH: Final = 6

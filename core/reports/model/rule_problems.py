@@ -9,13 +9,13 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.policy.comparison.changes import RuleChange
+from lockwarden.core.reports.model.limits import MAX_RULE_ROOTS
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.review.model.rule_comparison import Effect, RootOutcome, RuleComparison, RuleEdit
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
 from lockwarden.core.values.amounts import summarize_names
 from lockwarden.core.values.hints import join_hints
 
-_MAX_ROOTS: Final = 20
 _SEE_DETAILS: Final = Hint(
     "for the details, run the check without `--base` and `--affected-only`", Action.USE_NEW_RULES
 )
@@ -83,11 +83,15 @@ _AWAITS_MERGE: Final = _Wording(
 
 
 def list_rule_problems(
-    comparison: RuleComparison, edited: Mapping[str, ExitCode], *, is_behind: bool = False
+    comparison: RuleComparison,
+    edited: Mapping[str, ExitCode],
+    *,
+    is_behind: bool = False,
+    max_roots: int = MAX_RULE_ROOTS,
 ) -> list[Problem]:
     """Return the problems of a run, warnings first. `edited` has the run's result for each edited lock file."""
     problems = [problem for edit in comparison.edits for problem in describe_edit(edit, comparison.base)]
-    problems += describe_outcomes(comparison, comparison.outcomes, edited, is_behind=is_behind)
+    problems += describe_outcomes(comparison, comparison.outcomes, edited, is_behind=is_behind, max_roots=max_roots)
     problems += comparison.missed_bans
     return sorted(problems, key=lambda problem: problem.severity is Severity.NOTE)
 
@@ -165,6 +169,7 @@ def describe_outcomes(
     edited: Mapping[str, ExitCode],
     *,
     is_behind: bool = False,
+    max_roots: int = MAX_RULE_ROOTS,
 ) -> Iterator[Problem]:
     """Yield one problem for each effect that the new rules have on these roots."""
     groups: dict[_Wording, list[RootOutcome]] = {wording: [] for wording in _WORDINGS.values()}
@@ -181,9 +186,9 @@ def describe_outcomes(
         message = wording.one
         if len(members) > 1:
             message = wording.many.format(f"{len(members):,}")
-        details = tuple(_iter_reasons(members))
+        details = tuple(_iter_reasons(members, max_roots))
         if not details and wording is not unaffected:
-            message += f": {_name_roots(members)}"
+            message += f": {_name_roots(members, max_roots)}"
         # The base may have merged these rules since the branch left it, or the change's own approvals already apply.
         hint = wording.hint
         if wording is _AWAITS_MERGE and (is_behind or all(edited[item.path] is ExitCode.OK for item in members)):
@@ -203,14 +208,14 @@ def _choose_wording(outcome: RootOutcome, edited: Mapping[str, ExitCode]) -> _Wo
     return _AWAITS_MERGE
 
 
-def _iter_reasons(outcomes: Iterable[RootOutcome]) -> Iterator[str]:
+def _iter_reasons(outcomes: Iterable[RootOutcome], max_roots: int) -> Iterator[str]:
     by_reason: dict[str, list[RootOutcome]] = {}
     for outcome in outcomes:
         for reason in outcome.reasons:
             by_reason.setdefault(reason, []).append(outcome)
     for reason, members in by_reason.items():
-        yield f"{reason} (in {_name_roots(members)})"
+        yield f"{reason} (in {_name_roots(members, max_roots)})"
 
 
-def _name_roots(outcomes: Iterable[RootOutcome]) -> str:
-    return summarize_names((PurePath(outcome.path).parent for outcome in outcomes), _MAX_ROOTS)
+def _name_roots(outcomes: Iterable[RootOutcome], max_roots: int) -> str:
+    return summarize_names((PurePath(outcome.path).parent for outcome in outcomes), max_roots)

@@ -126,7 +126,7 @@ def test_explain_shows_the_example(two_roots: Team) -> None:
 
 @pytest.mark.parametrize("url", ["", "https://example.test/docs"])
 def test_sarif_links_to_the_manual_if_its_address_is_known(two_roots: Team, monkeypatch, url: str) -> None:
-    monkeypatch.setattr("lockwarden.cli.commands.check.MANUAL_URL", url)
+    monkeypatch.setattr("lockwarden.cli.shared.repository_reports.MANUAL_URL", url)
     arrange(two_roots, "lock-file-missing")
     (rule,) = two_roots.run("check", "--format=sarif").report["runs"][0]["tool"]["driver"]["rules"]
     assert rule.get("helpUri", "") == (url and f"{url}/{get_help_path(ProblemCode.LOCK_FILE_MISSING)}")

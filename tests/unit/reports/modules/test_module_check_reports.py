@@ -10,6 +10,7 @@ from typing import Any
 from xml.etree import ElementTree as ET
 
 import pytest
+from builders.ci_reports import read_annotations, read_code_quality
 from builders.junit_schema import load_junit_schema
 from builders.markdown_reports import iter_tokens
 from builders.module_listings import make_module_listing
@@ -26,6 +27,8 @@ from lockwarden.core.modules.model.lock_changes import LockChange, LockChangeKin
 from lockwarden.core.modules.model.module_lock import LockComparison, LockedModule
 from lockwarden.core.modules.model.resolution import Resolved, Unresolved
 from lockwarden.core.modules.rules.review import LockReview, ModuleReview
+from lockwarden.core.reports.ci.github import render_annotations
+from lockwarden.core.reports.ci.gitlab import render_code_quality
 from lockwarden.core.reports.json.report import render_json_report
 from lockwarden.core.reports.junit import render_junit
 from lockwarden.core.reports.markdown.report import markdown_report
@@ -98,6 +101,8 @@ FORMATS = {
     "markdown": markdown_report,
     "sarif": lambda result: render_sarif(relativize_paths(result, "/a", "/a"), version="1"),
     "junit": render_junit,
+    "github": render_annotations,
+    "gitlab": render_code_quality,
     "json": render_json_report,
 }
 
@@ -105,6 +110,13 @@ FORMATS = {
 def make_run(name: str, *, alone: bool = False) -> RunResult:
     base = RunResult(sources=(), files=()) if alone else make_run_result(clean_review())
     return replace(base, modules=CASES[name])
+
+
+@pytest.mark.parametrize(("name", "codes"), [("well", []), ("open", ["module-unresolved"])])
+def test_pull_request_reports_have_module_warnings_but_no_notes(name: str, codes: list[str]) -> None:
+    run = make_run(name)
+    assert [entry.code for entry in read_annotations(render_annotations(run))] == codes
+    assert [entry.code for entry in read_code_quality(render_code_quality(run))] == codes
 
 
 @pytest.mark.parametrize("modules_only", [False, True])

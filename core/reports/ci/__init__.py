@@ -1,0 +1,1 @@
+"""The reports that GitHub and GitLab show in a pull request."""
