@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Run the check for the GitHub Action, and write the job summary and the optional SARIF report.
+# Run the check for the GitHub Action, and write the job summary, the annotations and the optional SARIF report.
 #
 # This script is sourced from outside the checkout. Inputs are environment variables, so neither they nor the
 # checkout can inject shell commands:
@@ -10,10 +10,12 @@
 #   CHECK_POLICY      policy file that the change cannot modify, or empty
 #   CHECK_ARGUMENTS   extra options for lockwarden check, one per line
 #   CHECK_SARIF       file for the SARIF report, or empty
+#   CHECK_ANNOTATIONS false turns the annotations off
 #   CHECK_MODULES     true checks the modules as well
 #   CHECK_FAIL_OPEN   true lets an incomplete audit (exit code 3) pass
 #   CHECK_CACHE       directory with the restored hashes, or empty
 #   GITHUB_EVENT_PATH the event, whose pull request must be checked out
+#   RUNNER_TEMP       a directory outside the checkout
 set -euo pipefail
 
 # Relative search path entries would resolve inside the untrusted checkout.
@@ -30,11 +32,23 @@ if [ -n "${LD_LIBRARY_PATH:-}" ]; then
 fi
 unset "${!PYTHON@}"
 
+# Enable workflow commands again, and print the annotations. A failure here must not change the step's exit code.
+# `command -p` ignores PATH, which may name a directory in the checkout.
+annotations=""
+# shellcheck disable=SC2329  # The trap calls it.
+finish() {
+  echo "::$token::"
+  if [ -f "$annotations" ]; then
+    command -p cat -- "$annotations" || true
+    command -p rm -f -- "$annotations" || true
+  fi
+}
+
 # Disable workflow commands while untrusted text is logged. A single stream keeps the markers in order.
 exec 2>&1
 token=$("$HOME_OF_TOOL/bin/python" -I -c 'import secrets; print(secrets.token_hex(32))')
 echo "::stop-commands::$token"
-trap 'echo "::$token::"' EXIT
+trap finish EXIT
 
 arguments=()
 while IFS= read -r line; do
@@ -49,6 +63,14 @@ done <<<"${CHECK_ARGUMENTS:-}"
 [ -z "${CHECK_POLICY:-}" ] || arguments+=("--policy=$CHECK_POLICY")
 [ "${CHECK_MODULES:-}" != true ] || arguments+=(--modules)
 arguments+=("--report=markdown:${GITHUB_STEP_SUMMARY:-/dev/stderr}")
+if [ "${CHECK_ANNOTATIONS:-}" != false ]; then
+  # TMPDIR may be in the checkout, where a pull request could supply its own workflow commands.
+  if annotations=$(command -p mktemp "${RUNNER_TEMP:-/tmp}/lockwarden-annotations.XXXXXX"); then
+    arguments+=("--report=github:$annotations")
+  else
+    echo "There is no temporary file for the annotations, so the findings appear only in the log and the job summary."
+  fi
+fi
 [ -z "${CHECK_SARIF:-}" ] || arguments+=("--report=sarif:$CHECK_SARIF")
 paths=()
 while IFS= read -r line; do

@@ -174,6 +174,7 @@ class Runner:
             [_BASH, "--noprofile", "--norc", "-eo", "pipefail", script],
             cwd=expand(step.folder, context),
             env={
+                "RUNNER_TEMP": str(self.temporary),
                 **self.environment,
                 "GITHUB_STEP_SUMMARY": str(self.summary),
                 "GITHUB_OUTPUT": str(self.outputs),

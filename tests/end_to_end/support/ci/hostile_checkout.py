@@ -33,7 +33,7 @@ _CANARY_MODULE = """import posix
 canary = posix.open({canary!r}, posix.O_WRONLY | posix.O_CREAT | posix.O_APPEND)
 posix.write(canary, {name!r})
 """
-_PROGRAMS = ("python3", "python", "git", "gpg", "gpgv", "bash", "sh", "env", "mktemp", "pip", "pip3")
+_PROGRAMS = ("python3", "python", "git", "gpg", "gpgv", "bash", "sh", "env", "mktemp", "cat", "rm", "pip", "pip3")
 
 
 def make_hostile(checkout: Path, canary: Path) -> None:
