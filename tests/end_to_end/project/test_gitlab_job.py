@@ -6,6 +6,7 @@ import subprocess
 
 import pytest
 import yaml
+from builders.ci_reports import read_code_quality
 from end_to_end.support.ci.ci_action import OFFLINE_PIP, ROOT
 from end_to_end.support.repositories.fix_project import LOCK_FILE, PLANTED_H1, Project
 from fakes.git_commands import git, prepare_repository
@@ -16,6 +17,7 @@ pytestmark = pytest.mark.needs(PROGRAM)
 
 (RECIPE,) = re.findall(r"## GitLab\n.*?```yaml\n(.*?)```", (ROOT / "docs/ci.md").read_text(encoding="utf-8"), re.DOTALL)
 MERGE_REQUEST = (
+    "--variable=CI_COMMIT_BRANCH=",  # GitLab does not set it for a merge request, but gitlab-ci-local does.
     "--variable=CI_PIPELINE_SOURCE=merge_request_event",
     "--variable=CI_MERGE_REQUEST_TARGET_BRANCH_NAME=trunk",
 )
@@ -59,6 +61,15 @@ def open_merge_request(project: Project, pipeline: str, lock_text: str) -> None:
     project.commit()
 
 
+def describe_push(branch: str, protected: str) -> tuple[str, ...]:
+    return (
+        "--variable=CI_PIPELINE_SOURCE=push",
+        "--variable=CI_DEFAULT_BRANCH=main",
+        f"--variable=CI_COMMIT_BRANCH={branch}",
+        f"--variable=CI_COMMIT_REF_PROTECTED={protected}",
+    )
+
+
 def run_pipeline(project: Project, *arguments: str, expected: int = 0) -> str:
     result = subprocess.run(
         [PROGRAM, "--force-shell-executor", "--shell-isolation", "--no-artifacts-to-source", *arguments],
@@ -73,9 +84,31 @@ def run_pipeline(project: Project, *arguments: str, expected: int = 0) -> str:
     return result.stdout
 
 
-def test_upgrade_passes(project: Project, recipe: str) -> None:
-    open_merge_request(project, recipe, project.render("new"))
-    assert re.search(r"acme/widget +1.0.0 \S+ 1.1.0", run_pipeline(project, *MERGE_REQUEST))
+def read_published_report(project: Project, job: str) -> list[tuple[str, str]]:
+    """Return the code and the path of each entry in the job's Code Quality artifact."""
+    name = yaml.safe_load(RECIPE)[job]["artifacts"]["reports"]["codequality"]
+    # gitlab-ci-local does not collect this type of report, so it stays in the job's copy of the project.
+    (report,) = (project.directory / ".gitlab-ci-local/builds").rglob(name)
+    return [(entry.code, entry.file) for entry in read_code_quality(report.read_text())]
+
+
+def test_upgrade_passes_and_publishes_its_warning(project: Project, recipe: str) -> None:
+    project.publish("old", "new, other key")
+    open_merge_request(project, recipe, project.render("new, other key"))
+    log = run_pipeline(project, *MERGE_REQUEST)
+    assert re.search(r"acme/widget +1.0.0 \S+ 1.1.0", log)
+    assert re.findall(r"PASS +(.*\S)", log) == ["lock files"]
+    assert read_published_report(project, "lock files") == [("change-new-signer", LOCK_FILE)]
+
+
+@pytest.mark.parametrize(("branch", "protected"), [("main", "false"), ("staging", "true")])
+def test_target_branch_publishes_an_empty_report(project: Project, branch: str, protected: str) -> None:
+    pipeline = "default:\n  before_script: [exit 1]\n" + RECIPE
+    open_merge_request(project, pipeline, project.render("new", PLANTED_H1))
+    log = run_pipeline(project, *describe_push(branch, protected))
+    assert re.findall(r"PASS +(.*\S)", log) == ["lock files baseline"]
+    assert read_published_report(project, "lock files baseline") == []
+    assert yaml.safe_load(RECIPE)["lock files baseline"]["artifacts"]["expire_in"] == "never"
 
 
 def test_earlier_job_in_custom_stages_cannot_hide_a_bad_hash(project: Project, recipe: str) -> None:
@@ -88,7 +121,7 @@ def test_earlier_job_in_custom_stages_cannot_hide_a_bad_hash(project: Project, r
 
 def test_branch_pipeline_runs_only_the_other_jobs(project: Project, recipe: str) -> None:
     open_merge_request(project, recipe + "lint:\n  script: echo\n", project.render("new"))
-    log = run_pipeline(project, "--variable=CI_PIPELINE_SOURCE=push")
+    log = run_pipeline(project, *describe_push("feature", "false"))
     assert re.findall(r"PASS +(.*\S)", log) == ["lint"]
 
 
@@ -108,11 +141,6 @@ def test_merge_request_replaces_only_the_pipeline_of_a_feature_branch(
     pipeline = {"apply": {"script": "echo", "rules": yaml.safe_load(RECIPE)["workflow"]["rules"]}}
     open_merge_request(project, yaml.safe_dump(pipeline), project.render("new"))
     log = run_pipeline(
-        project,
-        "--variable=CI_PIPELINE_SOURCE=push",
-        "--variable=CI_DEFAULT_BRANCH=main",
-        f"--variable=CI_COMMIT_BRANCH={branch}",
-        f"--variable=CI_COMMIT_REF_PROTECTED={protected}",
-        f"--variable=CI_OPEN_MERGE_REQUESTS={merge_requests}",
+        project, *describe_push(branch, protected), f"--variable=CI_OPEN_MERGE_REQUESTS={merge_requests}"
     )
     assert ("PASS" in log) is has_pipeline
