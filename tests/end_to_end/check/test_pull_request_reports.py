@@ -153,3 +153,19 @@ class TestOtherWorkingDirectory:
         two_roots.project.write({POLICY: render_ban("1.0.0")})
         found = locate(two_roots, *CHANGE, folder=two_roots.project.directory / directory)
         assert {("roots-will-fail", POLICY), ("denial-not-applied", POLICY)} <= found
+
+
+def test_unreadable_lock_file(two_roots: Team) -> None:
+    two_roots.project.write({f"dev/{LOCK_FILE}": "provider {\n"})
+    assert {file for _, file in locate(two_roots, expected=2)} == {f"dev/{LOCK_FILE}"}
+
+
+def test_outage_is_annotated_at_the_entry_that_the_change_edits(project: Project) -> None:
+    gadget = project.render("old gadget")
+    project.lock_file.write_text(gadget + project.render("old"))
+    project.commit()
+    project.lock_file.write_text(gadget + project.render("new"))
+    fail_requests(project, project.publish("old"), ".")
+    entries = read_annotations(project.check("--base=HEAD", "--format=github", expected=3).out)
+    (outage,) = (entry for entry in entries if entry.code == "http-status")
+    assert "acme/widget" in project.lock_file.read_text().splitlines()[outage.line - 1]

@@ -8,6 +8,7 @@ from builders.review_contexts import make_review_context
 from builders.run_results import PATH, locked, make_run_result, review_entries
 from builders.sample_reviews import GOOD_HASHES, clean_review, partial_review, unreachable_review
 
+from lockwarden.core.evidence.causes import Cause
 from lockwarden.core.evidence.source_answers import Problem
 from lockwarden.core.reports.ci.github import render_annotations
 from lockwarden.core.reports.ci.gitlab import render_code_quality
@@ -48,3 +49,11 @@ def test_incomplete_check_has_a_warning_even_if_only_a_note_explains_it(read: Re
     result = make_run((ProblemCode.MODULE_NOT_READ, Severity.NOTE), (ProblemCode.NOT_SIGNED, Severity.WARNING))
     assert result.exit_code is ExitCode.INCOMPLETE
     assert [(entry.code, entry.file) for entry in read(result)] == [("incomplete", PATH), ("not-signed", PATH)]
+
+
+def test_warning_about_a_key_does_not_explain_an_incomplete_check(read: Reader) -> None:
+    code = ProblemCode.SIGNING_KEY_EXPIRED
+    expired = Problem(code=code, severity=Severity.WARNING, message="expired", cause=Cause(code=code))
+    unread = Problem(code=ProblemCode.MODULE_NOT_READ, severity=Severity.NOTE, message="not read")
+    result = make_run_result(clean_review(make_review_context(problems=[expired, unread])))
+    assert [entry.code for entry in read(result)] == ["incomplete", "signing-key-expired"]
