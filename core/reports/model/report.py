@@ -5,6 +5,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from lockwarden.core.reports.model.findings import LocatedFinding
 from lockwarden.core.values import ProblemCode, Severity
 
 
@@ -48,6 +49,10 @@ class ReportDiagnostic(Struct, frozen=True, kw_only=True):
     """Whether the reviewer has to read every note, so that a format should show as many as it can."""
     is_ignored: bool = False
     """Whether an `ignore` block hides the problem. Only a verbose report shows it, among the notes."""
+    findings: tuple[LocatedFinding, ...] = ()
+    """All findings of the lock files that this stands for. `locations` lists only some of them."""
+    root_notes: tuple[str, ...] = ()
+    """The `notes` that name or count the roots and the locations. A format with less room replaces them."""
 
     @property
     def label(self) -> str:
