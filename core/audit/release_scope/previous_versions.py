@@ -7,6 +7,7 @@ from itertools import product
 from lockwarden.core.audit.release_scope.approved_hashes import ApprovedHashes, find_approved_hashes
 from lockwarden.core.audit.release_scope.release_plans import RegistryTrust, ReleasePlan
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
+from lockwarden.core.review.changes.protection_rules import can_count_lost_platforms
 from lockwarden.core.review.model.context import ReviewContext
 from lockwarden.core.values import Hash, ProviderAddress, Version
 from lockwarden.core.values.hashes import H1
@@ -39,7 +40,7 @@ def plan_previous_versions(
                     continue
                 if before.address != entry.address:
                     moved.add(release)
-                elif defers_others:
+                elif defers_others and can_count_lost_platforms(before, entry):
                     continue  # The packages would only name the platforms in a warning.
                 to_explain[release] |= before.hash_set
                 approved[release] |= find_approved_hashes(before, context)

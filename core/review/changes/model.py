@@ -11,6 +11,7 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.values import Client, Hash, ProviderAddress
+from lockwarden.core.values.hints import quote_word
 
 
 class EntryChange(Struct, frozen=True, kw_only=True):
@@ -154,6 +155,14 @@ class BaseSide(Struct, frozen=True, kw_only=True):
         if replaced := self.find_replaced_entry(entry):
             return (replaced,)
         return self.siblings.get(entry.address, ())
+
+    def format_base_option(self) -> str:
+        """Return the shell-quoted option with which `fix` compares with this side. It needs none for `HEAD`."""
+        if not self.commit or self.name == "HEAD":
+            return ""
+        if self.ref.endswith(self.name):
+            return f"--base {quote_word(self.name)}"
+        return f"--base {self.commit}"
 
     def find_audit(self, entry: LockedProvider) -> Audit | None:
         matches = (audit for audit in self.audits if (audit.address, audit.version) == (entry.address, entry.version))

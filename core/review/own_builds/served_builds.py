@@ -30,7 +30,6 @@ from lockwarden.core.review.verdicts.package_approvals import (
 from lockwarden.core.values import Hash, Platform, ProblemCode, Severity
 from lockwarden.core.values.hints import suggest_fix
 from lockwarden.core.values.remedies import ReviewMismatch
-from lockwarden.core.values.shell_words import quote_word
 
 LEAVE_APPROVED_BUILD: Final = (
     "first remove the approved hash from the old version's entry, and merge that as a change of its own"
@@ -145,13 +144,11 @@ def _is_judged_by_origin(package: DownloadedPackage, evidence: Evidence) -> bool
 
 def _suggest_following(side: BaseSide) -> str:
     # Once the new version is committed, only the base shows `fix` that the root uses approved builds.
-    arguments = ""
-    if side.commit and side.name != "HEAD":
-        revision = side.commit
-        if side.ref.endswith(side.name):
-            revision = side.name
-        arguments = f"--base {quote_word(revision)}"
-    return suggest_fix(_PURPOSE, arguments) + ". To go back to the publisher's build, " + LEAVE_APPROVED_BUILD
+    return (
+        suggest_fix(_PURPOSE, side.format_base_option())
+        + ". To go back to the publisher's build, "
+        + LEAVE_APPROVED_BUILD
+    )
 
 
 def _report(package: DownloadedPackage, served: str, hint: str) -> Problem:

@@ -244,6 +244,7 @@ class FetchedRelease(Struct, kw_only=True, dict=True):
             signatures=tuple(document.signature for document in coverage.documents),
             keys=_list_keys(coverage.documents),
             sizes=_list_sizes(coverage.matching_responses),
+            has_unlisted_archive=any(map(self._names_unlisted_archive, self.responses)),
             versions=self.versions,
             problems=_deduplicate(self._iter_problems(received)),
         )
@@ -251,6 +252,14 @@ class FetchedRelease(Struct, kw_only=True, dict=True):
         if zh_list is None:
             return result
         return replace(result, lists=(zh_list,))
+
+    def _names_unlisted_archive(self, platform: Platform) -> bool:
+        """The problem itself is reported only once the package is hashed, because that shows which side is wrong."""
+        response, checksums = self.responses[platform], self.checksums.get(platform)
+        if not isinstance(response, PackageResponse) or not isinstance(checksums, SignedSums):
+            return False
+        listed = checksums.sums.by_name.get(response.metadata.filename, ())
+        return response.digest not in {hash_.value for hash_ in listed}
 
     def _iter_observations(self, received: Sequence[ReceivedPackage]) -> Iterator[tuple[Hash, Observation]]:
         yield from self._sums_analysis.observations

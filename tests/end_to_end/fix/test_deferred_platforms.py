@@ -22,6 +22,7 @@ from lockwarden.demo.world import Response
 EVERY = len(PLATFORMS)
 OTHERS = EVERY - 1
 WITH_ORIGIN = "--with-origin"
+EXTRA = "freebsd_amd64"
 ATTEMPTS = 3
 """A failed download is retried twice."""
 
@@ -111,6 +112,15 @@ class TestSoundBump:
         bump.mirror.configure(bump.mirror.method)
         assert_defers(bump, WITH_ORIGIN, downloads=int(kind != PACKED))
 
+    @pytest.mark.parametrize("kind", [LISTED, PACKED, OCI])
+    def test_mirror_that_lacks_a_required_platform_gets_the_same_error(self, bump, kind):
+        bump.mirror.kind = kind
+        bump.mirror.configure(bump.mirror.method)
+        del bump.mirror.packages[NEW][REQUIRED]
+        plain, deferring = (bump.run_hook(WITH_ORIGIN, *option, expected=1).out for option in ((), (DEFER,)))
+        assert deferring.splitlines()[0] == plain.splitlines()[0]
+        assert count_left_to_ci(deferring) == OTHERS
+
     def test_row_of_a_passing_root_has_the_caveat(self, bump):
         bump.lock(root="prod", constraint=">= 9")
         output = bump.run_hook(DEFER, expected=1).out
@@ -126,10 +136,11 @@ class TestSoundBump:
         assert_defers(bump)
 
 
-def sign_again(bump: WideBump, key_maker, key=None, **changes) -> None:
+def sign_again(bump: WideBump, key_maker, key=None, *, version=NEW, **changes) -> None:
     key = key or bump.new.offered[0]
-    release = replace(bump.new, offered=(key,), **changes)
-    bump.mirror.releases[NEW] = sign_release(release, maker=key_maker, key=key, at=datetime.now(UTC) - timedelta(1))
+    release = replace(bump.mirror.releases[version], offered=(key,), **changes)
+    yesterday = datetime.now(UTC) - timedelta(days=1)
+    bump.mirror.releases[version] = sign_release(release, maker=key_maker, key=key, at=yesterday)
 
 
 def drop_required_platform(bump: WideBump, key_maker) -> None:
@@ -236,6 +247,11 @@ class TestFallback:
         unreported.responses[release.signature_path] = Response.from_bytes(signature)
         remove_hash(unreported, "dev", release.packages[UNUSED].zh)
         assert_checks_in_full(unreported, expected=1)
+
+    @pytest.mark.parametrize("claim", [{"shasum": "f" * 64}, {"filename": "other.zip"}])
+    def test_metadata_that_contradicts_the_checksums(self, bump, claim):
+        bump.responses[bump.new.metadata_path(REQUIRED)] = Response.from_json(bump.new.metadata(REQUIRED) | claim)
+        assert_checks_in_full(bump, expected=1)
 
     def test_mirror_without_the_origin(self, bump):
         bump.commit_policy("")
@@ -364,6 +380,31 @@ class TestOutgoingRelease:
     @pytest.mark.parametrize(("options", "expected"), [((), EVERY), ((DEFER,), 0)])
     def test_without_reported_hashes_only_the_option_saves_them(self, unreported, options, expected):
         assert self.check(unreported, *options)[0] == expected
+
+    @pytest.mark.parametrize(
+        ("dropped", "has_zh", "codes"),
+        [(UNUSED, True, ["change-protection-removed"]), (EXTRA, True, []), (EXTRA, False, [])],
+    )
+    def test_old_packages_decide_if_the_publisher_drops_a_platform(self, unreported, key_maker, dropped, has_zh, codes):
+        unreported.commit_policy("")
+        sign_again(unreported, key_maker, packages={name: unreported.new.packages[name] for name in without(dropped)})
+        for version, platforms in ((OLD, [OWN, EXTRA]), (NEW, [OWN])):
+            release = unreported.mirror.releases[version]
+            hashes = [hash_ for hash_ in list_hashes(release, platforms) if has_zh or hash_.startswith("h1:")]
+            unreported.team.project.write({f"dev/{LOCK_FILE}": render_header("tofu") + render_entry(release, hashes)})
+            if version == OLD:
+                unreported.team.merge()
+        assert list_codes(unreported.run_hook(DEFER).out) == codes
+
+    def test_entry_with_every_platform_needs_no_old_package_if_one_is_dropped(self, unreported, key_maker):
+        sign_again(unreported, key_maker, version=OLD, other_files={})
+        packages = {name: unreported.new.packages[name] for name in without(UNUSED)}
+        sign_again(unreported, key_maker, packages=packages, other_files={})
+        unreported.lock(version=OLD)
+        unreported.team.merge()
+        unreported.lock(platforms=packages)
+        assert list_codes(unreported.run_hook(DEFER).out) == []
+        assert unreported.downloads == 1
 
     @pytest.mark.parametrize("options", [(), (DEFER,)])
     def test_move_between_registries_still_compares_packages(self, bump, options):
