@@ -11,7 +11,7 @@ from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.lockfile.model import LockedProvider, LockFile
 from lockwarden.core.review.changes.registry_moves import iter_equivalent_addresses
 from lockwarden.core.values import Client, Hash, ProviderAddress
-from lockwarden.core.values.hints import quote_word
+from lockwarden.core.values.shell_words import quote_word
 
 
 class EntryChange(Struct, frozen=True, kw_only=True):

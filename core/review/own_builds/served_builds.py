@@ -144,11 +144,8 @@ def _is_judged_by_origin(package: DownloadedPackage, evidence: Evidence) -> bool
 
 def _suggest_following(side: BaseSide) -> str:
     # Once the new version is committed, only the base shows `fix` that the root uses approved builds.
-    return (
-        suggest_fix(_PURPOSE, side.format_base_option())
-        + ". To go back to the publisher's build, "
-        + LEAVE_APPROVED_BUILD
-    )
+    follow = suggest_fix(_PURPOSE, side.format_base_option())
+    return follow + ". To go back to the publisher's build, " + LEAVE_APPROVED_BUILD
 
 
 def _report(package: DownloadedPackage, served: str, hint: str) -> Problem:
