@@ -3,7 +3,7 @@
 import pytest
 from end_to_end.support.mirrors.compared_mirror import PLATFORMS
 from end_to_end.support.repositories.fix_project import render_rule
-from end_to_end.support.repositories.wide_bump import DEFER, IN_COMMIT, OWN, REQUIRED, WideBump
+from end_to_end.support.repositories.wide_bump import DEFER, IN_COMMIT, OWN, REQUIRED, WideBump, without
 
 from lockwarden.core.evidence import pulse
 from lockwarden.core.values.amounts import format_size
@@ -53,6 +53,12 @@ class TestSize:
     def test_trust_announces_only_the_requested_packages(self, bump):
         bump.commit_policy(TRUST_RULE + render_rule("require", f'platforms = ["{REQUIRED}"]'))
         assert self.format_total(bump, [OWN, REQUIRED]) in bump.run_hook().err
+
+    def test_without_a_pin_the_note_names_what_trust_would_save(self, bump):
+        bump.commit_policy("")
+        notes = bump.run_hook(environment={}).err
+        assert notes.count("note:") == 1
+        assert self.format_total(bump, without(OWN)) in notes
 
     def test_packages_of_a_mirror_are_not_announced_as_the_origins(self, bump):
         bump.mirror.configure(bump.mirror.method)
