@@ -1,0 +1,80 @@
+"""Which identical packages a mirror review without a problem selects, and so locks."""
+
+import pytest
+from builders.versioned_releases import DARWIN, LINUX, WINDOWS
+from end_to_end.support.mirrors.company import OCI, OLD, POLICY
+from end_to_end.support.mirrors.compared_mirror import LISTED, PLATFORMS
+from end_to_end.support.repositories.fix_project import render_rule
+from end_to_end.support.tui.company_review import open_review
+from end_to_end.support.tui.hint_following import approve
+from fakes.git_commands import git
+
+COMMON = {LINUX, DARWIN, WINDOWS, "linux_arm64", "darwin_amd64"}
+RARE = "freebsd_arm"
+
+
+async def compare_whole_mirror(d, mirror):
+    await d.press("C")
+    await d.fill(mirror.source)
+    await d.press("enter")
+    await d.settle()
+
+
+def list_selected(d):
+    return {str(platform) for package in d.screen.compared.selection for platform in package.platforms}
+
+
+@pytest.mark.parametrize("kind", [LISTED, OCI])
+def test_approval_of_one_build_locks_only_used_and_common_platforms(compared_mirror, kind):
+    mirror = compared_mirror
+    mirror.kind = kind
+    mirror.patch(LINUX)
+    mirror.serve()
+    mirror.lock(platforms=(LINUX, RARE))
+    mirror.project.commit()
+    git(mirror.project.directory, "config", "user.name", "Ada")
+    git(mirror.project.directory, "config", "user.email", "ada@example.test")
+
+    async def scenario(d):
+        await compare_whole_mirror(d, mirror)
+        assert "0 of 1 selected, plus 5 identical" in d.prose
+        await approve(d, "space")
+
+    open_review(mirror, scenario)
+    lock_file = mirror.project.read_lock(".")
+    locked = {platform for platform, package in mirror.packages[OLD].items() if package.h1 in lock_file}
+    assert locked == {*COMMON, RARE}
+
+
+@pytest.mark.parametrize(
+    ("policy", "platforms", "expected"),
+    [
+        ("", (), COMMON),
+        (render_rule("require", f'platforms = ["{RARE}"]'), (), {*COMMON, RARE}),
+        ("", (f"auto,{RARE}",), {*COMMON, RARE}),
+        ("", ("all",), set(PLATFORMS)),
+    ],
+    ids=["default", "required by the policy", "named", "all"],
+)
+def test_requested_platforms_start_selected(compared_mirror, policy, platforms, expected):
+    compared_mirror.serve()
+    compared_mirror.project.write({POLICY: policy})
+
+    async def scenario(d):
+        await compare_whole_mirror(d, compared_mirror)
+        assert list_selected(d) == expected
+
+    open_review(compared_mirror, scenario, platform=platforms)
+
+
+def test_unselected_rare_platforms_are_not_called_locked(compared_mirror):
+    compared_mirror.serve()
+    compared_mirror.lock(platforms=COMMON)
+
+    async def scenario(d):
+        await compare_whole_mirror(d, compared_mirror)
+        assert "every selected package is locked already" in d.prose.lower()
+        await d.press("g", "space")
+        assert len(list_selected(d) - COMMON) == 1
+
+    open_review(compared_mirror, scenario)
