@@ -1,7 +1,9 @@
 """The list and the facts describe each root by its own upgrade."""
 
-from fakes.lock_files import PLANTED
+from fakes.lock_files import PLANTED, block
+from fakes.releases import audit, origin
 from fakes.repositories import (
+    AMD,
     NEW_KEY,
     OLD,
     OLDEST,
@@ -54,6 +56,16 @@ def test_hashes_get_a_tick_only_if_the_entry_has_no_problem():
     assert read_facts(build_view(audit_roots({"a": Root(entry(WIDGET))})))["Hashes"].startswith("✓")
     assert "✓" not in read_facts(build_view(audit_roots({"a": Root(entry(WIDGET, PLANTED))})))["Hashes"]
     assert "✓" not in read_facts(build_view(audit_roots({"a": Root(entry(ROTATED), entry(OLD))})))["Hashes"]
+
+
+def test_hashes_that_can_be_added_are_not_called_verified():
+    """The Verified column says "no" for a signed `zh` whose package was not downloaded."""
+    root = Root(block(str(WIDGET.address), str(WIDGET.version), [WIDGET.h1(AMD)]))
+    view = build_view(audit_roots({"a": root}, (audit(WIDGET, origin(WIDGET, downloaded=[AMD])),)))
+
+    new_rows = [row for row in view.provider.rows if not row.locked]
+    assert sorted(row.disposition.verified_locally for row in new_rows) == [False, False, True]
+    assert read_facts(view)["Not locked"] == "3 hashes that you can add"
 
 
 def test_versions_are_aligned_and_long_roots_stay_distinct():
