@@ -9,10 +9,12 @@ from lockwarden.cli.interactive.demo import prepare_story
 from lockwarden.cli.interactive.launch import build_app
 from lockwarden.cli.shared.audits import run_audits
 from lockwarden.core.audit.process_runtime import create_context_loader
+from lockwarden.core.reports.model.compared_platforms import has_partly_compared_mirror
 from lockwarden.core.reports.model.concerns import Attention
 from lockwarden.core.reports.model.summary import summarize_run
 from lockwarden.core.workspace.discovery.lock_files import load_lock_files
 from lockwarden.demo.story import ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, build_story
+from lockwarden.tui.state.files import iter_reviews
 
 
 async def expect(driver: Driver, *texts: str) -> None:
@@ -66,6 +68,8 @@ def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
             await step(driver)
             await driver.settle()
         assert "warning" not in driver.prose
+        providers = [provider for review in iter_reviews(app.files) for provider in review.providers]
+        assert not any(map(has_partly_compared_mirror, providers))
         await expect(driver, "git add .lockwarden.hcl .lockwarden/approvals.hcl && git commit", "git add -u envs/dev")
         await driver.press("q")
 
