@@ -95,6 +95,7 @@ def test_every_screen_binds_f1() -> None:
 def iter_displayed_terms() -> Iterable[str]:
     yield from (getattr(term, "label", str(term)) for table in TABLES for term in type(next(iter(table))))
     yield from (
+        "manifest",
         "not a package",
         "retries",
         "unknown",

@@ -134,7 +134,7 @@ def render_conflict_detail(provider: ResolvedProvider, width: int) -> Iterator[C
     if provider.retained:
         yield from render_heading("Hashes to write", width)
     for row in provider.retained:
-        yield from render_message(VERDICTS[row.verdict], f"{row.hash}  {row.label}", width)
+        yield from render_message(VERDICTS[row.verdict], f"{row.hash}  {row.display_label}", width)
 
 
 def _render_reason(reason: Reason, width: int) -> Iterator[Content]:

@@ -238,7 +238,7 @@ def _matches_terms(row_filter: Filter, provider: ProviderReview, row: HashRow) -
         return False
     if not row_filter.terms:
         return True
-    names = (str(provider.address), str(provider.entry.version), row.hash.text, row.label, *signers)
+    names = (str(provider.address), str(provider.entry.version), row.hash.text, row.label, row.display_label, *signers)
     haystack = "\n".join(names).lower()
     return all(term in haystack for term in row_filter.terms)
 

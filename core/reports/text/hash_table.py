@@ -74,7 +74,7 @@ def _build_cells(review: Review, provider: ProviderReview, row: HashRow) -> tupl
     indirect = ", ".join(f"via {key_id}" for key_id in find_archive_signers(row, provider.rows))
     return (
         "waiting" if provider.is_pending else row.verdict.value,
-        row.label,
+        row.display_label,
         row.hash.text,
         _format_signers(disposition) or indirect or _NO,
         _YES if disposition.reported_by_registry else _NO,

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from hashlib import sha256
+
 from builders.audits import (
     DARWIN,
     LINUX,
@@ -21,6 +23,7 @@ from builders.audits import (
 
 from lockwarden.core.evidence.source_answers import Audit
 from lockwarden.core.review.model.rows import (
+    MANIFEST,
     NOT_A_PACKAGE,
     UNKNOWN_PLATFORM,
     HashRow,
@@ -92,6 +95,28 @@ def test_unmatched_hash_has_unknown_platform() -> None:
     (row,) = build_rows(audit(make_source_result(MIRROR, platforms=[LINUX])), h1("planted"))
     assert row.label == UNKNOWN_PLATFORM
     assert not row.computed
+
+
+def test_only_the_manifest_is_displayed_as_such() -> None:
+    observations = {
+        zh("manifest"): reported(file_name="terraform-provider-widget_1.2.3_manifest.json"),
+        zh("sbom"): reported(file_name="terraform-provider-widget_1.2.3.sbom.json"),
+        zh("l"): reported(LINUX, file_name="manifest.json"),
+    }
+    rows = build_rows(audit(make_source_result(ORIGIN, *observations.items(), lists=[zh_list(*observations)])))
+    assert {row.hash: (row.label, row.display_label) for row in rows} == {
+        zh("manifest"): (NOT_A_PACKAGE, MANIFEST),
+        zh("sbom"): (NOT_A_PACKAGE, NOT_A_PACKAGE),
+        zh("l"): ("linux_amd64", "linux_amd64"),
+    }
+
+
+def test_standard_manifest_is_displayed_as_such_unless_the_origin_disowns_it() -> None:
+    manifest = Hash.parse("zh:" + sha256(b'{"version":1,"metadata":{"protocol_versions":["5.0"]}}').hexdigest())
+    (behind_mirror,) = build_rows(audit(make_source_result(MIRROR)), manifest)
+    disowned, *_ = build_rows(audit(origin_with(LINUX)), manifest)
+    assert (behind_mirror.verdict, behind_mirror.display_label) == (Verdict.CONFIRMED, MANIFEST)
+    assert (disowned.verdict, disowned.display_label) == (Verdict.DISOWNED, UNKNOWN_PLATFORM)
 
 
 def test_manifest_is_labelled_not_a_package_and_sorted_last() -> None:

@@ -108,7 +108,7 @@ def test_terms_match_hash_platform_and_provider() -> None:
 
     assert len(visible("corp/edge", provider)) == len(provider.rows)
     assert visible(PLANTED.text[:12].upper(), provider) == [PLANTED.text]
-    assert visible("not package", provider) == [EDGE.manifest.text]
+    assert visible("not package", provider) == visible("manifest", provider) == [EDGE.manifest.text]
     assert visible("corp nonsense", provider) == []
 
 
