@@ -105,7 +105,7 @@ class HoldJson(Struct, frozen=True, kw_only=True):
     def from_model(cls, hold: Hold) -> Self:
         blocking = [
             BlockingConstraintJson(
-                constraint=str(item.constraints), location=item.location, obstacle=item.obstacle or None
+                constraint=str(item.constraints), location=item.file_location, obstacle=item.obstacle or None
             )
             for item in hold.constraints
         ]
