@@ -24,7 +24,7 @@ from lockwarden.core.values import Action, Client, ProblemCode, Severity
 from lockwarden.core.values.amounts import format_count
 from lockwarden.core.values.diagnostics import Diagnostic
 from lockwarden.core.values.errors import GitError, InputError, LockFileError, LockFileInvalidError
-from lockwarden.core.values.hints import suggests
+from lockwarden.core.values.hints import suggest_fix, suggests
 from lockwarden.core.workspace.context_finder import ContextFinder
 from lockwarden.core.workspace.files.client_lock_files import read_for_client
 from lockwarden.core.workspace.files.lock_file_reading import is_directory
@@ -132,7 +132,8 @@ def load_lock_files(
     present_finder = replace(finder, configurations=None) if defer_comparison else finder
     for entry in result.present:
         name = entry if isinstance(entry, str) else entry.path
-        file = attach_context(load_search_entry(entry, finder.second_reader, client=client), present_finder)
+        file = _name_calling_root(load_search_entry(entry, finder.second_reader, client=client), finder)
+        file = attach_context(file, present_finder)
         if file.lock_file is not None:
             counter.add(file.lock_file)
         loaded[name] = replace(file, is_comparison_deferred=defer_comparison)
@@ -146,6 +147,21 @@ def load_lock_files(
         )
     files = tuple(loaded[path] for path in result.order if path in loaded)
     return LoadedFiles(files=cross_reference(files), skipped=result.skipped)
+
+
+def _name_calling_root(file: LoadedLockFile, finder: ContextFinder) -> LoadedLockFile:
+    """If a missing lock file would belong to a called module, send the user to the root that `init` runs in."""
+    path = Path(file.path)
+    advises_fix = any(suggests(problem.hint, Action.FIX) for problem in file.problems)
+    if not advises_fix or os.path.lexists(path):
+        return file
+    from lockwarden.core.workspace.discovery.unlocked_roots import suggest_calling_root
+
+    hint = suggest_calling_root(path.parent, finder.get_model())
+    if not hint:
+        return file
+    hint += ". If you also run `init` in the module, " + suggest_fix("create the lock file")
+    return _build_failed_result(LockFileError(f"lock file not found: {path}", path=file.path, hint=hint))
 
 
 def _select_entries(
