@@ -13,8 +13,14 @@ from lockwarden.core.tfconfig.inputs.unknown_paths import UnknownPath
 from lockwarden.core.tfconfig.requirements import ConfigurationRequirements, UnreadCall
 from lockwarden.core.tfconfig.unknowns.unread_parts import UnreadPart
 from lockwarden.core.values import Action, Hint, ProblemCode, Severity
+from lockwarden.core.values.hints import quote_command
 
 FETCH_HINT: Final = Hint("add `--fetch-modules` to read the requirements of remote modules", Action.FETCH_MODULES)
+CHECK_MODULES_HINT: Final = Hint(
+    "run " + quote_command("check", "--fetch-modules") + " to read the requirements of remote modules",
+    Action.FETCH_MODULES,
+)
+"""For a note that any command can print. `lock`, `resolve` and `fill-mirror` have no `--fetch-modules`."""
 INSTALL_HINT: Final = "install the module with `terraform get` or `tofu get`, then run Lockwarden again"
 _COMPUTED_HINT: Final = "use a constant `source` and `version`, or test the change with `init -lockfile=readonly`"
 _UNKNOWN_PATH_HINT: Final = "replace the expression with a constant, or test the change with `init -lockfile=readonly`"
