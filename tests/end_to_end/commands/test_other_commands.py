@@ -374,3 +374,10 @@ class TestLockDryRun:
 
 def _has_printed(lines: int) -> Callable[[bytearray], bool]:
     return lambda output: output.count(b">\r") == lines
+
+
+def test_explanation_of_an_unexplained_hash_names_the_race_in_a_plugin_cache(
+    lockwarden: Lockwarden, tmp_path: Path
+) -> None:
+    text = " ".join(lockwarden.run("explain", "unexplained", folder=tmp_path, expected=0).out.split())
+    assert "parallel runs of `terraform init` that share a plugin cache" in text
