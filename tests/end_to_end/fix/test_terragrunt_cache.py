@@ -39,7 +39,17 @@ def is_current(project, unit="."):
 
 @pytest.mark.parametrize(
     ("source", "is_advised"),
-    [("", True), (".", True), ('${get_env("SOURCE")}', True), ("../module", False), ("..//app", False)],
+    [
+        ("", True),
+        (".", True),
+        (".///", True),
+        (".//?ref=a/b", True),
+        ("${get_terragrunt_dir()}///", True),
+        ('${get_env("SOURCE")}', True),
+        ("../module", False),
+        ("../module///", False),
+        ("..//app", False),
+    ],
 )
 def test_only_a_unit_that_is_its_own_source_needs_the_copy(project, source, is_advised):
     add_unit(project, "app", source, PLANTED_ZH)
@@ -62,6 +72,32 @@ def test_one_command_covers_every_unit(project, command):
     assert not any(is_current(project, unit) for unit in units)
     follow_advice(project, output)
     assert all(is_current(project, unit) for unit in units)
+
+
+def add_unit_with_subdirectory(project, name):
+    """Return the cached lock file of a unit whose configuration is in `tf`."""
+    add_unit(project, name, ".//tf", PLANTED_ZH)
+    unit = project.directory / name
+    for path in (unit / "main.tf", unit / CACHED):
+        (path.parent / "tf").mkdir()
+        path.rename(path.parent / "tf" / path.name)
+    return (unit / CACHED).parent / "tf" / LOCK_FILE
+
+
+@pytest.mark.parametrize("other", [".", "db"])
+def test_one_command_covers_units_with_and_without_a_subdirectory(project, other):
+    copy = add_unit_with_subdirectory(project, "it's")
+    add_unit(project, other, "", PLANTED_ZH)
+    follow_advice(project, project.run("fix", "it's", other).out)
+    assert copy.read_text() == project.render("old")
+    assert is_current(project, other)
+
+
+def test_no_advice_for_a_subdirectory_that_is_a_symlink(project):
+    directory = add_unit_with_subdirectory(project, "app").parent
+    directory.rename(project.directory / "elsewhere")
+    directory.symlink_to(project.directory / "elsewhere")
+    assert not list_advice(project.run("fix", "app").out)
 
 
 def test_long_command_leaves_the_result_on_the_screen(project):
@@ -119,6 +155,30 @@ def test_resolve_advises_only_after_a_write(project):
     assert is_current(project)
 
 
+def run_terragrunt_init(project, unit, mirror):
+    environment = {**project.lockwarden.environment, "PATH": os.environ["PATH"], "CHECKPOINT_DISABLE": "1"}
+    command = [shutil.which("terragrunt"), "init", f"-plugin-dir={mirror}"]
+    subprocess.run(command, cwd=project.directory / unit, env=environment, check=True)
+
+
+@pytest.mark.needs("terragrunt")
+@pytest.mark.needs("terraform")
+@pytest.mark.parametrize("source", [".///", "${get_terragrunt_dir()}///", ".//tf"])
+def test_terragrunt_does_not_restore_a_planted_hash(project, tmp_path, source):
+    mirror, unit = tmp_path / "mirror", project.directory / "app"
+    project.copy_package("old", mirror)
+    if source.endswith("tf"):
+        add_unit_with_subdirectory(project, "app")
+    else:
+        add_unit(project, "app", source, PLANTED_ZH)
+    shutil.rmtree(unit / ".terragrunt-cache")
+    run_terragrunt_init(project, "app", mirror)
+
+    follow_advice(project, project.run("fix", "app").out)
+    run_terragrunt_init(project, "app", mirror)
+    assert project.read_lock("app") == project.render("old")
+
+
 @pytest.mark.needs("terragrunt")
 @pytest.mark.needs("terraform")
 @pytest.mark.parametrize("has_shared_cache", [False, True])
@@ -130,18 +190,13 @@ def test_terragrunt_keeps_the_upgrade_and_the_local_state(project, tmp_path, has
     for release in ("old", "new"):
         project.copy_package(release, mirror)
 
-    def run_init(unit):
-        environment = {**project.lockwarden.environment, "PATH": os.environ["PATH"], "CHECKPOINT_DISABLE": "1"}
-        command = [shutil.which("terragrunt"), "init", f"-plugin-dir={mirror}"]
-        subprocess.run(command, cwd=project.directory / unit, env=environment, check=True)
-
     for unit, source in (("moved", ""), ("db", "."), ("other", "")):
         add_unit(project, unit, source)
         shutil.rmtree(project.directory / unit / ".terragrunt-cache")
-        run_init(unit)
+        run_terragrunt_init(project, unit, mirror)
     # The cache's name depends on the unit's path, so this unit gets a second one.
     (project.directory / "moved").rename(project.directory / "app")
-    run_init("app")
+    run_terragrunt_init(project, "app", mirror)
     states = [path.with_name("terraform.tfstate") for path in cache.rglob(".terraform")]
     assert len(states) == 4
     for state in states:
@@ -151,6 +206,6 @@ def test_terragrunt_keeps_the_upgrade_and_the_local_state(project, tmp_path, has
     assert output.index(" cp ") < output.index("`terragrunt init`")
     follow_advice(project, output)
     for unit, release in (("app", "new"), ("db", "new"), ("other", "old")):
-        run_init(unit)
+        run_terragrunt_init(project, unit, mirror)
         assert project.read_lock(unit) == project.render(release)
     assert all(state.exists() for state in states)
