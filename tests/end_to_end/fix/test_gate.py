@@ -247,7 +247,8 @@ def test_incomplete_write_names_the_changed_files(
     monkeypatch.setattr(saving, "save_lock_file", save_with_fault)
     for root in "abc":
         project.write({f"{root}/main.tf": require_widget(), f"{root}/{LOCK_FILE}": project.render("old")})
-    output = project.run("fix", "a", "b", "c", *UPGRADE, expected=code).out
+    result = project.run("fix", "a", "b", "c", *UPGRADE, expected=code)
+    output = result.out + result.err
     assert ("2 upgraded, 1 not written" in output) is (fault == "disk")
     assert "could not be read" not in output
     assert ("1 file could not be written" in output) is (fault == "disk")
