@@ -199,3 +199,18 @@ def test_fully_read_module_is_upgraded_like_any_root(project):
     project.commit()
     project.run("upgrade", "--all", "-r")
     assert project.read_lock(MODULE) == project.render("new")
+
+
+def test_fix_can_take_the_module_past_its_caller_until_a_version_is_named(project):
+    project.publish("old", "new", "newest")
+    add_module(project)
+    project.require("< 2.0")
+    project.write({f"{MODULE}/main.tf": require_widget(">= 1.1")})
+    project.commit()
+
+    project.run("fix", "-r")
+    assert '"1.1.0"' in project.read_lock(".")
+    assert '"2.0.0"' in project.read_lock(MODULE)
+
+    project.run("upgrade", "acme/widget@1.1.0", MODULE)
+    assert project.read_lock(MODULE) == project.render("new", constraints=">= 1.1.0")
