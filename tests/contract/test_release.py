@@ -68,6 +68,7 @@ def test_wheel_has_the_command_man_page_and_fixed_timestamps(release_dir: Path) 
         names = packed.namelist()
         assert len({info.date_time for info in packed.infolist()}) == 1
     assert "lockwarden/cli/start.py" in names
+    assert "lockwarden/py.typed" in names  # Strict Pyright looks for it in the top-level package.
     assert any(name.endswith("share/man/man1/lockwarden.1") for name in names)
     assert not any(name.startswith("tests/") for name in names)
 
