@@ -52,7 +52,9 @@ def select_news(view: View, known: Known) -> ReviewState | None:
     """Select what needs attention after a reload. Return None if the cursor should stay."""
     # While the written entry is being checked, it may still turn out to be the most urgent one.
     is_checking = view.provider is not None and view.provider.is_pending
-    if known.moves_on and not is_checking and not view.overview.unsaved:
+    if known.moves_on and is_checking:
+        return None
+    if known.moves_on and not view.overview.unsaved:
         urgent = min(_iter_open_problems(view), key=lambda problem: problem.rank, default=None)
         if urgent is not None:
             return _select(replace(view.state, tab=Tab.HASHES), urgent.row, urgent.path, urgent.entry)

@@ -15,6 +15,7 @@ from lockwarden.core.reports.model.summary import summarize_run
 from lockwarden.core.workspace.discovery.lock_files import load_lock_files
 from lockwarden.demo.story import ROOT_WITH_PLANTED_HASH, ROOT_WITHOUT_MAC, build_story
 from lockwarden.tui.state.files import iter_reviews
+from lockwarden.tui.state.review_state import Pane
 
 
 async def expect(driver: Driver, *texts: str) -> None:
@@ -69,6 +70,7 @@ def test_story_ends_with_a_pass_and_no_warning(tmp_path, monkeypatch):
             await driver.settle()
         assert "warning" not in driver.prose
         providers = [provider for review in iter_reviews(app.files) for provider in review.providers]
+        assert (driver.provider.address.type, driver.state.pane) == ("template", Pane.DETAIL)
         assert not any(map(has_partly_compared_mirror, providers))
         await expect(driver, "git add .lockwarden.hcl .lockwarden/approvals.hcl && git commit", "git add -u envs/dev")
         await driver.press("q")
