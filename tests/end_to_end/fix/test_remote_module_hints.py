@@ -4,9 +4,9 @@ import json
 import re
 
 import pytest
-from builders.versioned_releases import LINUX, render_configuration
+from builders.versioned_releases import LINUX, make_key, make_release, render_configuration
 from end_to_end.support.modules.remote_modules import REGISTRY_MODULE, build_module_site, render_call
-from end_to_end.support.repositories.fix_project import Project, list_hints, require_widget
+from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_hints, require_widget
 
 UNDECLARED = 'resource "widget_item" "a" {}\n'
 MODULES = {
@@ -123,3 +123,22 @@ def test_following_the_hint_locks_the_wanted_version(project: Project) -> None:
 def test_json_still_locates_the_constraint_that_holds_an_upgrade(project: Project) -> None:
     install(project, "1.0.0")
     assert '"location": ".terraform/modules/net/main.tf:' in project.run("upgrade", "widget", "--format=json").out
+
+
+def test_pre_release_is_required_in_the_root_and_not_in_the_call(project: Project, key_maker, module_site) -> None:
+    """A `version` in the call would be the module's."""
+    project.releases["beta"] = make_release(key_maker, make_key(key_maker, "publisher"), ADDRESS, "1.0.0-beta1")
+    project.publish("beta", sites=[module_site])
+    project.lock_file.unlink()
+    install(project, "6.0.0")
+    assert read_hints(project, "fix").endswith("in the root module's `required_providers`")
+
+    project.require("1.0.0-beta1")
+    project.run("fix")
+
+
+def test_mismatched_provider_of_a_remote_module_names_its_call(project: Project) -> None:
+    own = render_configuration({"acme/gadget": ""})
+    install(project, "6.0.0", own, inputs="  providers = { widget = gadget }\n")
+    hint = "same `source` in both modules. To change what a remote module requires, choose another version"
+    assert hint in read_hints(project, "check")
