@@ -5,7 +5,7 @@ import re
 
 import pytest
 from builders.versioned_releases import LINUX, make_key, make_release, render_configuration
-from end_to_end.support.modules.remote_modules import REGISTRY_MODULE, build_module_site, render_call
+from end_to_end.support.modules.remote_modules import GIT_MODULE, REGISTRY_MODULE, build_module_site, render_call
 from end_to_end.support.repositories.fix_project import ADDRESS, Project, list_hints, require_widget
 
 UNDECLARED = 'resource "widget_item" "a" {}\n'
@@ -142,3 +142,33 @@ def test_mismatched_provider_of_a_remote_module_names_its_call(project: Project)
     install(project, "6.0.0", own, inputs="  providers = { widget = gadget }\n")
     hint = "same `source` in both modules. To change what a remote module requires, choose another version"
     assert hint in read_hints(project, "check")
+
+
+def test_pre_release_is_required_where_the_root_declares_the_provider(project: Project, key_maker) -> None:
+    project.releases["beta"] = make_release(key_maker, make_key(key_maker, "publisher"), ADDRESS, "1.0.0-beta1")
+    project.publish("beta")
+    project.lock_file.unlink()
+    assert re.search(r'require `version = "1.0.0-beta1"` at main.tf:\d+$', read_hints(project, "fix"))
+
+
+def test_conflict_names_the_latest_provider_version_before_the_module(project: Project) -> None:
+    install(project, "1.0.0", require_widget(">= 1.1"))
+    assert "The latest version is 1.1.0. To change what a remote module" in read_hints(project, "fix")
+
+
+@pytest.mark.parametrize("has_remote_source", [False, True], ids=["root", "Terragrunt unit"])
+def test_own_invalid_constraint_is_reported_in_its_file(project: Project, has_remote_source: bool) -> None:
+    project.write({"versions.tf": require_widget("1.x"), "main.tf": ""})
+    if has_remote_source:
+        project.write({"terragrunt.hcl": f'terraform {{\n  source = "{GIT_MODULE}?ref=v3.0.0"\n}}\n'})
+    output = project.lockwarden.run("check", "--fetch-modules", folder=project.directory, expected=None).out
+    assert re.search(r"\[requirement-invalid\].*\n *--> versions.tf:", output)
+    assert not re.search(OTHER_VERSION, output)
+
+
+def test_local_module_is_corrected_in_its_own_files(project: Project) -> None:
+    own = require_widget("1.x") + 'resource "random_id" "a" {}\n'
+    project.write({"main.tf": render_call("./net"), "net/main.tf": own})
+    hints = read_hints(project, "check")
+    assert "declare its `source` in this module's `required_providers`" in hints
+    assert not re.search(OTHER_VERSION, hints)

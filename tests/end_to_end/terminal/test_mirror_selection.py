@@ -78,3 +78,20 @@ def test_unselected_rare_platforms_are_not_called_locked(compared_mirror):
         assert len(list_selected(d) - COMMON) == 1
 
     open_review(compared_mirror, scenario)
+
+
+@pytest.mark.parametrize("use", ["locked", "required"])
+def test_one_root_is_enough_to_use_a_platform(compared_mirror, use):
+    compared_mirror.serve()
+    if use == "locked":
+        compared_mirror.lock(platforms=(LINUX, RARE), root="bsd")
+    else:
+        compared_mirror.lock(root="bsd")
+        compared_mirror.project.write({f"bsd/{POLICY}": render_rule("require", f'platforms = ["{RARE}"]')})
+    compared_mirror.lock(root="web")
+
+    async def scenario(d):
+        await compare_whole_mirror(d, compared_mirror)
+        assert list_selected(d) == {*COMMON, RARE}
+
+    open_review(compared_mirror, scenario, "bsd", "web")

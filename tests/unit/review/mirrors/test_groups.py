@@ -76,6 +76,7 @@ def test_problem_selects_its_package_only_if_that_can_be_approved() -> None:
     )
     assert MirrorReview(subject=subject).is_selected(PACKAGE)
     assert not MirrorReview(subject=subject).is_selected(replace(PACKAGE, status=MirrorStatus.REJECTED))
+    assert not MirrorReview(subject=subject._replace(hashes=frozenset())).is_selected(PACKAGE)
 
 
 def test_incomplete_diff_never_claims_the_same_executable() -> None:
