@@ -1,1 +1,1 @@
-"""Plan and run audits."""
+"""Plan and run audits. `bundle_*.py` record and replay an evidence bundle."""

@@ -1,1 +1,1 @@
-"""Read provider requirements and module calls from a Terraform configuration."""
+"""Read provider requirements and module calls from a Terraform configuration. Start reading at `reading.py`."""

@@ -8,7 +8,7 @@ A new root is a deleted one that has moved if:
 The comparison ignores `../` prefixes and a new spelling of the root's name. If a kept root matches just as well, the
 new root has still moved, unless the states differ by more than the roots' names.
 
-A deleted root has at most one successor. `docs/changes.md` states rules 1 and 2.
+A deleted root has at most one successor.
 """
 
 import posixpath
