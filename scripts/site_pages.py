@@ -19,6 +19,8 @@ ROOT_PAGES: Final = {
     "SECURITY.md": "security.md",
 }
 """Maps each page in the repository root to its name on the site."""
+_CONTENTS: Final = "contents.md"
+"""It repeats the site's navigation, and would match most searches."""
 _COPIED: Final = frozenset({".md", ".json", ".svg", ".png", ".html", ".txt"})
 _LINK: Final = re.compile(r"(?P<begin>\]\()(?P<to>[^)#\s]*)(?P<rest>#[^)]*)?\)")
 
@@ -31,6 +33,8 @@ def collect_pages(folder: Path) -> None:
     for name, site_name in ROOT_PAGES.items():
         _write(folder / site_name, (ROOT / name).read_text(encoding="utf-8"), at_root=True)
     for path in sorted((ROOT / "docs").iterdir()):
+        if path.name == _CONTENTS:
+            continue
         if path.suffix == ".md":
             _write(folder / path.name, path.read_text(encoding="utf-8"), at_root=False)
         elif path.suffix in _COPIED:
@@ -55,6 +59,7 @@ def _map_target(target: str, *, at_root: bool) -> str:
 
 def _remove_source_links(text: str) -> str:
     """Replace links to source files with their text, because the site does not include those files."""
+    text = text.replace(f"[All pages]({_CONTENTS})", "The navigation and the search of this site")
     return re.sub(r"\[([^\]]*)\]\((?!#|[a-z]+://)(?:fuzz|tests|benchmarks|scripts|core|tui|cli)/[^)]*\)", r"\1", text)
 
 

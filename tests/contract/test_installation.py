@@ -154,7 +154,7 @@ def test_hook_on_windows_says_how_to_skip_every_hook(capsys: pytest.CaptureFixtu
             assert main() == 2
         command = 'setx SKIP "{}"'.format(",".join(hook["id"] for hook in hooks))
         assert command in capsys.readouterr().err
-        assert command in (ROOT / "docs/ci.md").read_text(encoding="utf-8")
+        assert command in (ROOT / "docs/hooks.md").read_text(encoding="utf-8")
 
 
 def test_api_on_windows_points_to_wsl() -> None:

@@ -18,7 +18,7 @@ PYTHON = shlex.quote(sys.executable)
 
 
 def install_documented_hook(team: Team) -> None:
-    script = re.search(r"#!/bin/sh\n.*--names-follow.*\n", (ROOT / "docs/ci.md").read_text())[0]
+    script = re.search(r"#!/bin/sh\n.*--names-follow.*\n", (ROOT / "docs/hooks.md").read_text())[0]
     for name in ("pre-commit", "pre-merge-commit"):
         team.project.write({f".git/hooks/{name}": script.replace('"$HOME/tool/bin/python"', PYTHON)})
     run_shell(team, "chmod +x .git/hooks/*")

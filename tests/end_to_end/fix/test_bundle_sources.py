@@ -193,17 +193,16 @@ class TestLostProviders:
         record(project, bundle, *job)
 
 
-def read_command(page: str, pattern: str, bundle: Path) -> list[str]:
-    """Return the arguments of a command in the manual, with this test's key, signers and mirror."""
-    (command,) = re.findall(rf"^ +lockwarden ({pattern}.*)", (DOCS / page).read_text(), re.MULTILINE)
+def read_command(pattern: str, bundle: Path) -> list[str]:
+    """Return the arguments of a command in the air gap guide, with this test's key, signers and mirror."""
+    (command,) = re.findall(rf"^ +lockwarden ({pattern}.*)", (DOCS / "air-gap.md").read_text(), re.MULTILINE)
     values = {"~/.ssh/id_ed25519": bundle.with_name("id"), "~/signers": bundle.with_name("signers")}
     values["../providers"] = MIRROR_URL
     return [str(values.get(word, word)) for word in shlex.split(command)]
 
 
-@pytest.mark.parametrize("page", ["air-gap.md", "incidents.md"])
 @pytest.mark.parametrize(("host", "names_mirror"), [(MADE_UP, "client"), (PUBLIC, "client"), (PUBLIC, "policy")])
-def test_recipe_for_own_packages(project: Project, bundle: Path, page: str, host: str, names_mirror: str) -> None:
+def test_recipe_for_own_packages(project: Project, bundle: Path, host: str, names_mirror: str) -> None:
     project.lock_file.unlink()
     (project.directory / "main.tf").unlink()
     project.write({f"app/{LOCK_FILE}": project.render("old")})
@@ -217,14 +216,14 @@ def test_recipe_for_own_packages(project: Project, bundle: Path, page: str, host
     project.write({POLICY: policy})
     project.commit()
     for _ in range(2):
-        run(project, *read_command(page, "bundle .*--sign-key", bundle), expected=0)
+        run(project, *read_command("bundle .*--sign-key", bundle), expected=0)
 
     # The team upgrades, and reverts while every registry is unreachable.
     project.write({f"app/{LOCK_FILE}": project.render("new")})
     project.commit()
     git(project.directory, "revert", "--no-edit", "HEAD")
     fail_urls(project, world, "^(?!mirror)", 503)
-    check = read_command("air-gap.md", "check", bundle)
+    check = read_command("check", bundle)
     assert "corp/gadget" in run(project, *check, expected=0).out
     run(project, *check, "--recursive", "--affected-only", "--base=HEAD~", expected=0)
 

@@ -15,7 +15,8 @@ PROGRAM = ROOT / "build/gitlab-ci-local/node_modules/.bin/gitlab-ci-local"
 
 pytestmark = pytest.mark.needs(PROGRAM)
 
-(RECIPE,) = re.findall(r"## GitLab\n.*?```yaml\n(.*?)```", (ROOT / "docs/ci.md").read_text(encoding="utf-8"), re.DOTALL)
+PAGE = (ROOT / "docs/ci.md").read_text(encoding="utf-8")
+(RECIPE,) = re.findall(r"## Run in GitLab CI\n.*?```yaml\n(.*?)```", PAGE, re.DOTALL)
 MERGE_REQUEST = (
     "--variable=CI_COMMIT_BRANCH=",  # GitLab does not set it for a merge request, but gitlab-ci-local does.
     "--variable=CI_PIPELINE_SOURCE=merge_request_event",

@@ -52,20 +52,20 @@ def test_own_build_reaches_the_default_branch(project: Project, *, is_saved: boo
     team.merge({POLICY: policy})
     team.run("check", "--recursive", expected=int(is_saved))
 
-    # Steps 1 to 5.
+    # The four keys.
     with chdir(project.directory):
         setup = project.build_setup(world, paths=(".",), recursive=True, source=(MIRROR_URL,), with_origin=True)
         drive(LockwardenApp(setup), approve, size=(100, 30))
     team.review(expected=1)  # One pull request for everything would approve its own hash.
 
-    # Step 6.
-    command = re.search(r"^6\. .*`git (add [^`]*)`", (ROOT / "docs/mirrors.md").read_text(), re.MULTILINE)
+    # Step 1 of "Commit the approval".
+    command = re.search(r"^1\. .*`git (add [^`]*)`", (ROOT / "docs/mirrors.md").read_text(), re.MULTILINE)
     team.git(*shlex.split(command[1]))
     output = merge_staged(team)
     assert own_build in output
     assert "roots-will-fail" not in list_codes(output)
 
-    # Step 7.
+    # Step 2.
     team.git("add", "--all")
     merge_staged(team)
     assert not team.git("status", "--porcelain")

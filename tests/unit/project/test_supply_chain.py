@@ -90,7 +90,7 @@ def test_no_text_suggests_installing_by_package_name() -> None:
 
 def test_install_commands_run_python_in_isolated_mode() -> None:
     files = [ROOT / name for name in ("Makefile", "action.yml", "scripts/venv.sh", "scripts/action.sh")]
-    files += [ROOT / "docs/ci.md", ROOT / "docs/install.md"]
+    files += [ROOT / "docs/ci.md", ROOT / "docs/hooks.md", ROOT / "docs/install.md"]
     lines = [line for file in files for line in file.read_text(encoding="utf-8").splitlines()]
     commands = [
         line for line in lines if re.search(r"-m (?:pip|venv|lockwarden)\b|-c '", line) and "bash -c" not in line
