@@ -2,7 +2,7 @@
 
 The same inputs give the same bytes, so the document has no timestamp, and its serial number is derived from its
 content. Facts that CycloneDX has no field for are properties. Their names and values are listed in
-docs/package-contents.md and must not change.
+docs/reports.md and must not change.
 """
 
 import hashlib
