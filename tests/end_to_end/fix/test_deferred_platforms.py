@@ -263,6 +263,10 @@ class TestFallback:
         assert count_left_to_ci(unreported.run_hook(DEFER).out) == 0
         assert unreported.downloads >= OTHERS
 
+    def test_release_that_lacks_a_required_platform(self, unreported, key_maker):
+        drop_required_platform(unreported, key_maker)
+        assert_checks_in_full(unreported, expected=1)
+
     def test_mirror_that_lists_another_package(self, bump):
         bump.mirror.configure(bump.mirror.method)
         bump.mirror.patch(UNUSED, version=NEW)
