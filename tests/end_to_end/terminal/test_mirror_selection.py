@@ -1,8 +1,8 @@
 """Which identical packages a mirror review without a problem selects, and so locks."""
 
 import pytest
-from builders.versioned_releases import DARWIN, LINUX, WINDOWS
-from end_to_end.support.mirrors.company import OCI, OLD, POLICY
+from builders.versioned_releases import DARWIN, LINUX, WINDOWS, list_hashes, make_release, render_entry
+from end_to_end.support.mirrors.company import OCI, OLD, OPENTOFU_HOST, POLICY
 from end_to_end.support.mirrors.compared_mirror import LISTED, PLATFORMS
 from end_to_end.support.repositories.fix_project import render_rule
 from end_to_end.support.tui.company_review import open_review
@@ -95,3 +95,18 @@ def test_one_root_is_enough_to_use_a_platform(compared_mirror, use):
         assert list_selected(d) == {*COMMON, RARE}
 
     open_review(compared_mirror, scenario, "bsd", "web")
+
+
+def test_platform_of_another_provider_in_the_lock_file_is_in_use(compared_mirror, key_maker):
+    mirror, project = compared_mirror, compared_mirror.project
+    key = mirror.releases[OLD].offered[0]
+    sibling = make_release(key_maker, key, f"{OPENTOFU_HOST}/acme/zone", OLD, platforms=(LINUX, RARE))
+    mirror.releases = {**mirror.releases, "sibling": sibling}
+    mirror.serve()
+    project.lock_file.write_text(project.read_lock(".") + render_entry(sibling, list_hashes(sibling, (LINUX, RARE))))
+
+    async def scenario(d):
+        await compare_whole_mirror(d, mirror)
+        assert list_selected(d) == {*COMMON, RARE}
+
+    open_review(mirror, scenario)
