@@ -96,9 +96,9 @@ CLI_ONLY_TERMS: Final = {
     "core/review/gate/replacement_messages.py": "--accept-unmatched-mirror",  # the hint names the TUI too
     "core/audit/scheduling/unfinished_audits.py": "--timeout",  # interpolated into a `Hint`
     "core/review/runs/skipped_entries.py": "lockwarden check",  # only the hooks print this warning
-    "core/review/hints/planner.py": "--upgrade",  # replaces a command inside a `Hint`
+    "core/review/hints/planner.py": "--upgrade, --base",  # parts of a command inside a `Hint`
     "core/review/gate/platforms.py": "--drop-platform",  # interpolated into a `Hint`
-    "core/review/own_builds/served_builds.py": "--base",  # interpolated into a `Hint`
+    "core/review/changes/model.py": "--base",  # interpolated into a `Hint`
     "core/workspace/files/lock_file_reading.py": "lockwarden demo",  # the TUI cannot start the demo
     "core/review/hints/extra_platforms.py": "--source, --accept-unmatched-mirror",  # interpolated into a `Hint`
     "core/review/changes/protection_rules.py": "--platform",  # interpolated into a `Hint`
