@@ -311,6 +311,18 @@ class TestFallback:
             bump.team.git("commit", "-m", "Approve")
         assert_defers(bump, downloads=EVERY, left=0)
 
+    @pytest.mark.parametrize(("brings_approval", "downloads"), [(True, EVERY), (False, 1)])
+    def test_approval_on_the_other_side_of_a_merge(self, bump, brings_approval, downloads):
+        team = bump.team
+        team.git("switch", "--create", "bump")
+        team.project.write({POLICY: bump.render_policy() + render_rule("require", "lock_file = true")})
+        if brings_approval:
+            bump.mirror.approve(UNUSED, version=NEW)
+        team.project.commit()
+        team.git("switch", "-")
+        team.git("merge", "--no-commit", "--no-ff", "bump")
+        assert_defers(bump, downloads=downloads, left=EVERY - downloads)
+
     def test_bundle(self, bump, bundle):
         bump.serve()
         replay = bump.mirror.record(bundle, "dev")
