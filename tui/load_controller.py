@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Coroutine, Iterable
-from contextlib import suppress
+from contextlib import AbstractAsyncContextManager, suppress
 from functools import partial
 from pathlib import Path
 from time import monotonic, thread_time
@@ -25,7 +25,6 @@ from lockwarden.tui.state.reloading import apply_load, needs_new_audit
 from lockwarden.tui.state.rule_review import with_rule_outcomes
 from lockwarden.tui.state.session import count_unsaved_decisions
 
-_BUSY_GROUPS: Final = frozenset({"write", "watch"})
 _RULES_GROUP: Final = "rules"
 _POLL_SECONDS: Final = 0.5
 _MAX_POLL_SHARE: Final = 0.015
@@ -40,6 +39,8 @@ class LoadController:
     def __init__(self, host: App[int], app: ReviewApp, audits: AuditController) -> None:
         self._host, self._app, self._audits = host, app, audits
         self._lock = asyncio.Lock()
+        self._poll_lock = asyncio.Lock()
+        """Held by the periodic poll, and by each write until its reload has ended."""
         self._has_changed: Callable[[], bool] | None = None
         """None until the first load has ended."""
         self._fetches_modules = False
@@ -184,11 +185,18 @@ class LoadController:
 
     # Changes on disk
 
+    def pause_polling(self) -> AbstractAsyncContextManager[None]:
+        """Hold this around a write and its reload. A poll would take the write for an edit by someone else."""
+        return self._poll_lock
+
     def _start_poll(self) -> None:
-        # While the TUI writes, a difference on disk may be its own write. It reloads afterwards anyway.
-        is_busy = any(worker.group in _BUSY_GROUPS and not worker.is_finished for worker in self._host.workers)
-        if not is_busy and not self._lock.locked() and monotonic() >= self._next_poll_at:
-            run_in_worker(self._host, self.poll, group="watch", exclusive=False)
+        is_busy = self._poll_lock.locked() or self._lock.locked()
+        if not is_busy and monotonic() >= self._next_poll_at:
+            run_in_worker(self._host, self._poll_between_writes, group="watch", exclusive=False)
+
+    async def _poll_between_writes(self) -> None:
+        async with self._poll_lock:
+            await self.poll()
 
     async def poll(self, *, may_ask: bool = True) -> None:
         """Wait for any running load, and then reload if an input has changed on disk."""
@@ -200,7 +208,7 @@ class LoadController:
                     await self._apply(await self._load())
             elif await asyncio.to_thread(self._check_inputs, self._has_changed):
                 await self._handle_change()
-        # The change may be the TUI's own write, whose reload has been waiting for this poll.
+        # A reload that has been waiting for this poll reads the change anyway.
         if may_ask and not self._pending_reloads and self._app.files.freshness is Freshness.OUT_OF_DATE:
             self._ask_to_reload()
 
