@@ -9,6 +9,8 @@ from builders.thorough import THOROUGH
 
 QUICK_TESTS = ("tests/end_to_end/smoke", "tests/snapshots", "tests/unit")
 """The directories of `make test`."""
+_STARTED_FIRST = "tests/simulation/"
+"""In alphabetical order, this slow directory would still be running after the other workers have finished."""
 _REQUIRES_TOOLS = bool(os.environ.get("LOCKWARDEN_TEST_REQUIRE_TOOLS"))
 
 
@@ -31,6 +33,7 @@ def pytest_runtest_setup(item):
 
 @pytest.hookimpl(tryfirst=True)  # `-m` must see the markers that this adds.
 def pytest_collection_modifyitems(config, items):
+    items.sort(key=lambda item: not item.nodeid.startswith(_STARTED_FIRST))
     for item in items:
         if not item.nodeid.startswith(QUICK_TESTS):
             item.add_marker(pytest.mark.integration)
