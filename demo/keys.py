@@ -91,7 +91,7 @@ class KeyMaker:
     def sign(self, key: SigningKey, document: bytes, *, at: datetime, options: Sequence[str] = ()) -> bytes:
         """Return a detached binary signature dated `at`."""
         signer = ["--local-user", f"{key.signing_fingerprint}!"]
-        return self._run_gpg([*options, *signer, "--detach-sign", "--output", "-"], at=at, stdin=document)
+        return self._run_gpg([*options, *signer, "--detach-sign", "--output", "-"], at=at, frozen=True, stdin=document)
 
     def run(self, arguments: Sequence[str], *, at: datetime | None = None, stdin: bytes = b"") -> bytes:
         """Run an arbitrary gpg command on this keyring and return its output. Used by tests."""
@@ -119,8 +119,8 @@ class KeyMaker:
         command += ["--passphrase", "", "--pinentry-mode", "loopback", "--no-auto-check-trustdb"]
         command += ["--trust-model", "always", "--no-permission-warning"]
         if at is not None:
-            # gpg needs a running clock to order signatures. "!" freezes it for key creation, so that on a slow machine
-            # the key is not dated in the future for the next command.
+            # gpg needs a running clock to order a key's self-signatures. "!" freezes it for a new key or a detached
+            # signature. Otherwise the clock can reach the next second, and the next command sees a date in the future.
             command += ["--faked-system-time", f"{int(at.timestamp())}{'!' if frozen else ''}"]
         try:
             process = subprocess.run(

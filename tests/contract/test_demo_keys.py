@@ -1,4 +1,4 @@
-"""Generated demo keys have exactly the requested creation time, even on a slow machine."""
+"""Generated demo keys and signatures have exactly the requested creation time, even on a slow machine."""
 
 from __future__ import annotations
 
@@ -34,3 +34,17 @@ def test_clock_is_frozen_during_key_generation(
     generate_calls = [line for line in calls if re.search("--quick-(generate|add)-key", line)]
     assert len(generate_calls) == len(timestamps)
     assert all(f"--faked-system-time {int(CREATED.timestamp())}! " in line for line in generate_calls)
+
+
+def test_signature_has_the_requested_time(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    with KeyMaker() as maker:
+        key = maker.make("Acme <acme@example.test>", created=CREATED)
+        # The document arrives late, so a running clock would reach the next second before gpg signs.
+        program = tmp_path / "gpg"
+        program.write_text(f'#!/bin/sh\n{{ sleep 2; cat; }} | "{shutil.which("gpg")}" "$@"\n')
+        program.chmod(0o755)
+        with monkeypatch.context() as patch:
+            patch.setenv("PATH", os.pathsep.join([str(tmp_path), os.environ["PATH"]]))
+            signature = maker.sign(key, b"checksums", at=CREATED)
+        packets = maker.run(["--list-packets"], stdin=signature).decode()
+    assert re.findall(r"created (\d+),", packets) == [str(int(CREATED.timestamp()))]
