@@ -40,7 +40,7 @@ class LoadController:
         self._host, self._app, self._audits = host, app, audits
         self._lock = asyncio.Lock()
         self._poll_lock = asyncio.Lock()
-        """Held by the periodic poll, and by each write until its reload has ended."""
+        """Held by the periodic poll, by each write until its reload has ended, and by the last poll before quitting."""
         self._has_changed: Callable[[], bool] | None = None
         """None until the first load has ended."""
         self._fetches_modules = False
