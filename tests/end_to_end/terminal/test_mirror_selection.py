@@ -2,12 +2,17 @@
 
 import pytest
 from builders.versioned_releases import DARWIN, LINUX, WINDOWS, list_hashes, make_release, render_entry
-from end_to_end.support.mirrors.company import OCI, OLD, OPENTOFU_HOST, POLICY
-from end_to_end.support.mirrors.compared_mirror import LISTED, PLATFORMS
+from end_to_end.support.mirrors.company import NEW, OCI, OLD, OPENTOFU_HOST, POLICY
+from end_to_end.support.mirrors.compared_mirror import ADDRESS, LISTED, PLATFORMS
 from end_to_end.support.repositories.fix_project import render_rule
 from end_to_end.support.tui.company_review import open_review
 from end_to_end.support.tui.hint_following import approve
 from fakes.git_commands import git
+
+from lockwarden.core.values import ProviderAddress
+from lockwarden.demo.world import Response
+from lockwarden.tui.mirrors.screen import MirrorScreen
+from lockwarden.tui.screens.version_picker import VersionPickerScreen
 
 COMMON = {LINUX, DARWIN, WINDOWS, "linux_arm64", "darwin_amd64"}
 RARE = "freebsd_arm"
@@ -110,3 +115,43 @@ def test_platform_of_another_provider_in_the_lock_file_is_in_use(compared_mirror
         assert list_selected(d) == {*COMMON, RARE}
 
     open_review(mirror, scenario)
+
+
+def test_locked_platform_is_in_use_although_its_first_download_failed(compared_mirror):
+    mirror, release = compared_mirror, compared_mirror.releases[OLD]
+    mirror.serve()
+    mirror.lock(platforms=(LINUX, RARE))
+    refusal = {release.package_path(RARE): Response.from_status(403)}
+    mirror.served = mirror.served.with_responses(release.host, refusal)
+
+    async def scenario(d):
+        mirror.serve()
+        await compare_whole_mirror(d, mirror)
+        assert list_selected(d) == {*COMMON, RARE}
+
+    open_review(mirror, scenario)
+
+
+def test_upgrade_selects_every_identical_package(compared_mirror):
+    mirror = compared_mirror
+    mirror.patch(LINUX, version=NEW)
+    mirror.serve()
+    mirror.configure(mirror.method)
+    mirror.project.commit()
+    identical = set(PLATFORMS) - {LINUX}
+
+    async def scenario(d):
+        await d.select(ProviderAddress.parse(ADDRESS))
+        await d.press("u")
+        await d.reach(VersionPickerScreen)
+        await d.press("home", "enter")
+        await d.reach(MirrorScreen)
+        await d.settle()
+        assert list_selected(d) == identical
+
+        # Entering the URL again starts a new selection.
+        await d.press("i", "enter")
+        await d.settle()
+        assert list_selected(d) == identical
+
+    open_review(mirror, scenario, source=("direct", mirror.source))
