@@ -96,6 +96,21 @@ def test_edit_just_before_quitting_decides_the_exit_code(repository: LiveReposit
     assert repository.open(scenario) == 1
 
 
+@pytest.mark.parametrize(("requests", "code"), [(1, 0), (2, 3)])
+def test_quitting_passes_only_if_it_waits_for_the_last_poll(
+    repository: LiveRepository, requests: int, code: int
+) -> None:
+    async def scenario(d: Driver) -> None:
+        # As during a slow write, the last poll cannot start yet.
+        async with d.app.loader.pause_polling():
+            for _ in range(requests):
+                await d.press("q")
+            assert (d.app.return_value is None) is (requests == 1)
+        await d.until(lambda: d.app.return_value is not None)
+
+    assert repository.open(scenario) == code
+
+
 def test_pin_that_comes_with_a_new_key_is_shown(repository: LiveRepository) -> None:
     repository.pin("old")
     repository.project.commit()
