@@ -22,6 +22,7 @@ _PATCHED: Final = PLATFORMS[0]
 
 
 def measure_approved_build(runner: Runner) -> Iterator[Row]:
+    """Expect three downloads: the mirror's two locked packages, and the publisher's package of the patched platform."""
     (release,) = runner.releases
     mirrored = _serve_mirror(runner, release)
     root = runner.create_directory("root")

@@ -26,7 +26,7 @@ from lockwarden.demo.keys import KeyMaker
 
 MIB: Final = 1024 * 1024
 _SIGNED: Final = datetime(2026, 1, 2, tzinfo=UTC)
-_FORMATS: Final = ("json", "sarif", "junit", "markdown", "text")
+_FORMATS: Final = ("json", "sarif", "junit", "markdown", "github", "gitlab", "text")
 _EXIT_CODES: Final = frozenset({0, 1, 2, 3})
 
 

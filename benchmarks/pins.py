@@ -16,6 +16,7 @@ _LOCKED: Final = PLATFORMS[:3]
 
 
 def measure_pin_edits(runner: Runner) -> Iterator[Row]:
+    """Editing writes twice as many files. It overlaps those writes, which a plain `upgrade` does not."""
     runner.baseline = None  # An earlier release may lack the option.
     old, new = runner.releases
     upgrade = LOCKWARDEN, "upgrade", new.address, "-r"

@@ -97,12 +97,13 @@ def _measure_upgrade(runner: Runner) -> Iterator[Row]:
     def upgrade(*command: str) -> Usage:
         tree = runner.create_directory("tree")
         write_tree(tree, [old], _COMMON, roots=100)
+        runner.run(tree, "sh", "-c", COMMIT_ALL)
         usage = runner.run(tree, *command, cold=True)
         for root in tree.glob("root*"):
             verify_lock_file(root, [new], _COMMON)
         return usage
 
-    runs = runner.measure({"lockwarden": partial(upgrade, LOCKWARDEN, "fix", "-r", f"--upgrade={new.address}")})
+    runs = runner.measure({"lockwarden": partial(upgrade, LOCKWARDEN, "upgrade", new.address)})
     flags = " ".join(f"-platform={platform}" for platform in _COMMON)
     for client in find_clients():
         # One round is enough, because it already repeats the commands 100 times.
@@ -111,7 +112,7 @@ def _measure_upgrade(runner: Runner) -> Iterator[Row]:
             steps += " -enable-plugin-cache"  # OpenTofu 1.11 has no such option.
         plugin_cache = 'export TF_PLUGIN_CACHE_DIR="$HOME/plugins"; mkdir "$TF_PLUGIN_CACHE_DIR"'
         runs[client] = [upgrade("sh", "-ec", f"{plugin_cache}; for root in root*; do {steps}; done")]
-    yield Row("Cold `fix --upgrade`, 100 roots, 3 platforms (20 MB)", runs)
+    yield Row("Cold `upgrade`, 100 roots, 3 platforms (20 MB)", runs)
 
 
 def _prepare_warm_check(runner: Runner, roots: int) -> partial[Usage]:
@@ -154,6 +155,7 @@ def _measure_backfill(runner: Runner) -> Iterator[Row]:
 
 
 def _run_backfill(runner: Runner) -> Usage:
+    """Raise `--host-starts`, because the default rate limit would set the time."""
     directory = runner.create_directory("metadata")
     (release,) = runner.releases
     for number in range(400):
