@@ -65,7 +65,9 @@ done <<<"${CHECK_ARGUMENTS:-}"
 arguments+=("--report=markdown:${GITHUB_STEP_SUMMARY:-/dev/stderr}")
 if [ "${CHECK_ANNOTATIONS:-}" != false ]; then
   # TMPDIR may be in the checkout, where a pull request could supply its own workflow commands.
-  if annotations=$(command -p mktemp "${RUNNER_TEMP:-/tmp}/lockwarden-annotations.XXXXXX"); then
+  # Resolve the directory, because `check` refuses a symlink below any Git working tree, such as a home directory.
+  if temporary=$(CDPATH="" cd -P -- "${RUNNER_TEMP:-/tmp}" && pwd -P) &&
+    annotations=$(command -p mktemp "$temporary/lockwarden-annotations.XXXXXX"); then
     arguments+=("--report=github:$annotations")
   else
     echo "There is no temporary file for the annotations, so the findings appear only in the log and the job summary."

@@ -1,5 +1,6 @@
 """The GitHub action's annotations, read from its log as the runner would."""
 
+import subprocess
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -114,3 +115,13 @@ def test_check_runs_without_a_temporary_file(two_roots: Team, runner: Runner) ->
     broken = replace(runner, environment={**runner.environment, "RUNNER_TEMP": str(runner.temporary / "missing")})
     assert run(broken, expected=1) == []
     assert PLANTED_ZH in runner.summary.read_text()
+
+
+def test_temporary_directory_behind_a_symlink_in_another_working_tree(two_roots: Team, runner: Runner) -> None:
+    home = runner.temporary.parent / "home with dotfiles"
+    subprocess.run(["git", "init", "--quiet", home], check=True)
+    (home / "_work").symlink_to(runner.temporary)
+    two_roots.project.publish("old", "new, other key")
+    two_roots.lock("dev", "new, other key")
+    linked = replace(runner, environment={**runner.environment, "RUNNER_TEMP": str(home / "_work")})
+    assert run(linked, expected=0) == [("warning", "change-new-signer", f"dev/{LOCK_FILE}")]
