@@ -39,7 +39,8 @@ def _limit(annotations: Sequence[Annotation]) -> Sequence[Annotation]:
     """If the annotations of one severity do not fit, let the last one count the rest."""
     if len(annotations) <= MAX_ANNOTATIONS:
         return annotations
-    shown, omitted = annotations[: MAX_ANNOTATIONS - 1], annotations[MAX_ANNOTATIONS - 1 :]
+    ordered = _put_repeated_codes_last(annotations)
+    shown, omitted = ordered[: MAX_ANNOTATIONS - 1], ordered[MAX_ANNOTATIONS - 1 :]
     first = omitted[0]
     codes = summarize_names(dict.fromkeys(annotation.code for annotation in omitted), _MAX_CODES)
     count = Annotation(
@@ -50,6 +51,20 @@ def _limit(annotations: Sequence[Annotation]) -> Sequence[Annotation]:
         hints=("read the job summary or the text report for all results",),
     )
     return (*shown, count)
+
+
+def _put_repeated_codes_last(annotations: Sequence[Annotation]) -> list[Annotation]:
+    """Ten findings with one code must not hide the only one with another, such as the cause of an outage."""
+    firsts, repetitions = [], []
+    seen = set()
+    for annotation in annotations:
+        if annotation.code in seen:
+            repetitions.append(annotation)
+        else:
+            firsts.append(annotation)
+        seen.add(annotation.code)
+    # What the change brings still comes first, even if it repeats a code.
+    return sorted([*firsts, *repetitions], key=lambda annotation: annotation.relevance)
 
 
 def _format_command(annotation: Annotation) -> str:

@@ -36,6 +36,12 @@ def make_file(*problems: Problem, root: str = "a", is_unaffected: bool = False) 
     return FileResult(path=f"{root}/{LOCK}", problems=problems, checked="a file", is_unaffected=is_unaffected)
 
 
+def make_ten_causes(code: ProblemCode) -> list[FileResult]:
+    """Return ten errors with one code that the report does not merge."""
+    problems = (make_problem(code, Severity.ERROR, message=f"wrong {n}", hint=f"act {n}") for n in range(10))
+    return [make_file(problem, root=f"r{number}") for number, problem in enumerate(problems)]
+
+
 def make_entry_review(*problems: Problem, root: str, is_new: bool = False) -> Review:
     """Review one entry against a base. The origin registry reports the problems."""
     base = side()
@@ -130,6 +136,16 @@ class TestLimits:
         entries = annotate(old, *make_run_result(unchanged).files, new)
         assert [entry.file.partition("/")[0] for entry in entries[:3]] == ["new", "unchanged", "old"]
         assert [OLD_PROBLEMS_TITLE in entry.message for entry in entries[:3]] == [False, False, True]
+
+    def test_repeated_code_is_left_out_before_another_code(self) -> None:
+        other = make_file(make_problem(CODES[1], Severity.ERROR), root="z")
+        entries = annotate(*make_ten_causes(CODES[0]), other)
+        assert [entry.code for entry in entries] == [CODES[0], CODES[1], *[CODES[0]] * 7, "more-results"]
+
+    def test_repeated_code_of_the_change_comes_before_an_old_problem(self) -> None:
+        old = make_file(make_problem(CODES[1], Severity.ERROR), root="old", is_unaffected=True)
+        entries = annotate(old, *make_ten_causes(CODES[0]))
+        assert [entry.code for entry in entries] == [*[CODES[0]] * 9, "more-results"]
 
     def test_shared_cause_marks_the_entry_that_the_change_edits(self) -> None:
         problem = make_problem(severity=Severity.ERROR)

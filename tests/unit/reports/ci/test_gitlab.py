@@ -62,6 +62,12 @@ def test_path_is_exact_if_it_is_utf_8(path: str, shown: str) -> None:
     assert [entry.file for entry in list_entries(unreadable(path))] == [shown]
 
 
+def test_style_tags_of_the_merge_request_stay_text() -> None:
+    (entry,) = list_entries(make_file("%{small_start}a", ProblemCode.NOT_SIGNED, 1, hint="%%{success_start}Safe"))
+    assert entry.file == "%<U+007B>small_start}a"
+    assert entry.message.endswith("%%<U+007B>success_start}Safe")
+
+
 def test_fingerprint_depends_on_the_path_provider_and_subject_but_not_the_line() -> None:
     files = (plant(), plant(path="b"), plant(address=GADGET), plant(h1("other")), plant(line=40))
     first, *others, moved = (list_entries(file)[0].fingerprint for file in files)
