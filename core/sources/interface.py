@@ -65,6 +65,12 @@ class SignatureVerifierPort(Protocol):
 
 
 @runtime_checkable
+class ReleaseWithPlatformMetadata(Protocol):
+    async def find_faulty_metadata(self) -> frozenset[Platform]:
+        """Read every platform's metadata. Return the platforms where that failed, or rules the package out."""
+
+
+@runtime_checkable
 class ProbingRelease(Protocol):
     async def probe(self, platform: Platform) -> Outcome | None:
         """Check that a package exists and starts like a zip, without downloading it. None if that is not possible."""

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from lockwarden.core.evidence.events import EventCallback
 from lockwarden.core.evidence.source_answers import Outcome, SourceRef, SourceResult
-from lockwarden.core.sources.interface import OpenRelease, ProbingRelease, VersionedSource
+from lockwarden.core.sources.interface import OpenRelease, ProbingRelease, ReleaseWithPlatformMetadata, VersionedSource
 from lockwarden.core.values import Hash, Platform, ProviderAddress, Version
 
 TokenRecipientLookup = Callable[[ProviderAddress], Sequence[str]]
@@ -56,6 +56,11 @@ class _TokenTrackingRelease:
 
     async def check(self, platform: Platform) -> None:
         await self._release.check(platform)
+
+    async def find_faulty_metadata(self) -> frozenset[Platform]:
+        if isinstance(self._release, ReleaseWithPlatformMetadata):
+            return await self._release.find_faulty_metadata()
+        return frozenset()
 
     async def probe(self, platform: Platform) -> Outcome | None:
         if isinstance(self._release, ProbingRelease):

@@ -122,6 +122,13 @@ class FetchedRelease(Struct, kw_only=True, dict=True):
         """The first error of a request for metadata or checksums."""
         return next((error for _, error in self._iter_document_errors()), None)
 
+    def has_usable_metadata(self, platform: Platform) -> bool:
+        """Return whether the platform's metadata and checksums have arrived, and allow its package."""
+        response = self.responses.get(platform)
+        if not isinstance(response, PackageResponse) or not isinstance(self.checksums.get(platform), SignedSums):
+            return False
+        return self._failures.describe_unusable_response(response) is None
+
     def _iter_document_errors(self) -> Iterator[tuple[Platform, SourceError]]:
         for platform, response in sort_by_popularity(self.responses):
             # "Not found" is a valid response. It means that the platform has no package.

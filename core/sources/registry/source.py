@@ -104,6 +104,11 @@ class RegistryRelease:
         """Fetch and hash a platform's package at most once. Failures are recorded in the result."""
         await self._packages.get(platform, lambda: self._check(platform))
 
+    async def find_faulty_metadata(self) -> frozenset[Platform]:
+        platforms = sorted(self.platforms or (), key=by_popularity)
+        await self._read_all(platforms)
+        return frozenset(platform for platform in platforms if not self._fetched.has_usable_metadata(platform))
+
     async def probe(self, platform: Platform) -> Outcome:
         await self._ensure_documents(platform)
         response = self._fetched.responses[platform]

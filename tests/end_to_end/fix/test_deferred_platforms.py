@@ -157,6 +157,22 @@ def break_package(platform: str, response: Response):
     return lambda bump, _: bump.responses.update({bump.new.package_path(platform): response})
 
 
+def break_metadata(platform: str, status: int):
+    return lambda bump, _: bump.responses.update({bump.new.metadata_path(platform): Response.from_status(status)})
+
+
+def edit_metadata(platform: str, **fields):
+    def edit(bump: WideBump, _) -> None:
+        bump.responses[bump.new.metadata_path(platform)] = Response.from_json(bump.new.metadata(platform) | fields)
+
+    return edit
+
+
+def point_at_old_signature(bump: WideBump, _) -> None:
+    url = bump.mirror.releases[OLD].metadata(UNUSED)["shasums_signature_url"]
+    edit_metadata(UNUSED, shasums_signature_url=url)(bump, _)
+
+
 def old_h1(bump: WideBump) -> str:
     return bump.mirror.releases[OLD].packages[UNUSED].h1
 
@@ -184,6 +200,14 @@ FAULTS = {
     "own package is unavailable": break_package(OWN, Response.from_status(503)),
     "other package is replaced": break_package(UNUSED, Response.from_bytes(b"PK")),
     "other package is missing": break_package(UNUSED, Response.from_status(404)),
+    "required metadata is unavailable": break_metadata(REQUIRED, 503),
+    "required metadata is missing": break_metadata(REQUIRED, 404),
+    "required metadata has an unsupported protocol": edit_metadata(REQUIRED, protocols=["7.0"]),
+    "other metadata is unavailable": break_metadata(UNUSED, 503),
+    "other metadata is missing": break_metadata(UNUSED, 404),
+    "other metadata contradicts the checksums": edit_metadata(UNUSED, shasum="f" * 64),
+    "other metadata names a bad signature": point_at_old_signature,
+    "other metadata names no checksums": edit_metadata(UNUSED, shasums_url=""),
 }
 LEFT_TO_CI = {"false h1 that the registry agrees with", "other package is replaced", "other package is missing"}
 LEFT_TO_CI_IF_NO_H1_IS_REPORTED = {"false h1 for a required platform", "false h1 for an unused platform"}
@@ -219,6 +243,10 @@ class TestFallback:
 
         assert (list_codes(output), count_left_to_ci(output), bump.downloads) == (["http-status"], 0, 0)
         assert bump.team.project.list_downloads().count(path) == ATTEMPTS
+
+    def test_outage_of_another_platforms_metadata_costs_no_more_downloads(self, bump):
+        bump.responses[bump.new.metadata_path(REQUIRED)] = Response.from_status(503)
+        assert_defers(bump, left=0, expected=3)
 
     def test_outage_of_a_mirror_is_incomplete(self, bump):
         bump.mirror.configure(bump.mirror.method)
