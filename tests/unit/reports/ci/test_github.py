@@ -72,6 +72,18 @@ def test_finding_without_a_line_or_a_hint_gets_line_1_and_the_help_of_its_code()
     assert entry.message.endswith(f"help: {describe_problem_code(CODES[0]).action}")
 
 
+def test_approved_package_does_not_get_the_help_for_an_unapproved_one() -> None:
+    general_help = describe_problem_code(ProblemCode.OTHER_BYTES).action
+    approved, unapproved = (make_problem(ProblemCode.OTHER_BYTES, hint="", is_approved=it) for it in (True, False))
+
+    (alone,) = annotate(make_file(approved))
+    assert "\nhelp: " in alone.message
+    assert general_help not in alone.message
+    assert any(
+        general_help in entry.message for entry in annotate(make_file(approved), make_file(unapproved, root="b"))
+    )
+
+
 class TestRoots:
     @pytest.mark.parametrize(
         ("count", "names"),
