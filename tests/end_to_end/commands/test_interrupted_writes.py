@@ -55,7 +55,10 @@ def test_written_files_are_listed_with_their_advice(project: Project, monkeypatc
 
     changed = [unit for unit in UNITS if project.read_lock(unit) != before]
     assert changed
-    assert f"Changed {len(changed)} lock file" in errors
+    if len(changed) == len(UNITS):
+        assert f"Changed {len(UNITS)} lock files" in errors
+    else:
+        assert f"Changed {len(changed)} of {len(UNITS)} lock files" in errors
     assert re.findall(rf"^  (\w)/{LOCK_FILE}$", errors, re.MULTILINE) == changed
     (advice,) = (line for line in errors.splitlines() if " cp " in line)
     subprocess.run(["/bin/sh", "-c", advice], cwd=project.directory, check=True)
