@@ -102,17 +102,21 @@ def test_one_root_is_enough_to_use_a_platform(compared_mirror, use):
     open_review(compared_mirror, scenario, "bsd", "web")
 
 
-def test_platform_of_another_provider_in_the_lock_file_is_in_use(compared_mirror, key_maker):
+@pytest.mark.parametrize(("is_identified", "expected"), [(True, {*COMMON, RARE}), (False, set(PLATFORMS))])
+def test_platform_of_another_provider_is_in_use(compared_mirror, key_maker, is_identified, expected):
     mirror, project = compared_mirror, compared_mirror.project
     key = mirror.releases[OLD].offered[0]
     sibling = make_release(key_maker, key, f"{OPENTOFU_HOST}/acme/zone", OLD, platforms=(LINUX, RARE))
     mirror.releases = {**mirror.releases, "sibling": sibling}
     mirror.serve()
     project.lock_file.write_text(project.read_lock(".") + render_entry(sibling, list_hashes(sibling, (LINUX, RARE))))
+    if not is_identified:
+        refusal = {sibling.package_path(RARE): Response.from_status(403)}
+        mirror.served = mirror.served.with_responses(sibling.host, refusal)
 
     async def scenario(d):
         await compare_whole_mirror(d, mirror)
-        assert list_selected(d) == {*COMMON, RARE}
+        assert list_selected(d) == expected
 
     open_review(mirror, scenario)
 
