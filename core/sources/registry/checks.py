@@ -31,6 +31,16 @@ def find_metadata_rejection(response: PackageResponse, settings: ClientSettings)
     return next(_check_metadata(response, settings), "")
 
 
+def has_rejected_claim(response: PackageResponse, settings: ClientSettings) -> bool:
+    """Return whether OpenTofu would reject the `packages` object, even for a package of the reported size."""
+    if settings.client is not Client.OPENTOFU:
+        return False
+    size = 0
+    if claim := response.metadata.packages.get_claim(response.platform):
+        size = claim.size
+    return any(_check_packages_object(response, size))
+
+
 def _iter_rejections(
     response: PackageResponse, checksums: SignedSums, settings: ClientSettings, zh: Hash, size: int
 ) -> Iterator[str]:

@@ -50,7 +50,14 @@ from lockwarden.core.values.errors import BadAnswerError, NoAnswerError, NotTher
 from lockwarden.core.values.go_json import BodyError, BodyLimitError
 from lockwarden.core.values.hashes import zh_of_digest
 from lockwarden.core.values.url_tokens import list_url_tokens
-from lockwarden.core.values.urls import RELEASE_DATES_QUERY, get_url_host, join_url, parse_http_url, redact_url
+from lockwarden.core.values.urls import (
+    RELEASE_DATES_QUERY,
+    get_url_host,
+    join_url,
+    parse_http_url,
+    redact_url,
+    validate_request_url,
+)
 
 DISCOVERY_LIMIT: Final = 1024 * 1024
 VERSIONS_LIMIT: Final = 8 * 1024 * 1024
@@ -255,6 +262,15 @@ class RegistryClient:
         return await fetch_package_evidence(
             self._http, store, work, use_cache=promised, on_bytes=on_bytes, relist=relist
         )
+
+    def may_request_package(self, response: PackageResponse) -> bool:
+        """Return whether the response has a download URL that is valid and allowed. Sends no request."""
+        try:
+            url = response.resolve_url(response.metadata.download_url, stage=Stage.PACKAGE)
+            validate_request_url(url, stage=Stage.PACKAGE, insecure_hosts=self._http.settings.insecure_http_hosts)
+        except SourceError:
+            return False
+        return True
 
     async def probe_package(self, response: PackageResponse) -> Outcome:
         """Read only the first bytes of a package. Return NOT_THERE if it is gone or not a zip. Raises SourceError."""

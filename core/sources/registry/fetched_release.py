@@ -25,6 +25,7 @@ from lockwarden.core.evidence.source_answers import (
     SourceResult,
 )
 from lockwarden.core.sources.package_task import PackageEvidence
+from lockwarden.core.sources.registry.checks import has_rejected_claim
 from lockwarden.core.sources.registry.checksum_coverage import ChecksumCoverage, sort_by_popularity
 from lockwarden.core.sources.registry.package_response import PackageResponse
 from lockwarden.core.sources.registry.packages import ReceivedPackage
@@ -127,7 +128,8 @@ class FetchedRelease(Struct, kw_only=True, dict=True):
         response = self.responses.get(platform)
         if not isinstance(response, PackageResponse) or not isinstance(self.checksums.get(platform), SignedSums):
             return False
-        return self._failures.describe_unusable_response(response) is None
+        is_ruled_out = self._failures.describe_unusable_response(response) is not None
+        return not is_ruled_out and not has_rejected_claim(response, self.settings)
 
     def _iter_document_errors(self) -> Iterator[tuple[Platform, SourceError]]:
         for platform, response in sort_by_popularity(self.responses):

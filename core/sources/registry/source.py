@@ -107,7 +107,12 @@ class RegistryRelease:
     async def find_faulty_metadata(self) -> frozenset[Platform]:
         platforms = sorted(self.platforms or (), key=by_popularity)
         await self._read_all(platforms)
-        return frozenset(platform for platform in platforms if not self._fetched.has_usable_metadata(platform))
+        return frozenset(platform for platform in platforms if not self._has_sound_metadata(platform))
+
+    def _has_sound_metadata(self, platform: Platform) -> bool:
+        response = self._fetched.responses[platform]
+        has_allowed_url = isinstance(response, PackageResponse) and self._client.may_request_package(response)
+        return has_allowed_url and self._fetched.has_usable_metadata(platform)
 
     async def probe(self, platform: Platform) -> Outcome:
         await self._ensure_documents(platform)

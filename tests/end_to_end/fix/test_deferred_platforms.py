@@ -208,6 +208,8 @@ FAULTS = {
     "other metadata contradicts the checksums": edit_metadata(UNUSED, shasum="f" * 64),
     "other metadata names a bad signature": point_at_old_signature,
     "other metadata names no checksums": edit_metadata(UNUSED, shasums_url=""),
+    "required metadata has no download URL": edit_metadata(REQUIRED, download_url=""),
+    "other metadata has a refused download URL": edit_metadata(UNUSED, download_url="ftp://example.test/a.zip"),
 }
 LEFT_TO_CI = {"false h1 that the registry agrees with", "other package is replaced", "other package is missing"}
 LEFT_TO_CI_IF_NO_H1_IS_REPORTED = {"false h1 for a required platform", "false h1 for an unused platform"}
@@ -280,6 +282,16 @@ class TestFallback:
     def test_metadata_that_contradicts_the_checksums(self, bump, claim):
         bump.responses[bump.new.metadata_path(REQUIRED)] = Response.from_json(bump.new.metadata(REQUIRED) | claim)
         assert_checks_in_full(bump, expected=1)
+
+    @pytest.mark.parametrize("change", [None, {"package_size": 0}, {"hashes": []}])
+    def test_packages_object_that_opentofu_rejects(self, bump, change):
+        metadata = bump.new.metadata(REQUIRED)
+        claim = metadata["packages"].pop(REQUIRED)
+        if change is not None:
+            metadata["packages"][REQUIRED] = claim | change
+        bump.responses[bump.new.metadata_path(REQUIRED)] = Response.from_json(metadata)
+        for option in ((), (DEFER,)):
+            assert "install-fails" in list_codes(bump.run_hook(*option, expected=1).out)
 
     def test_mirror_without_the_origin(self, bump):
         bump.commit_policy("")
