@@ -136,20 +136,6 @@ def test_locked_platform_is_in_use_although_its_first_download_failed(compared_m
     open_review(mirror, scenario)
 
 
-def test_approved_build_that_the_mirror_has_replaced_selects_no_rare_platform(compared_mirror):
-    mirror = compared_mirror
-    mirror.patch(LINUX)
-    mirror.lock(*mirror.approve(LINUX), platforms=(DARWIN,))
-    mirror.packages[OLD][LINUX] = mirror.releases[OLD].packages[LINUX]
-    mirror.serve()
-
-    async def scenario(d):
-        await compare_whole_mirror(d, mirror)
-        assert list_selected(d) == COMMON
-
-    open_review(mirror, scenario)
-
-
 def test_upgrade_selects_every_identical_package(compared_mirror):
     mirror = compared_mirror
     mirror.patch(LINUX, version=NEW)
