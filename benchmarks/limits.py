@@ -28,6 +28,9 @@ MIB: Final = 1024 * 1024
 _SIGNED: Final = datetime(2026, 1, 2, tzinfo=UTC)
 _FORMATS: Final = ("json", "sarif", "junit", "markdown", "github", "gitlab", "text")
 _EXIT_CODES: Final = frozenset({0, 1, 2, 3})
+_MAX_SECONDS: Final = 120
+_MAX_SECONDS_BY_SCENARIO: Final = {"dripping-package": 600}
+"""A download waits five minutes for its first MiB, because a scanner may hold it back. Its own limit is 600 seconds."""
 
 
 @dataclass(kw_only=True)
@@ -266,7 +269,8 @@ def main(names: Sequence[str]) -> int:
             exit_code = 1
             continue
         peak = usage.peak_bytes / 1e6
-        exit_code = max(exit_code, int(usage.seconds > 120 or peak > 400 or report > 50e6))
+        is_too_slow = usage.seconds > _MAX_SECONDS_BY_SCENARIO.get(name, _MAX_SECONDS)
+        exit_code = max(exit_code, int(is_too_slow or peak > 400 or report > 50e6))
         figures = (f"{usage.seconds:.0f}", f"{usage.cpu_seconds:.0f}", f"{peak:.0f}", f"{report / 1e6:.1f}")
         _print_row(SCENARIOS[name][0], *figures, f"{cache_size / 1e6:.1f}")
     return exit_code

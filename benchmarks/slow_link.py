@@ -1,6 +1,7 @@
 """Measure a first run on a limited link: how soon it names a planted hash, and whether it keeps the link full."""
 
 import statistics
+import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
@@ -24,12 +25,15 @@ _OFFICE_MEGABITS_PER_SECOND: Final = 100
 _MEGABITS_PER_SECOND: Final = 20
 _BYTES_PER_SECOND: Final = _MEGABITS_PER_SECOND * _MB / 8
 _LATENCY: Final = 0.05
+_DRAIN_SECONDS: Final = 2
 _FINDING: Final = b"a hash is not in"
 
 
 def measure_slow_link(runner: Runner) -> Iterator[Row]:
     tree = _prepare(runner)
     yield _measure_first_finding(runner, tree)
+    # The registry is still answering the last killed run, and would count those downloads for the next one.
+    time.sleep(_DRAIN_SECONDS)
 
     write_root(tree / "last", runner.releases[-1:], _LOCKED)  # Removes the planted hash.
     runs = runner.measure({"lockwarden": lambda: runner.run(tree, LOCKWARDEN, "check", cold=True)})
