@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from lockwarden.core.reports.ci.annotations import Annotation, build_annotations
+from lockwarden.core.reports.ci.selection import put_repetitions_last
 from lockwarden.core.reports.model.limits import truncate_lines, truncate_text
 from lockwarden.core.reports.model.result import RunResult
 from lockwarden.core.values import ProblemCode, Severity
@@ -39,7 +40,10 @@ def _limit(annotations: Sequence[Annotation]) -> Sequence[Annotation]:
     """If the annotations of one severity do not fit, let the last one count the rest."""
     if len(annotations) <= MAX_ANNOTATIONS:
         return annotations
-    ordered = _put_repeated_codes_last(annotations)
+    # Ten findings with one code must not hide the only finding with another code, such as the cause of an outage.
+    ordered = put_repetitions_last(annotations, lambda annotation: annotation.code)
+    # The findings of the change still come first, even if they repeat a code.
+    ordered.sort(key=lambda annotation: annotation.relevance)
     shown, omitted = ordered[: MAX_ANNOTATIONS - 1], ordered[MAX_ANNOTATIONS - 1 :]
     first = omitted[0]
     codes = summarize_names(dict.fromkeys(annotation.code for annotation in omitted), _MAX_CODES)
@@ -51,20 +55,6 @@ def _limit(annotations: Sequence[Annotation]) -> Sequence[Annotation]:
         hints=("read the job summary or the text report for all results",),
     )
     return (*shown, count)
-
-
-def _put_repeated_codes_last(annotations: Sequence[Annotation]) -> list[Annotation]:
-    """Ten findings with one code must not hide the only one with another, such as the cause of an outage."""
-    firsts, repetitions = [], []
-    seen = set()
-    for annotation in annotations:
-        if annotation.code in seen:
-            repetitions.append(annotation)
-        else:
-            firsts.append(annotation)
-        seen.add(annotation.code)
-    # What the change brings still comes first, even if it repeats a code.
-    return sorted([*firsts, *repetitions], key=lambda annotation: annotation.relevance)
 
 
 def _format_command(annotation: Annotation) -> str:

@@ -1,7 +1,7 @@
 """Decide which findings a reviewer sees in a pull request."""
 
-from collections.abc import Iterable
-from typing import Final
+from collections.abc import Callable, Hashable, Iterable
+from typing import Final, TypeVar
 
 from lockwarden.core.lockfile.model import LOCK_FILE_NAME
 from lockwarden.core.reports.model.findings import Finding, LocatedFinding
@@ -12,6 +12,7 @@ from lockwarden.core.reports.text.approved_releases import is_settled
 from lockwarden.core.review.exit_codes import ExitCode
 from lockwarden.core.values import ProblemCode, Severity
 
+_Item = TypeVar("_Item")
 _INCOMPLETE_HINT: Final = "read the job's log for the checks that did not finish"
 _INCOMPLETE: Final = Finding(
     code=ProblemCode.INCOMPLETE,
@@ -29,6 +30,19 @@ def needs_review(located: LocatedFinding | LocatedModuleFinding, result: RunResu
     if isinstance(located, LocatedModuleFinding):
         return True
     return not is_settled(located, result)
+
+
+def put_repetitions_last(items: Iterable[_Item], key: Callable[[_Item], Hashable]) -> list[_Item]:
+    """Return the first item of each key, and then the others. Both parts keep their order."""
+    firsts, repetitions = [], []
+    seen = set()
+    for item in items:
+        if key(item) in seen:
+            repetitions.append(item)
+        else:
+            firsts.append(item)
+        seen.add(key(item))
+    return [*firsts, *repetitions]
 
 
 def report_incomplete_run(result: RunResult, reported: Iterable[Finding]) -> LocatedModuleFinding | None:
