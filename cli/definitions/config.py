@@ -71,6 +71,8 @@ def completion(ctx: click.Context, shell: str) -> int:
     bash  eval "$(lockwarden completion bash)" in ~/.bashrc
     zsh   eval "$(lockwarden completion zsh)" in ~/.zshrc, after compinit
     fish  lockwarden completion fish > ~/.config/fish/completions/lockwarden.fish
+
+    The bash script needs bash 4.4 or newer. macOS ships bash 3.2.
     """
     from lockwarden.cli.shared.output import write_stdout
 

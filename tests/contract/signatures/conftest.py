@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import shutil
 from collections.abc import Iterator
 from datetime import datetime
@@ -28,8 +27,8 @@ from lockwarden.core.values.signing_keys import KeyEvaluation
 
 @pytest.fixture(scope="session")
 def gpg_program() -> Path:
-    """The gpg under test: LOCKWARDEN_TEST_GPG, or the one on the PATH."""
-    path = os.environ.get("LOCKWARDEN_TEST_GPG") or shutil.which("gpg")
+    """The gpg under test: the first one on PATH, which LOCKWARDEN_TEST_GPG can select."""
+    path = shutil.which("gpg")
     assert path, "gpg is needed for these tests"
     return Path(path)
 
